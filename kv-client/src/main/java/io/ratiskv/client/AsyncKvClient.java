@@ -12,19 +12,20 @@ import java.util.concurrent.Flow;
 import java.util.function.Supplier;
 
 /**
- * A client of a Ratis KV cluster whose calls never block. Thread-safe: use one client for the whole
- * application, since it sends the calls of all threads together.
+ * A non-blocking client for a Ratis KV cluster. It is thread-safe. Share one client across the
+ * application, because it batches the calls of all threads.
  *
- * <p>Writes take effect in the order in which they were called. A get sees every write that was
- * called before it, answered or not, and may see later ones too. (Calls that threads make at the
- * same time are in some order.)
+ * <p>Writes are applied in call order, and at most once even if they are retried. A get sees every
+ * earlier write of this client, acknowledged or not, and may also see later writes. Concurrent
+ * calls from different threads are ordered arbitrarily.
  *
- * <p>Each future is completed with a result or a {@link KvException}, which is not wrapped, at most
- * a few hundredths of a second after the timeout. Callbacks run on the {@link
- * KvClientBuilder#callbackExecutor callback executor}, or on the thread that closes the client.
- * {@linkplain KvFuture#cancel Cancelling a future} does not undo a write that was sent.
+ * <p>Each future completes with a result or an unwrapped {@link KvException}, no later than a few
+ * tens of milliseconds after the timeout (for {@link #deleteRange}, the timeout of each request).
+ * Callbacks run on the {@link KvClientBuilder#callbackExecutor callback executor}, or on the thread
+ * that closes the client. {@linkplain KvFuture#cancel Cancelling a future} does not undo a write
+ * that was sent.
  *
- * <p>Arrays are copied at the call.
+ * <p>Array arguments are copied before the method returns.
  */
 public final class AsyncKvClient implements AutoCloseable {
   private final Calls calls;
@@ -35,87 +36,105 @@ public final class AsyncKvClient implements AutoCloseable {
     this.closeTimeoutNanos = closeTimeoutNanos;
   }
 
-  /** Begins the configuration of a client. */
+  /** Returns a builder for a new client. */
   public static KvClientBuilder builder() {
     return new KvClientBuilder();
   }
 
   /**
-   * Returns a view of this client with another timeout for its calls. Closing one closes both.
+   * Returns a view of this client that uses a different call timeout. Closing either closes both.
    *
-   * @param timeout more than zero
+   * @param timeout must be positive
    */
   public AsyncKvClient withTimeout(Duration timeout) {
     long nanos = KvClientBuilder.positiveNanos(timeout, "timeout");
     return new AsyncKvClient(calls.withTimeout(nanos), closeTimeoutNanos);
   }
 
-  /** Reads a key. Sees every write that was acknowledged, to any client, before the call. */
+  /**
+   * Reads a key. The read is linearizable: it sees every write that was acknowledged to any client
+   * before the call.
+   */
   public CompletableFuture<GetResult> get(byte[] key) {
     return attempt(() -> calls.get(key));
   }
 
-  /** As {@link #get(byte[])}, with the key in UTF-8. */
+  /** Reads a UTF-8 key; see {@link #get(byte[])}. */
   public CompletableFuture<GetResult> get(String key) {
     return get(Calls.utf8(key, "key"));
   }
 
   /**
-   * Reads several keys at one point of the log. The client holds all their values at a time.
+   * Reads several keys atomically. All their values are held in memory at the same time.
    *
-   * @param keys at most 1024, in UTF-8
-   * @return the answers in the order of the keys
+   * @param keys at most 1,024 keys, which are encoded as UTF-8
+   * @return one result per key, in the same order
    */
   public CompletableFuture<List<GetResult>> getAll(List<String> keys) {
     return attempt(() -> calls.getAll(Calls.utf8(keys)));
   }
 
-  /** As {@link #getAll(List)}. */
+  /** Reads several UTF-8 keys atomically; see {@link #getAll(List)}. */
   public CompletableFuture<List<GetResult>> getAll(String... keys) {
     return getAll(List.of(keys));
   }
 
-  /** As {@link #getAll(List)}, with keys of any bytes. */
+  /** Reads several binary keys atomically; see {@link #getAll(List)}. */
   public CompletableFuture<List<GetResult>> getAll(byte[]... keys) {
     return attempt(() -> calls.getAll(List.of(keys)));
   }
 
-  /** As {@link KvClient#put(byte[], byte[], If...)}. */
+  /** Reads a list of binary keys atomically; see {@link #getAll(List)}. */
+  public CompletableFuture<List<GetResult>> getAllBinary(List<byte[]> keys) {
+    return attempt(() -> calls.getAll(keys));
+  }
+
+  /** Sets a key's value; see {@link KvClient#put(byte[], byte[], If...)}. */
   public KvFuture<PutResult> put(byte[] key, byte[] value, If... conditions) {
     return attempt(() -> calls.put(key, value, conditions));
   }
 
-  /** As {@link #put(byte[], byte[], If...)}, with key and value in UTF-8. */
+  /** Sets a UTF-8 key to a UTF-8 value; see {@link #put(byte[], byte[], If...)}. */
   public KvFuture<PutResult> put(String key, String value, If... conditions) {
     return put(Calls.utf8(key, "key"), Calls.utf8(value, "value"), conditions);
   }
 
-  /** As {@link KvClient#put(byte[], byte[], Expiry, If...)}. */
+  /** Sets a UTF-8 key to a binary value; see {@link #put(byte[], byte[], If...)}. */
+  public KvFuture<PutResult> put(String key, byte[] value, If... conditions) {
+    return put(Calls.utf8(key, "key"), value, conditions);
+  }
+
+  /** Sets a key's value and expiry; see {@link KvClient#put(byte[], byte[], Expiry, If...)}. */
   public KvFuture<PutResult> put(byte[] key, byte[] value, Expiry expiry, If... conditions) {
     return attempt(() -> calls.put(key, value, expiry, conditions));
   }
 
-  /** As {@link #put(byte[], byte[], Expiry, If...)}, with key and value in UTF-8. */
+  /** Sets a UTF-8 key to a UTF-8 value; see {@link #put(byte[], byte[], Expiry, If...)}. */
   public KvFuture<PutResult> put(String key, String value, Expiry expiry, If... conditions) {
     return put(Calls.utf8(key, "key"), Calls.utf8(value, "value"), expiry, conditions);
   }
 
-  /** As {@link KvClient#expire(byte[], Expiry)}. */
+  /** Sets a UTF-8 key to a binary value; see {@link #put(byte[], byte[], Expiry, If...)}. */
+  public KvFuture<PutResult> put(String key, byte[] value, Expiry expiry, If... conditions) {
+    return put(Calls.utf8(key, "key"), value, expiry, conditions);
+  }
+
+  /** Sets a key's expiry; see {@link KvClient#expire(byte[], Expiry)}. */
   public KvFuture<Boolean> expire(byte[] key, Expiry expiry) {
     return attempt(() -> calls.expire(key, expiry));
   }
 
-  /** As {@link #expire(byte[], Expiry)}, with the key in UTF-8. */
+  /** Sets the expiry of a UTF-8 key; see {@link #expire(byte[], Expiry)}. */
   public KvFuture<Boolean> expire(String key, Expiry expiry) {
     return expire(Calls.utf8(key, "key"), expiry);
   }
 
   /**
-   * Opens a lease, and keeps it alive until it or the client is closed. If this fails, or if the
-   * future is cancelled, a lease that was opened nevertheless ends after its time to live.
+   * Opens a lease and keeps it alive until the lease or the client is closed. If the call fails or
+   * is cancelled, a lease that was opened anyway expires after its TTL.
    *
-   * @param ttl how long its keys outlive this client: 1 s to 100 years (36,500 days). A leader
-   *     change takes a second or two, so a shorter one is lost with it
+   * @param ttl how long the lease's keys outlive this client: 1 second to 100 years (36,500 days).
+   *     A leader election takes one or two seconds, so a shorter lease is lost on failover
    */
   public CompletableFuture<Lease> lease(Duration ttl) {
     KeptLease lease = new KeptLease(calls, ttl, System::nanoTime);
@@ -137,35 +156,40 @@ public final class AsyncKvClient implements AutoCloseable {
     return result;
   }
 
-  /** As {@link KvClient#append(byte[], byte[], If...)}. */
+  /** Appends bytes to a key's value; see {@link KvClient#append(byte[], byte[], If...)}. */
   public KvFuture<AppendResult> append(byte[] key, byte[] value, If... conditions) {
     return attempt(() -> calls.append(key, value, conditions));
   }
 
-  /** As {@link #append(byte[], byte[], If...)}, with key and value in UTF-8. */
+  /** Appends UTF-8 text to a UTF-8 key; see {@link #append(byte[], byte[], If...)}. */
   public KvFuture<AppendResult> append(String key, String value, If... conditions) {
     return append(Calls.utf8(key, "key"), Calls.utf8(value, "value"), conditions);
   }
 
-  /** Deletes a key, if it exists and all conditions hold. */
+  /** Appends bytes to a UTF-8 key; see {@link #append(byte[], byte[], If...)}. */
+  public KvFuture<AppendResult> append(String key, byte[] value, If... conditions) {
+    return append(Calls.utf8(key, "key"), value, conditions);
+  }
+
+  /** Deletes a key if it exists and all conditions hold. */
   public KvFuture<DeleteResult> delete(byte[] key, If... conditions) {
     return attempt(() -> calls.delete(key, conditions));
   }
 
-  /** As {@link #delete(byte[], If...)}, with the key in UTF-8. */
+  /** Deletes a UTF-8 key; see {@link #delete(byte[], If...)}. */
   public KvFuture<DeleteResult> delete(String key, If... conditions) {
     return delete(Calls.utf8(key, "key"), conditions);
   }
 
   /**
-   * Deletes all keys of a range, and returns how many there were. A large range is deleted in
-   * several requests, of at most 10,000 keys each; other writes take effect between them, and each
-   * has the whole timeout. So a write to the range that is called before this future is completed
-   * may be deleted too.
+   * Deletes all keys in a range and returns their number. A large range is not deleted atomically,
+   * but in several requests of at most 10,000 keys, each with the full timeout. Other writes can be
+   * applied between these requests, so a key written to the range before the future completes may
+   * also be deleted.
    *
-   * <p>A failure is about the last request alone: those before have deleted keys, even if its
-   * outcome is {@code NOT_APPLIED}. Call again to delete the rest. Cancelling the future ends the
-   * deletion with the request that is under way.
+   * <p>The outcome of a failure describes only the last request: earlier requests have deleted
+   * their keys even if it is {@code NOT_APPLIED}. Call again to delete the rest. Cancelling the
+   * future stops the deletion after the request in flight.
    */
   public CompletableFuture<Long> deleteRange(KeyRange range) {
     CompletableFuture<Long> result = new CompletableFuture<>();
@@ -189,38 +213,38 @@ public final class AsyncKvClient implements AutoCloseable {
   }
 
   /**
-   * Adds to the number that a value shows, and returns the new one. Takes effect at most once. The
-   * value is decimal text of a whole number of 64 bits, such as {@code -17}; a key that doesn't
-   * exist counts as 0. The future fails with a {@link RefusedException} if the value is anything
-   * else, or if the sum has more than 64 bits.
+   * Atomically adds {@code delta} to a key's value and returns the sum. The value is a signed
+   * 64-bit integer in decimal text, such as {@code -17}. A missing key is treated as 0. The future
+   * fails with {@link RefusedException} if the value is not such an integer or the sum would
+   * overflow.
    */
   public KvFuture<Long> increment(byte[] key, long delta) {
     return attempt(() -> calls.increment(key, delta));
   }
 
-  /** As {@link #increment(byte[], long)}, with the key in UTF-8. */
+  /** Increments a UTF-8 key; see {@link #increment(byte[], long)}. */
   public KvFuture<Long> increment(String key, long delta) {
     return increment(Calls.utf8(key, "key"), delta);
   }
 
   /**
-   * Executes a transaction. It takes effect at most once, however often it has to be sent. If an
-   * operation can't be executed, the whole transaction fails and changes nothing.
+   * Executes a transaction atomically, and at most once even if it is retried. If any operation
+   * fails, the whole transaction fails and changes nothing.
    */
   public KvFuture<TransactionResult> commit(Transaction transaction) {
     return attempt(() -> calls.commit(transaction));
   }
 
-  /** Lists all entries of a range, as {@link #scan(Scan)} does. */
+  /** Scans all entries of a range in key order; see {@link #scan(Scan)}. */
   public Flow.Publisher<Entry> scan(KeyRange range) {
     return scan(Scan.of(range));
   }
 
   /**
-   * Lists entries as they all were at one point of the log, as {@link KvClient#scan(Scan)} does. It
-   * doesn't wait for writes of this client that are still under way. Each subscriber has a scan of
-   * its own, which begins when it subscribes, and receives entries on the callback executor, as
-   * many as it asks for. If it asks for none for long, the server ends the scan.
+   * Publishes entries from a consistent snapshot; see {@link KvClient#scan(Scan)}. The scan does
+   * not wait for this client's pending writes. Each subscription starts a separate scan and
+   * receives the requested number of entries on the callback executor. The server aborts a scan
+   * whose subscriber requests nothing for a long time.
    */
   public Flow.Publisher<Entry> scan(Scan scan) {
     requireNonNull(scan, "scan");
@@ -230,7 +254,7 @@ public final class AsyncKvClient implements AutoCloseable {
     };
   }
 
-  /** Counts the keys of a range at one point of the log, without their transfer. */
+  /** Counts the keys in a consistent snapshot of a range, without transferring them. */
   public CompletableFuture<Long> count(KeyRange range) {
     CompletableFuture<Long> result = new CompletableFuture<>();
     ScanCall call = calls.scan(Scan.of(range).countOnly());
@@ -255,34 +279,34 @@ public final class AsyncKvClient implements AutoCloseable {
   }
 
   /**
-   * Tells a listener of the state of a range, and of every change after that: in order, each once,
-   * also if servers fail. If changes were missed, it gets the state again. The client holds the
-   * whole state of the range at a time.
+   * Delivers the current state of a range to a listener, followed by every change, in order and
+   * exactly once, even across server failures. If the watch misses changes, the listener receives
+   * the full state again. That state must fit in the client's memory.
    *
-   * <p>The timeout is for the first state; if it isn't there by then, the watch ends. Afterwards
-   * the watch goes on for as long as it takes, until it is closed or the servers refuse it for
-   * good.
+   * <p>The timeout applies only to the initial state; the watch fails if the state does not arrive
+   * in time. After that, the watch reconnects until it is closed or the servers reject it
+   * permanently.
    */
   public Watch watch(KeyRange range, WatchListener listener) {
     return watch(range, WatchRequest.newBuilder(), listener);
   }
 
   /**
-   * As {@link #watch}; each change also has what the key was before: {@link Change#previous}.
-   * Servers of feature level 1 don't know it, and tell of no previous value.
+   * Watches a range like {@link #watch}, and includes the {@linkplain Change#previous previous
+   * value} in each change. Servers at feature level 1 don't report previous values.
    */
   public Watch watchWithPrevious(KeyRange range, WatchListener listener) {
     return watch(range, WatchRequest.newBuilder().setWithPrevious(true), listener);
   }
 
   /**
-   * Tells a listener of each change to a range, without the state before. The client holds no more
-   * than the changes that are under way. The watch ends with a {@link RefusedException} if the
-   * servers don't know all changes since: they keep some MiB of them.
+   * Delivers every change in a range to a listener, without the initial state. The client buffers
+   * only changes in flight. The servers retain a few MiB of change history; the watch fails with
+   * {@link RefusedException} if the changes it needs are no longer retained.
    *
-   * @param after where to begin: what {@link Watch#position} of an earlier watch was, perhaps of
-   *     another client; empty: with the next change
-   * @throws IllegalArgumentException if {@code after} is no position
+   * @param after the {@link Watch#position} to resume after, which may come from another client;
+   *     empty to start with the next change
+   * @throws IllegalArgumentException if {@code after} is not a valid position
    */
   public Watch watchChanges(KeyRange range, String after, WatchListener listener) {
     return watch(range, OpenWatch.after(after), listener);
@@ -293,45 +317,44 @@ public final class AsyncKvClient implements AutoCloseable {
   }
 
   /**
-   * Returns a copy of a range in memory that keeps itself current. Close it. The first state may
-   * come later, however long the cluster is away: who reads the mirror before that waits for it.
+   * Returns an in-memory copy of a range that is updated automatically until it is closed. Returns
+   * immediately, even if the cluster is unavailable; reads block until the initial state has
+   * loaded.
    */
   public Mirror mirror(KeyRange range) {
     return new Mirror(calls, range, Long.MAX_VALUE);
   }
 
   /**
-   * Finds out what became of a write whose outcome is unknown. If it took effect, this is its
-   * result; if not, the servers refuse it from now on, so it never will. Resolving it again gives
-   * the same answer.
+   * Determines whether a write with an unknown outcome was applied. If it was not, the servers
+   * reject it from now on, so the result is final. If this call fails, the outcome remains {@code
+   * UNKNOWN} and the call can be repeated.
    *
-   * <p>The write may be of this client, or of another one with the same principal. Writes that were
-   * sent in the same request are settled together. If calls of this client still wait for one of
-   * them, the resolve waits too. Waiting calls of another client fail with a {@link
-   * FencedException}, so resolve its writes only when it has ended, or has reported them as
-   * unknown. If its earlier requests are still unsettled after half of the timeout, they are fenced
-   * too.
+   * <p>The write may come from this client or from another client with the same principal. Writes
+   * in the same batch are resolved together, and this call waits for any of this client's pending
+   * calls in that batch. Another client's pending calls fail with {@link FencedException}, so
+   * resolve its writes only after it has exited or reported them as unknown. Its earlier batches
+   * are also fenced if they are still unresolved after half the timeout.
    *
-   * <p>The servers keep an answer until the client that made the request has received it. That
-   * client remembers the last 1,024 answers that came after their callers had gone. Later, and
-   * after the session has expired or the cluster was restored, the write is {@link
-   * Resolution.Lost}.
-   *
-   * <p>If a resolve fails, the write stays {@code UNKNOWN}, and can be resolved again.
+   * <p>The servers remember whether a write was applied for the lifetime of its session. They
+   * discard its version and number once the writing client has acknowledged the response, and
+   * report both as 0; that client itself caches the last 1,024 results that no caller received. The
+   * result is {@link Resolution.Lost} if the session was closed or has expired, if the cluster was
+   * restored from a backup, or possibly if over 500 later writes of the session had no effect.
    */
   public CompletableFuture<Resolution> resolve(RequestId id) {
     return attempt(() -> calls.resolve(id));
   }
 
   /**
-   * Refuses new calls, closes the {@linkplain #lease leases}, and waits for pending calls, at most
-   * for the close timeout; then they fail. A lease whose close fails ends after its time to live.
-   * An interrupt ends the wait at once. Open scans and counts fail, and watches end. Closing again
-   * does nothing.
+   * Closes the client: rejects new calls, closes its {@linkplain #lease leases}, and waits for
+   * pending calls. Calls still pending after the close timeout or an interrupt fail. A lease that
+   * cannot be closed expires after its TTL. Open scans and counts fail, and watches are closed.
+   * This method is idempotent.
    *
-   * <p>The session ends too, and with it what the servers remember of its writes. If the outcome of
-   * some write is unknown, or if you took a {@linkplain KvFuture#requestId request id}, they keep
-   * it until it expires, so that another client can resolve the write.
+   * <p>The session is also closed, which discards the servers' record of its writes. If a write has
+   * an unknown outcome, or if a {@linkplain KvFuture#requestId request ID} was obtained, the
+   * session is left to expire instead, so that another client can resolve the write.
    */
   @Override
   public void close() {

@@ -12,12 +12,16 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * A client of a Ratis KV cluster whose calls wait for their answers. Thread-safe: use one client
- * for the whole application, since it sends the calls of all threads together.
+ * A blocking client for a Ratis KV cluster. It is thread-safe. Share one client across the
+ * application, because it batches the calls of all threads.
  *
- * <p>Each call returns or throws at most a few hundredths of a second after its timeout. It throws
- * a {@link KvException} with the caller's stack, or, for a null or malformed argument, a {@link
- * NullPointerException} or {@link IllegalArgumentException}.
+ * <p>The client finds the leader and retries automatically until the call times out. The servers
+ * deduplicate retries, so each write is applied at most once. A call returns or throws within a few
+ * tens of milliseconds of its timeout, except for {@link #deleteRange} and scans, where the timeout
+ * applies to each step.
+ *
+ * <p>A failed call throws a {@link KvException} with the caller's stack trace. A null or malformed
+ * argument causes a {@link NullPointerException} or {@link IllegalArgumentException}.
  */
 public final class KvClient implements AutoCloseable {
   private final AsyncKvClient async;
@@ -28,95 +32,123 @@ public final class KvClient implements AutoCloseable {
     this.calls = async.calls().direct();
   }
 
-  /** Begins the configuration of a client. */
+  /** Returns a builder for a new client. */
   public static KvClientBuilder builder() {
     return new KvClientBuilder();
   }
 
-  /** Returns the asynchronous view of this client. Closing one closes both. */
+  /** Returns the asynchronous view of this client. Closing either closes both. */
   public AsyncKvClient async() {
     return async;
   }
 
   /**
-   * Returns a view of this client with another timeout for its calls. Closing one closes both.
+   * Returns a view of this client that uses a different call timeout. Closing either closes both.
    *
-   * @param timeout more than zero
+   * @param timeout must be positive
    */
   public KvClient withTimeout(Duration timeout) {
     return new KvClient(async.withTimeout(timeout));
   }
 
-  /** Reads a key. Sees every write that was acknowledged, to any client, before the call. */
+  /**
+   * Reads a key. The read is linearizable: it sees every write that was acknowledged to any client
+   * before the call.
+   */
   public GetResult get(byte[] key) {
     return calls.get(key).await();
   }
 
-  /** As {@link #get(byte[])}, with the key in UTF-8. */
+  /** Reads a UTF-8 key; see {@link #get(byte[])}. */
   public GetResult get(String key) {
     return get(Calls.utf8(key, "key"));
   }
 
-  /** As {@link AsyncKvClient#getAll(List)}. */
+  /**
+   * Reads several keys atomically. All their values are held in memory at the same time.
+   *
+   * @param keys at most 1,024 keys, which are encoded as UTF-8
+   * @return one result per key, in the same order
+   */
   public List<GetResult> getAll(List<String> keys) {
     return calls.getAll(Calls.utf8(keys)).await();
   }
 
-  /** As {@link AsyncKvClient#getAll(List)}. */
+  /** Reads several UTF-8 keys atomically; see {@link #getAll(List)}. */
   public List<GetResult> getAll(String... keys) {
     return getAll(List.of(keys));
   }
 
-  /** As {@link AsyncKvClient#getAll(List)}. */
+  /** Reads several binary keys atomically; see {@link #getAll(List)}. */
   public List<GetResult> getAll(byte[]... keys) {
     return calls.getAll(List.of(keys)).await();
   }
 
+  /** Reads a list of binary keys atomically; see {@link #getAll(List)}. */
+  public List<GetResult> getAllBinary(List<byte[]> keys) {
+    return calls.getAll(keys).await();
+  }
+
   /**
-   * Sets a key's value, if all conditions hold. Takes effect at most once, however often it has to
-   * be sent: also a conditional put never fails because of itself.
+   * Sets a key's value if all conditions hold, and removes any existing TTL or lease from the key.
+   * Retries are deduplicated, so a conditional put never conflicts with its own earlier attempt.
+   *
+   * @param key 1 to 4,096 bytes
+   * @param value at most 1 MiB
    */
   public PutResult put(byte[] key, byte[] value, If... conditions) {
     return calls.put(key, value, conditions).await();
   }
 
-  /** As {@link #put(byte[], byte[], If...)}, with key and value in UTF-8. */
+  /** Sets a UTF-8 key to a UTF-8 value; see {@link #put(byte[], byte[], If...)}. */
   public PutResult put(String key, String value, If... conditions) {
     return put(Calls.utf8(key, "key"), Calls.utf8(value, "value"), conditions);
   }
 
+  /** Sets a UTF-8 key to a binary value; see {@link #put(byte[], byte[], If...)}. */
+  public PutResult put(String key, byte[] value, If... conditions) {
+    return put(Calls.utf8(key, "key"), value, conditions);
+  }
+
   /**
-   * As {@link #put(byte[], byte[], If...)}, and says when the key is deleted by itself. A put
-   * without an expiry lets it stay for good.
+   * Sets a key's value and expiry atomically if all conditions hold; see {@link #put(byte[],
+   * byte[], If...)}.
    *
-   * @throws LeaseEndedException if the expiry is a lease that has ended
+   * @throws LeaseEndedException if the expiry is a lease that has expired or was closed
    */
   public PutResult put(byte[] key, byte[] value, Expiry expiry, If... conditions) {
     return calls.put(key, value, expiry, conditions).await();
   }
 
-  /** As {@link #put(byte[], byte[], Expiry, If...)}, with key and value in UTF-8. */
+  /** Sets a UTF-8 key to a UTF-8 value; see {@link #put(byte[], byte[], Expiry, If...)}. */
   public PutResult put(String key, String value, Expiry expiry, If... conditions) {
     return put(Calls.utf8(key, "key"), Calls.utf8(value, "value"), expiry, conditions);
   }
 
+  /** Sets a UTF-8 key to a binary value; see {@link #put(byte[], byte[], Expiry, If...)}. */
+  public PutResult put(String key, byte[] value, Expiry expiry, If... conditions) {
+    return put(Calls.utf8(key, "key"), value, expiry, conditions);
+  }
+
   /**
-   * Says when a key is deleted by itself, in place of what was said before. Changes neither its
-   * value nor its version.
+   * Sets a key's expiry, replacing any existing TTL or lease. The value and version don't change.
    *
    * @return whether the key exists
-   * @throws LeaseEndedException if the expiry is a lease that has ended
+   * @throws LeaseEndedException if the expiry is a lease that has expired or was closed
    */
   public boolean expire(byte[] key, Expiry expiry) {
     return calls.expire(key, expiry).await();
   }
 
-  /** As {@link #expire(byte[], Expiry)}, with the key in UTF-8. */
+  /** Sets the expiry of a UTF-8 key; see {@link #expire(byte[], Expiry)}. */
   public boolean expire(String key, Expiry expiry) {
     return expire(Calls.utf8(key, "key"), expiry);
   }
 
-  /** As {@link AsyncKvClient#lease}. */
+  /**
+   * Opens a lease and keeps it alive until the lease or the client is closed; see {@link
+   * AsyncKvClient#lease}.
+   */
   public Lease lease(Duration ttl) {
     KeptLease lease = new KeptLease(calls, ttl, System::nanoTime);
     lease.opened(lease.open(calls).await());
@@ -124,29 +156,39 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Appends bytes to a key's value, if all conditions hold; a key that doesn't exist counts as
-   * empty. Takes effect at most once, however often it has to be sent.
+   * Appends bytes to a key's value if all conditions hold. A missing key is treated as empty, and
+   * an existing key keeps its expiry. Retries never append twice.
+   *
+   * @throws LimitExceededException if the resulting value would exceed 1 MiB
    */
   public AppendResult append(byte[] key, byte[] value, If... conditions) {
     return calls.append(key, value, conditions).await();
   }
 
-  /** As {@link #append(byte[], byte[], If...)}, with key and value in UTF-8. */
+  /** Appends UTF-8 text to a UTF-8 key; see {@link #append(byte[], byte[], If...)}. */
   public AppendResult append(String key, String value, If... conditions) {
     return append(Calls.utf8(key, "key"), Calls.utf8(value, "value"), conditions);
   }
 
-  /** Deletes a key, if it exists and all conditions hold. */
+  /** Appends bytes to a UTF-8 key; see {@link #append(byte[], byte[], If...)}. */
+  public AppendResult append(String key, byte[] value, If... conditions) {
+    return append(Calls.utf8(key, "key"), value, conditions);
+  }
+
+  /** Deletes a key if it exists and all conditions hold. */
   public DeleteResult delete(byte[] key, If... conditions) {
     return calls.delete(key, conditions).await();
   }
 
-  /** As {@link #delete(byte[], If...)}, with the key in UTF-8. */
+  /** Deletes a UTF-8 key; see {@link #delete(byte[], If...)}. */
   public DeleteResult delete(String key, If... conditions) {
     return delete(Calls.utf8(key, "key"), conditions);
   }
 
-  /** As {@link AsyncKvClient#deleteRange}. */
+  /**
+   * Deletes all keys in a range and returns their number. This is not atomic for more than 10,000
+   * keys, and a failed call may have deleted some keys; see {@link AsyncKvClient#deleteRange}.
+   */
   public long deleteRange(KeyRange range) {
     Calls.PartDeleted part = calls.deleteRange(range).await();
     long deleted = part.keys();
@@ -157,31 +199,37 @@ public final class KvClient implements AutoCloseable {
     return deleted;
   }
 
-  /** As {@link AsyncKvClient#increment(byte[], long)}. */
+  /**
+   * Atomically adds {@code delta} to a key's value and returns the sum. The value is a signed
+   * 64-bit integer in decimal text, such as {@code -17}. A missing key is treated as 0.
+   *
+   * @throws RefusedException if the value is not such an integer, or if the sum would overflow
+   */
   public long increment(byte[] key, long delta) {
     return calls.increment(key, delta).await();
   }
 
-  /** As {@link #increment(byte[], long)}, with the key in UTF-8. */
+  /** Increments a UTF-8 key; see {@link #increment(byte[], long)}. */
   public long increment(String key, long delta) {
     return increment(Calls.utf8(key, "key"), delta);
   }
 
-  /** As {@link AsyncKvClient#commit}. */
+  /** Executes a transaction atomically; see {@link AsyncKvClient#commit}. */
   public TransactionResult commit(Transaction transaction) {
     return calls.commit(transaction).await();
   }
 
-  /** Lists all entries of a range, as {@link #scan(Scan)} does. */
+  /** Scans all entries of a range in key order; see {@link #scan(Scan)}. */
   public Stream<Entry> scan(KeyRange range) {
     return scan(Scan.of(range));
   }
 
   /**
-   * Lists entries as they all were at one point of the log, however many they are and however long
-   * the caller takes. Sees every write that was acknowledged, to any client, before the call.
+   * Streams entries from a consistent snapshot, regardless of the size of the range or the duration
+   * of the scan. The snapshot includes every write that was acknowledged to any client before the
+   * call.
    *
-   * <p>The entries come while they are read; few of them are in memory at a time. Close the stream:
+   * <p>Entries are fetched as the stream is consumed, so memory use is bounded. Close the stream:
    *
    * <pre>{@code
    * try (Stream<Entry> users = kv.scan(KeyRange.prefix("user/"))) {
@@ -189,10 +237,10 @@ public final class KvClient implements AutoCloseable {
    * }
    * }</pre>
    *
-   * <p>The timeout is for the first entries, and for each wait after that. While there is no entry
-   * yet, the client looks for another server if one fails. Afterwards, reading the stream throws an
-   * {@link UnavailableException}: a new scan would be of another point of the log. A server ends a
-   * scan whose caller reads nothing for long.
+   * <p>The timeout applies to the first entries and to each later wait. Until the first entry
+   * arrives, the client fails over to another server if necessary. After that, a server failure
+   * makes the stream throw {@link UnavailableException}, because a new scan would read a different
+   * snapshot. The server aborts a scan that is not consumed for a long time.
    */
   public Stream<Entry> scan(Scan scan) {
     ScanCall call = calls.scan(scan);
@@ -208,7 +256,7 @@ public final class KvClient implements AutoCloseable {
         .onClose(call::close);
   }
 
-  /** Counts the keys of a range at one point of the log, without their transfer. */
+  /** Counts the keys in a consistent snapshot of a range, without transferring them. */
   public long count(KeyRange range) {
     ScanCall call = calls.scan(Scan.of(range).countOnly());
     long count = 0;
@@ -218,28 +266,28 @@ public final class KvClient implements AutoCloseable {
     return count;
   }
 
-  /** As {@link AsyncKvClient#watch}. */
+  /** Delivers a range's current state and all later changes; see {@link AsyncKvClient#watch}. */
   public Watch watch(KeyRange range, WatchListener listener) {
     return async.watch(range, listener);
   }
 
-  /** As {@link AsyncKvClient#watchWithPrevious}. */
+  /** Watches a range and includes previous values; see {@link AsyncKvClient#watchWithPrevious}. */
   public Watch watchWithPrevious(KeyRange range, WatchListener listener) {
     return async.watchWithPrevious(range, listener);
   }
 
-  /** As {@link AsyncKvClient#watchChanges}. */
+  /** Watches a range without its initial state; see {@link AsyncKvClient#watchChanges}. */
   public Watch watchChanges(KeyRange range, String after, WatchListener listener) {
     return async.watchChanges(range, after, listener);
   }
 
   /**
-   * Returns a copy of a range in memory that keeps itself current. Close it. Waits until the first
-   * state is there, and throws after the timeout; afterwards it goes on for as long as it takes. A
-   * callback must not call this, since the mirror needs callbacks itself.
+   * Returns an in-memory copy of a range that is updated automatically until it is closed. Blocks
+   * until the initial state has loaded, and throws if that exceeds the timeout. After that, the
+   * mirror reconnects indefinitely. Don't call this from a callback, because the mirror itself
+   * needs the callback executor.
    *
-   * <p>Where nothing may wait, such as while an application starts, take {@link
-   * AsyncKvClient#mirror}.
+   * <p>To avoid blocking, for example during application startup, use {@link AsyncKvClient#mirror}.
    */
   public Mirror mirror(KeyRange range) {
     Mirror mirror = new Mirror(calls, range, calls.timeoutNanos());
@@ -248,15 +296,16 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * As {@link AsyncKvClient#resolve}.
+   * Determines whether a write with an unknown outcome was applied; see {@link
+   * AsyncKvClient#resolve}.
    *
-   * @throws KvException if there is no answer in time; the write's outcome is still unknown then
+   * @throws KvException if no response arrives in time; the write's outcome then remains unknown
    */
   public Resolution resolve(RequestId id) {
     return calls.resolve(id).await();
   }
 
-  /** As {@link AsyncKvClient#close}. */
+  /** Closes the client and its leases; see {@link AsyncKvClient#close}. */
   @Override
   public void close() {
     async.close();

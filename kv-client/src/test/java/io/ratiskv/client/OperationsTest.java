@@ -108,6 +108,43 @@ class OperationsTest {
     assertThat(result(async.getAll(List.of()))).isEmpty();
   }
 
+  @Test
+  void aListOfBinaryKeysIsReadInTheOrderOfTheCall() {
+    byte[] stored = {-1, 0};
+    byte[] missing = {-2, 0};
+    client.put(stored, new byte[] {'x'});
+    assertThat(client.getAllBinary(List.of(missing, stored)))
+        .extracting(GetResult::valueAsString)
+        .containsExactly("", "x");
+    assertThat(result(async.getAllBinary(List.of(stored, missing))))
+        .extracting(GetResult::found)
+        .containsExactly(true, false);
+  }
+
+  @Test
+  void aBinaryValueIsStoredUnchangedUnderATextKey() {
+    client.put("a", new byte[] {-1});
+    client.append("a", new byte[] {0});
+    result(async.append("a", new byte[] {-2}));
+    assertThat(client.put("a", new byte[] {1}, If.absent()).applied()).isFalse();
+    assertThat(result(async.put("a", new byte[] {1}, If.absent())).applied()).isFalse();
+    assertThat(client.append("a", new byte[] {1}, If.absent()).applied()).isFalse();
+    assertThat(result(async.append("a", new byte[] {1}, If.absent())).applied()).isFalse();
+    assertThat(client.get("a").value()).isEqualTo(new byte[] {-1, 0, -2});
+  }
+
+  @Test
+  void aBinaryValueUnderATextKeyCanHaveAnExpiry() {
+    byte[] value = {-1, 0};
+    Expiry hour = Expiry.after(Duration.ofHours(1));
+    client.put("a", value, hour);
+    result(async.put("b", value, hour));
+    for (GetResult found : client.getAll("a", "b")) {
+      assertThat(found.value()).isEqualTo(value);
+      assertThat(found.expiresAfter()).isPresent();
+    }
+  }
+
   /** Their values don't fit into one reply. */
   @Test
   void severalLargeValuesAreReadAtOnce() {
