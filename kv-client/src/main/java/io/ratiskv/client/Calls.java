@@ -6,6 +6,7 @@ import io.ratiskv.client.CallListener.End;
 import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.engine.BatchAnswer;
+import io.ratiskv.client.internal.engine.ClientThreads;
 import io.ratiskv.client.internal.engine.Engine;
 import io.ratiskv.client.internal.engine.Fate;
 import io.ratiskv.client.internal.engine.PendingCall;
@@ -73,6 +74,11 @@ final class Calls {
 
   Engine engine() {
     return engine;
+  }
+
+  /** Runs a task on the client's own threads, whatever the callback executor is. */
+  void inBackground(Runnable task) {
+    engine.execute((ClientThreads.Task) task::run);
   }
 
   long timeoutNanos() {

@@ -148,12 +148,12 @@ final class KeptLease implements Lease {
       }
       state = State.LOST;
     }
-    calls.engine().execute(() -> lost.complete(null));
+    calls.inBackground(() -> lost.complete(null));
   }
 
   @Override
   public void close() {
-    closeSoon().ifPresent(KvFuture::await);
+    closeSoon().ifPresent(KvFuture::awaitUninterruptibly);
   }
 
   /** As {@link #close}, without waiting. Returns the call; empty if there is nothing to close. */

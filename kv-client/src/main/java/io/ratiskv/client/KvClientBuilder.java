@@ -2,7 +2,7 @@ package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.client.internal.engine.Completions;
+import io.ratiskv.client.internal.engine.ClientThreads;
 import io.ratiskv.client.internal.engine.Engine;
 import io.ratiskv.client.internal.leader.ClientSettings;
 import io.ratiskv.client.internal.leader.Tuning;
@@ -28,7 +28,7 @@ public final class KvClientBuilder {
   private long closeTimeoutNanos = Duration.ofSeconds(5).toNanos();
   private int maxPendingOperations = 16_384;
   private long maxPendingBytes = 64L << 20;
-  private Executor callbackExecutor = Completions.defaultExecutor();
+  private @Nullable Executor callbackExecutor;
   private @Nullable CallListener callListener;
   private Supplier<Transport> transport = () -> new GrpcTransport(Channels.PLAIN);
   private Tuning tuning = Tuning.DEFAULT;
@@ -100,9 +100,12 @@ public final class KvClientBuilder {
   }
 
   /**
-   * Completes the futures, and so runs callbacks that have no executor of their own. Default: the
-   * common pool, which also takes the tasks that this executor rejects. Don't use an executor that
-   * runs tasks on the calling thread: a slow callback would delay all calls of the client.
+   * Sets the executor that completes futures and runs listeners. Default: daemon threads of the
+   * client, which also run the tasks that this executor rejects. Do not use an executor that runs
+   * tasks on the calling thread: a slow callback would delay all calls of the client.
+   *
+   * <p>Synchronous calls, leases and recipes do not depend on this executor, unless it leaves more
+   * than {@link #maxPendingBytes} of asynchronously read values undelivered.
    *
    * <p>Futures that are answered together are completed together, and calls that their callbacks
    * make are sent together afterwards. If a callback waits for such a call by {@code get} or {@code
@@ -141,9 +144,10 @@ public final class KvClientBuilder {
     if (endpoints.isEmpty()) {
       throw new IllegalStateException("endpoints() was not called, or with an empty list");
     }
+    Executor callbacks = callbackExecutor == null ? new ClientThreads() : callbackExecutor;
     ClientSettings settings =
         new ClientSettings(
-            endpoints, cluster, maxPendingOperations, maxPendingBytes, callbackExecutor, tuning);
+            endpoints, cluster, maxPendingOperations, maxPendingBytes, callbacks, tuning);
     Engine engine = new Engine(settings, transport.get());
     Calls calls = new Calls(engine, callListener, timeoutNanos, false);
     return new AsyncKvClient(calls, closeTimeoutNanos);

@@ -85,6 +85,15 @@ public final class KvFuture<T> extends CompletableFuture<T> {
     }
   }
 
+  /** Waits until the call ends, at its timeout at the latest. Preserves the interrupt status. */
+  void awaitUninterruptibly() {
+    try {
+      join();
+    } catch (CompletionException e) {
+      throw KvException.atCaller(requireNonNull(e.getCause()));
+    }
+  }
+
   /** Waits as the synchronous client does. An interrupt ends the wait, and the call. */
   T await() {
     try {

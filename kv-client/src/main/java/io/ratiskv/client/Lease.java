@@ -34,8 +34,9 @@ public sealed interface Lease extends Expiry, AutoCloseable permits KeptLease {
   Duration remaining();
 
   /**
-   * Completed on the {@link KvClientBuilder#callbackExecutor callback executor} when the lease is
-   * lost. If the lease or its client is closed before, it is cancelled, by the closing thread.
+   * Returns a future that completes when the lease is lost. It completes on a thread of the client,
+   * so a busy callback executor cannot delay it. If the lease or its client is closed first, the
+   * closing thread cancels the future.
    */
   CompletableFuture<Void> lost();
 

@@ -5,10 +5,12 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.protocol.v1.WatchRequest;
+import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -29,6 +31,7 @@ public final class Mirror implements AutoCloseable {
 
   private final KeyRange range;
   private final List<Runnable> actions = new CopyOnWriteArrayList<>();
+  private final Executor callbacks;
   private final long timeoutNanos;
   private final OpenWatch watch;
 
@@ -50,10 +53,29 @@ public final class Mirror implements AutoCloseable {
    */
   Mirror(Calls calls, KeyRange range, long firstNanos) {
     this.range = range;
+    this.callbacks = calls.engine()::execute;
     this.timeoutNanos = calls.timeoutNanos();
     this.watch =
         OpenWatch.begin(
-            calls.withTimeout(firstNanos), range, WatchRequest.newBuilder(), new Updater());
+            calls.withTimeout(firstNanos),
+            range,
+            WatchRequest.newBuilder(),
+            new Updater(),
+            this::update);
+  }
+
+  /**
+   * Without actions an update runs no application code, so it need not wait for the callback
+   * executor. The lock keeps an action from being added meanwhile.
+   */
+  private void update(Runnable task) {
+    synchronized (actions) {
+      if (actions.isEmpty()) {
+        task.run();
+        return;
+      }
+    }
+    callbacks.execute(task);
   }
 
   /** Waits for the first state. The mirror ends if there is none in time. */
@@ -127,6 +149,18 @@ public final class Mirror implements AutoCloseable {
     }
   }
 
+  /**
+   * Waits until {@link #version} is greater than {@code seen}. Unlike {@link #awaitVersion}, this
+   * sends no request. The version also advances every few seconds if other keys are written.
+   *
+   * @return false if the timeout elapsed first
+   * @throws KvInterruptedException if the thread is interrupted
+   */
+  public boolean awaitChange(long seen, Duration timeout) {
+    long nanos = Math.max(0, TimeUnit.NANOSECONDS.convert(timeout));
+    return await(() -> version > seen, nanos);
+  }
+
   private void awaitState() {
     if (!await(() -> version >= 0, timeoutNanos)) {
       throw late("no server has told the state of the range yet");
@@ -171,7 +205,9 @@ public final class Mirror implements AutoCloseable {
    * time; the mirror waits for them. If one throws, the mirror ends.
    */
   public void onChange(Runnable action) {
-    actions.add(requireNonNull(action, "action"));
+    synchronized (actions) {
+      actions.add(requireNonNull(action, "action"));
+    }
   }
 
   /** Ends it. */

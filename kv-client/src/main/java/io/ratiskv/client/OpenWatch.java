@@ -3,10 +3,11 @@ package io.ratiskv.client;
 import io.ratiskv.client.internal.stream.WatchCall;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
+import java.util.concurrent.Executor;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Tells a listener what a watch hears, on the callback executor. */
+/** Delivers the replies of a watch to its listener. */
 final class OpenWatch implements Watch {
   private static final Pattern POSITION = Pattern.compile("(\\d{1,18})-(\\d{1,18})");
 
@@ -33,10 +34,22 @@ final class OpenWatch implements Watch {
    */
   static OpenWatch begin(
       Calls calls, KeyRange range, WatchRequest.Builder request, WatchListener listener) {
+    Executor executor =
+        listener instanceof BackgroundWatchListener ? calls::inBackground : calls.engine()::execute;
+    return begin(calls, range, request, listener, executor);
+  }
+
+  /** Starts a watch whose listener runs on the given executor. */
+  static OpenWatch begin(
+      Calls calls,
+      KeyRange range,
+      WatchRequest.Builder request,
+      WatchListener listener,
+      Executor executor) {
     request.setFrom(range.from()).setEnd(range.end());
     WatchCall call = calls.engine().watch(request, calls.timeoutNanos());
     OpenWatch watch = new OpenWatch(listener, request.getWithPrevious(), call);
-    call.onChange(watch::deliver);
+    call.onChange(watch::deliver, executor);
     return watch;
   }
 

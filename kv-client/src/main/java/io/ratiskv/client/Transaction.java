@@ -52,6 +52,11 @@ public final class Transaction {
     return put(Calls.utf8(key, "key"), Calls.utf8(value, "value"));
   }
 
+  /** Sets a key's value. The key is encoded as UTF-8. */
+  public Transaction put(String key, byte[] value) {
+    return put(Calls.utf8(key, "key"), value);
+  }
+
   /**
    * Sets a key's value, and says when the key is deleted by itself. Counts as two operations, a put
    * and an expire, also in the positions of the {@link TransactionResult}.
@@ -64,6 +69,11 @@ public final class Transaction {
   /** As {@link #put(byte[], byte[], Expiry)}, with key and value in UTF-8. */
   public Transaction put(String key, String value, Expiry expiry) {
     return put(Calls.utf8(key, "key"), Calls.utf8(value, "value"), expiry);
+  }
+
+  /** Sets a key's value and expiry. The key is encoded as UTF-8. */
+  public Transaction put(String key, byte[] value, Expiry expiry) {
+    return put(Calls.utf8(key, "key"), value, expiry);
   }
 
   /** Says when a key is deleted by itself, as {@link KvClient#expire(byte[], Expiry)} does. */
@@ -84,6 +94,11 @@ public final class Transaction {
   /** As {@link #append(byte[], byte[])}, with key and value in UTF-8. */
   public Transaction append(String key, String value) {
     return append(Calls.utf8(key, "key"), Calls.utf8(value, "value"));
+  }
+
+  /** Appends bytes to a key's value. The key is encoded as UTF-8. */
+  public Transaction append(String key, byte[] value) {
+    return append(Calls.utf8(key, "key"), value);
   }
 
   /** Deletes a key if it exists. */

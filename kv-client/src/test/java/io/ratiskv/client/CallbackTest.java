@@ -7,16 +7,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.internal.leader.Tuning;
+import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Batch;
+import io.ratiskv.protocol.v1.ReadReply;
+import io.ratiskv.protocol.v1.ReadResult;
+import io.ratiskv.protocol.v1.ServerMessage;
 import java.time.Duration;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -95,28 +101,31 @@ class CallbackTest {
   }
 
   @Test
-  void aMessageIsConsumedWhenItsCallsAreDelivered() {
-    CountDownLatch go = new CountDownLatch(1);
-    ExecutorService pool = Executors.newSingleThreadExecutor();
-    pool.execute(
-        () -> {
-          try {
-            go.await();
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
-    try (AsyncKvClient client = Harness.scripted(transport).callbackExecutor(pool).buildAsync()) {
+  void aStalledExecutorHoldsUpTheConnectionOnlyWhenTooManyValuesWaitForIt() {
+    Queue<Runnable> stalled = new ConcurrentLinkedQueue<>();
+    try (AsyncKvClient client =
+        Harness.scripted(transport)
+            .callbackExecutor(stalled::add)
+            .maxPendingBytes(Limits.MAX_BATCH_BYTES)
+            .buildAsync()) {
       CompletableFuture<PutResult> put = client.put("k", "a");
       ScriptedTransport.Session stream = transport.welcome();
       stream.open(9);
       stream.say(applied(stream.takeBatch(), 10));
-      assertThat(stream.unconsumed()).isEqualTo(1);
-      go.countDown();
-      result(put);
+      ReadResult large =
+          ReadResult.newBuilder()
+              .setFound(true)
+              .setValue(ByteString.copyFrom(new byte[1 << 20]))
+              .build();
+      for (int held = 0; held < 2; held++) {
+        var unused = client.get("k");
+        ReadReply.Builder reply = ReadReply.newBuilder().setId(stream.takeRead().getId());
+        stream.say(ServerMessage.newBuilder().setRead(reply.addResults(large)).build());
+        assertThat(stream.unconsumed()).isEqualTo(held);
+      }
+      stalled.forEach(Runnable::run);
+      assertThat(put).isCompleted();
       assertThat(stream.unconsumed()).isZero();
-    } finally {
-      pool.shutdownNow();
     }
   }
 

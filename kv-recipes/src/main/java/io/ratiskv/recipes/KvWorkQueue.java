@@ -2,6 +2,7 @@ package io.ratiskv.recipes;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.client.BackgroundWatchListener;
 import io.ratiskv.client.Change;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.If;
@@ -14,7 +15,6 @@ import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
 import io.ratiskv.client.Watch;
-import io.ratiskv.client.WatchListener;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -232,7 +232,7 @@ public final class KvWorkQueue {
   }
 
   /** Says when there may be a free job. */
-  private static final class News implements WatchListener {
+  private static final class News implements BackgroundWatchListener {
     private final Semaphore news = new Semaphore(0);
     private volatile boolean hasBegun;
     private volatile @Nullable KvException end;

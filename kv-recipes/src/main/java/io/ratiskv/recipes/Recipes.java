@@ -10,7 +10,6 @@ import io.ratiskv.client.Mirror;
 import io.ratiskv.client.UnavailableException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -60,16 +59,14 @@ final class Recipes {
       KvClient kv, KeyRange range, Function<List<Entry>, @Nullable T> test, long deadline)
       throws InterruptedException {
     try (Mirror mirror = kv.async().mirror(range)) {
-      Semaphore changes = new Semaphore(0);
-      mirror.onChange(changes::release);
       while (true) {
-        changes.drainPermits();
+        long seen = mirror.version();
         T answer = test.apply(mirror.entries());
         long left = deadline - System.nanoTime();
         if (answer != null || left <= 0) {
           return answer;
         }
-        boolean unused = changes.tryAcquire(Math.min(left, LOOK_NANOS), TimeUnit.NANOSECONDS);
+        boolean unused = mirror.awaitChange(seen, Duration.ofNanos(Math.min(left, LOOK_NANOS)));
       }
     } catch (KvInterruptedException e) {
       throw interrupted(e);

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -33,6 +32,10 @@ public final class Completions {
 
   private final AtomicLong bytes = new AtomicLong();
   private final Executor executor;
+  private final ClientThreads threads;
+
+  /** Bytes of values that were read and wait for the callback executor. */
+  private final AtomicLong undeliveredBytes = new AtomicLong();
 
   /** Run after callbacks, to send the calls that they made. */
   private final Runnable delivered;
@@ -57,6 +60,7 @@ public final class Completions {
     this.maxOperations = maxOperations;
     this.maxBytes = maxBytes;
     this.executor = executor;
+    this.threads = executor instanceof ClientThreads own ? own : new ClientThreads();
     this.delivered = delivered;
   }
 
@@ -140,9 +144,11 @@ public final class Completions {
   /**
    * Tells the callers. Called without the lock.
    *
-   * @param allTaken run once some thread is telling each of them
+   * @param consumed lets the connection receive another message. It normally runs immediately, so
+   *     that a busy callback executor delays neither synchronous calls nor lease renewals. Only if
+   *     more than the limit of pending bytes is undelivered does it wait for the executor
    */
-  void deliver(List<PendingCall<?>> calls, Runnable allTaken) {
+  void deliver(List<PendingCall<?>> calls, Runnable consumed) {
     List<PendingCall<?>> indirect = new ArrayList<>();
     for (PendingCall<?> call : calls) {
       if (call.isDirect()) {
@@ -152,12 +158,31 @@ public final class Completions {
       }
     }
     if (indirect.isEmpty()) {
-      allTaken.run();
+      consumed.run();
       return;
     }
-    Delivery delivery = new Delivery(indirect, allTaken);
+    long size = indirect.stream().mapToLong(Completions::valueBytes).sum();
+    boolean isFull = undeliveredBytes.addAndGet(size) > maxBytes && size > 0;
+    if (!isFull) {
+      consumed.run();
+    }
+    Delivery delivery =
+        new Delivery(
+            indirect,
+            () -> {
+              undeliveredBytes.addAndGet(-size);
+              if (isFull) {
+                consumed.run();
+              }
+            });
     deliveries.add(delivery);
     execute(delivery);
+  }
+
+  private static long valueBytes(PendingCall<?> call) {
+    return call instanceof PendingRead read && read.failure() == null
+        ? read.answer().stream().mapToLong(result -> result.getValue().size()).sum()
+        : 0;
   }
 
   private void tell(PendingCall<?> call) {
@@ -165,13 +190,15 @@ public final class Completions {
     call.end();
   }
 
-  /** Runs a task on the callback executor, or on the default one if that rejects it. */
+  /**
+   * Runs a task on the callback executor; on the client's threads if it needs them or is rejected.
+   */
   void execute(Runnable task) {
     try {
-      executor.execute(task);
+      (task instanceof ClientThreads.Task ? threads : executor).execute(task);
     } catch (RuntimeException e) {
       // The user's executor was shut down or is full; the futures must complete anyway.
-      defaultExecutor().execute(task);
+      threads.execute(task);
     }
   }
 
@@ -183,16 +210,7 @@ public final class Completions {
   void finish() {
     long end = System.nanoTime() + FINISH_NANOS;
     deliveries.forEach(delivery -> delivery.finish(end));
-  }
-
-  /**
-   * The common pool: its threads are daemons, and it adds threads while callbacks block on futures.
-   * If it was configured without threads, each task gets a thread of its own.
-   */
-  public static Executor defaultExecutor() {
-    return ForkJoinPool.getCommonPoolParallelism() > 0
-        ? ForkJoinPool.commonPool()
-        : task -> new Thread(task, "ratiskv-client-callback").start();
+    threads.close(end);
   }
 
   /** Tells the callers of some calls. Several threads may run it: they share the calls. */

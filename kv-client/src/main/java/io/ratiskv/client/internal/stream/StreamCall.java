@@ -36,6 +36,8 @@ public abstract class StreamCall<A extends MessageLite> {
   final LeaderConnection leader;
   private final Executor executor;
   private final long quietNanos;
+
+  /** Submits the task of {@link #onChange}. */
   private volatile @Nullable Runnable task;
 
   /** Changes that the task hasn't seen. The thread that raises it from 0 runs the task. */
@@ -122,7 +124,12 @@ public abstract class StreamCall<A extends MessageLite> {
    * twice at a time.
    */
   public final void onChange(Runnable next) {
-    task = next;
+    onChange(next, executor);
+  }
+
+  /** As {@link #onChange(Runnable)}, on another executor. */
+  public final void onChange(Runnable next, Executor on) {
+    task = () -> on.execute(() -> handleChanges(next));
     changed();
   }
 
@@ -130,7 +137,7 @@ public abstract class StreamCall<A extends MessageLite> {
   public final void changed() {
     Runnable next = task;
     if (next != null && changes.getAndIncrement() == 0) {
-      executor.execute(() -> handleChanges(next));
+      next.run();
     }
   }
 
