@@ -9,6 +9,7 @@ import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServerIdentity;
 import io.ratiskv.service.monitor.HttpData;
 import io.ratiskv.service.monitor.MonitoringServer;
+import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.raft.RatisServer;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.storage.DataFolder;
@@ -199,6 +200,11 @@ public final class KvServer implements AutoCloseable {
    */
   public Optional<String> transferLeadership() {
     return service.transferLeadership();
+  }
+
+  /** Returns the source of this server's status, readiness and metrics. */
+  public StatusReport status() {
+    return service.status();
   }
 
   /** What {@code /metrics} shows, for others in this process to add theirs. */

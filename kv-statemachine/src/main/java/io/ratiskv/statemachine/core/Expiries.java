@@ -23,11 +23,12 @@ final class Expiries {
   /** Of the keys without a lease. */
   private final NavigableSet<Expiry> ofKeys = new TreeSet<>();
 
-  /** Written only by the writing thread, as are the next two. */
+  /** Written only by the writing thread, as are the next three. */
   private volatile ClusterTime time = ClusterTime.START;
 
   private volatile long nextMillis = Long.MAX_VALUE;
   private volatile long keys;
+  private volatile long bytes;
 
   ClusterTime time() {
     return time;
@@ -63,12 +64,16 @@ final class Expiries {
     return isLeaseFirst ? lease : key;
   }
 
-  /** The time at which a value is deleted; {@link Long#MAX_VALUE} if it isn't. */
+  /**
+   * Returns the time at which a value is deleted: {@link Long#MAX_VALUE} if it never expires, 0 if
+   * its lease has ended. Thread-safe.
+   */
   long deadlineMillis(@Nullable Expiry ofValue) {
     if (ofValue == null) {
       return Long.MAX_VALUE;
     }
-    return ofValue.lease() == 0 ? ofValue.deadlineMillis() : open(ofValue).deadlineMillis();
+    Lease lease = leases.get(ofValue.lease());
+    return lease == null ? ofValue.deadlineMillis() : lease.deadlineMillis();
   }
 
   /** An open lease; null if there is none. */
@@ -118,10 +123,12 @@ final class Expiries {
     if (before != null) {
       setOf(before).remove(before);
       keys = keys - 1;
+      bytes = bytes - KvState.expiryBytes(before.key().length());
     }
     if (after != null) {
       setOf(after).add(after);
       keys = keys + 1;
+      bytes = bytes + KvState.expiryBytes(after.key().length());
     }
     findNext();
   }
@@ -146,5 +153,10 @@ final class Expiries {
   /** How many keys expire, by themselves or with a lease. */
   long keys() {
     return keys;
+  }
+
+  /** Returns the estimated heap usage of the index entries of all expiring keys, in bytes. */
+  long bytes() {
+    return bytes;
   }
 }

@@ -24,13 +24,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Threads</h2>
  *
- * One thread applies entries, calls {@link #get}, {@link #expiryMillis} and {@link #walk}, and
- * takes snapshots. Any thread may call the other methods. While an entry is being applied, they may
- * already include some of its commands.
+ * One thread applies entries, calls {@link #get} and {@link #walk}, and takes snapshots. Any thread
+ * may call the other methods. While an entry is being applied, they may already include some of its
+ * commands.
  */
 public final class KvState {
   /** What the store adds to each key, on average. */
   public static final long KEY_OVERHEAD_BYTES = 100;
+
+  /** The index entry of an expiring key, without its copy of the key. */
+  private static final long EXPIRY_OVERHEAD_BYTES = 110;
 
   private final long clusterEpoch;
   private final Store store;
@@ -214,7 +217,10 @@ public final class KvState {
     return store.expiries().nextMillis();
   }
 
-  /** The cluster's time at which a present value is deleted; {@link Long#MAX_VALUE} if it isn't. */
+  /**
+   * Returns the cluster time at which a value is deleted: {@link Long#MAX_VALUE} if it never
+   * expires, 0 if it comes from a {@link #walk} and its lease has ended since.
+   */
   public long expiryMillis(Value value) {
     return store.expiries().deadlineMillis(value.expiry());
   }
@@ -304,9 +310,22 @@ public final class KvState {
     return store.bytes();
   }
 
-  /** Bytes that the data takes: keys, values, and what the store adds to each key. */
+  /** Returns the estimated heap usage of the keys, values and expiries, in bytes. */
   public long dataBytes() {
-    return store.bytes() + KEY_OVERHEAD_BYTES * store.keys();
+    return store.bytes() + KEY_OVERHEAD_BYTES * store.keys() + store.expiries().bytes();
+  }
+
+  /** Returns what a TTL or a lease adds to {@link #dataBytes} for a key of this length. */
+  public static long expiryBytes(int keyLength) {
+    return EXPIRY_OVERHEAD_BYTES + keyLength;
+  }
+
+  /**
+   * Returns the total size of the entries that were overwritten or deleted since this object was
+   * created, in bytes. Its growth since a {@link #walk} started bounds what that walk retains.
+   */
+  public long replacedBytes() {
+    return store.replacedBytes();
   }
 
   public int sessions() {

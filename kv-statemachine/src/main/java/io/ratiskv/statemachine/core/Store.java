@@ -20,10 +20,11 @@ final class Store {
   /** What the transaction under way has changed; null if there is none. */
   private @Nullable List<Change> changes;
 
-  /** Of keys and values. Written only by the writing thread, as is the next. */
+  /** Of keys and values. Written only by the writing thread, as are the next two. */
   private volatile long bytes;
 
   private volatile long keys;
+  private volatile long replacedBytes;
 
   /**
    * A change of one key. Null stands for no value.
@@ -137,6 +138,10 @@ final class Store {
       keys = keys + (now == null ? -1 : 1);
     }
     bytes = bytes + size(key, now) - size(key, old);
+    if (old != null) {
+      int unshared = now != null && now.isAppended() ? 0 : old.length();
+      replacedBytes = replacedBytes + KvState.KEY_OVERHEAD_BYTES + key.length() + unshared;
+    }
     expiries.changed(now, old);
     return old;
   }
@@ -199,5 +204,9 @@ final class Store {
 
   long bytes() {
     return bytes;
+  }
+
+  long replacedBytes() {
+    return replacedBytes;
   }
 }

@@ -13,10 +13,14 @@ import org.jspecify.annotations.Nullable;
  * object for each key, so its size matters: a value without appends is this object and one array.
  * Only a value that expires needs a larger object.
  *
- * <p>The bytes are in chunks. An append copies only the appended bytes: it fills the last chunk,
- * and adds a new one for the rest. Earlier values share the chunk but not the new bytes, because
- * each value knows its own length. New chunks grow with the value, up to {@value #MAX_GROWTH_BYTES}
- * bytes, which limits both their number and the unused room.
+ * <p>Large values and appended values are stored in chunks of at most {@value #MAX_CHUNK_BYTES}
+ * bytes. G1 rounds an array of half a region or more up to whole regions, which would double the
+ * heap usage of a 512 KiB value.
+ *
+ * <p>An append to a short value copies it. Any other append copies only the appended bytes: it
+ * fills the last chunk and adds new chunks for the rest. Earlier values share the chunk but not the
+ * new bytes, because each value knows its own length. A new chunk reserves at most an eighth of the
+ * value's length for later appends.
  *
  * <p>Only the newest value of a key may be appended to, by the one writing thread of {@link Store}.
  * Any thread may read a value that was safely published to it.
@@ -25,8 +29,12 @@ public class Value extends RadixTree.Branch {
   /** The length of "-9223372036854775808". */
   static final int MAX_NUMBER_LENGTH = 20;
 
-  private static final int MAX_GROWTH_BYTES = 64 << 10;
-  private static final int MIN_GROWTH_BYTES = 32;
+  private static final int MAX_CHUNK_BYTES = 32 << 10;
+
+  /** Up to this length an append copies the value, because chunks would cost more memory. */
+  private static final int MAX_COPIED_BYTES = 1 << 10;
+
+  private static final int GROWTH_DIVISOR = 8;
   private static final byte[][] NO_CHUNKS = new byte[0][];
 
   private final long version;
@@ -36,14 +44,15 @@ public class Value extends RadixTree.Branch {
   private final @Nullable Chunks chunks;
 
   /**
-   * Describes the chunks of a value that was appended to.
+   * Describes the chunks of a value.
    *
    * @param full all chunks before the last
    * @param lastUsed how many bytes of the last chunk belong to the value
    * @param length of the whole value
+   * @param isAppended whether the chunks are shared with the preceding value of the key
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Chunks(byte[][] full, int lastUsed, int length) {}
+  private record Chunks(byte[][] full, int lastUsed, int length, boolean isAppended) {}
 
   /** A value that is deleted by itself. */
   private static final class Expiring extends Value {
@@ -69,7 +78,24 @@ public class Value extends RadixTree.Branch {
 
   /** Creates a value that is not in a tree yet. */
   static Value of(Bytes bytes, long version) {
-    return new Value(version, Bytes.NONE, bytes.array(), null);
+    byte[] all = bytes.array();
+    if (all.length <= MAX_CHUNK_BYTES) {
+      return new Value(version, Bytes.NONE, all, null);
+    }
+    byte[][] full = withFullChunks(NO_CHUNKS, all, 0);
+    byte[] last = Arrays.copyOfRange(all, full.length * MAX_CHUNK_BYTES, all.length);
+    return new Value(version, Bytes.NONE, last, new Chunks(full, last.length, all.length, false));
+  }
+
+  /** Adds full chunks of {@code bytes} from {@code offset} on, leaving at least one byte over. */
+  private static byte[][] withFullChunks(byte[][] chunks, byte[] bytes, int offset) {
+    int added = (bytes.length - offset - 1) / MAX_CHUNK_BYTES;
+    byte[][] all = added == 0 ? chunks : Arrays.copyOf(chunks, chunks.length + added);
+    for (int i = 0; i < added; i++) {
+      int start = offset + i * MAX_CHUNK_BYTES;
+      all[chunks.length + i] = Arrays.copyOfRange(bytes, start, start + MAX_CHUNK_BYTES);
+    }
+    return all;
   }
 
   private static Value create(
@@ -94,23 +120,28 @@ public class Value extends RadixTree.Branch {
     Chunks old = chunks();
     byte[] from = tail.array();
     int length = old.length + from.length;
+    if (length <= MAX_COPIED_BYTES) {
+      byte[] copy = Arrays.copyOf(last, length);
+      System.arraycopy(from, 0, copy, old.length, from.length);
+      return create(newVersion, shared, copy, null, expiry());
+    }
     int fits = Math.min(last.length - old.lastUsed, from.length);
     System.arraycopy(from, 0, last, old.lastUsed, fits);
-    int left = from.length - fits;
-    if (left == 0) {
-      Chunks same = new Chunks(old.full, old.lastUsed + fits, length);
+    if (fits == from.length) {
+      Chunks same = new Chunks(old.full, old.lastUsed + fits, length, true);
       return create(newVersion, shared, last, same, expiry());
     }
-    int growth = Math.min(MAX_GROWTH_BYTES, Math.max(MIN_GROWTH_BYTES, old.length));
-    byte[] chunk = new byte[Math.max(left, growth)];
-    System.arraycopy(from, fits, chunk, 0, left);
-    byte[][] full = Arrays.copyOf(old.full, old.full.length + 1);
-    full[old.full.length] = last;
-    return create(newVersion, shared, chunk, new Chunks(full, left, length), expiry());
+    byte[][] filled = Arrays.copyOf(old.full, old.full.length + 1);
+    filled[old.full.length] = last;
+    byte[][] full = withFullChunks(filled, from, fits);
+    int left = from.length - fits - (full.length - filled.length) * MAX_CHUNK_BYTES;
+    byte[] chunk = new byte[Math.max(left, Math.min(MAX_CHUNK_BYTES, length / GROWTH_DIVISOR))];
+    System.arraycopy(from, from.length - left, chunk, 0, left);
+    return create(newVersion, shared, chunk, new Chunks(full, left, length, true), expiry());
   }
 
   private Chunks chunks() {
-    return chunks == null ? new Chunks(NO_CHUNKS, last.length, last.length) : chunks;
+    return chunks == null ? new Chunks(NO_CHUNKS, last.length, last.length, false) : chunks;
   }
 
   /** The version of the operation that wrote the value. */
@@ -125,7 +156,17 @@ public class Value extends RadixTree.Branch {
 
   /** Whether it shares its bytes with the values that it was appended to. */
   boolean isAppended() {
-    return chunks != null;
+    return chunks != null && chunks.isAppended;
+  }
+
+  /** Returns whether the key has a TTL or belongs to a lease. */
+  public boolean expires() {
+    return expiry() != null;
+  }
+
+  /** Returns the total size of the arrays that hold the bytes, including unused capacity. */
+  int capacity() {
+    return last.length + length() - chunks().lastUsed;
   }
 
   /** When it is deleted by itself; null if it isn't. */

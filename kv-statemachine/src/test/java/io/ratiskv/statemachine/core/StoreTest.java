@@ -140,4 +140,19 @@ class StoreTest {
     }
     return hex.toString();
   }
+
+  @Test
+  void theExpiryOfAKeyCountsUntilItIsRemovedOrRolledBack() {
+    Bytes key = Bytes.utf8("key");
+    put("key", "v", 1);
+    store.expire(key, new Expiry(10, 0, key));
+    store.expire(key, new Expiry(20, 0, key));
+    assertThat(store.expiries().bytes()).isEqualTo(KvState.expiryBytes(3));
+
+    store.begin();
+    store.delete(key, 2);
+    assertThat(store.expiries().bytes()).isZero();
+    store.rollBack();
+    assertThat(store.expiries().bytes()).isEqualTo(KvState.expiryBytes(3));
+  }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ValueTest {
   private static final int[] LENGTHS = {
-    0, 1, 31, 32, 33, 63, 64, 65, 1000, 65_535, 65_536, 65_537, 200_000
+    0, 1, 128, 1023, 1024, 1025, 32_767, 32_768, 32_769, 65_536, 65_537, 200_000
   };
 
   @Test
@@ -95,6 +95,28 @@ class ValueTest {
             });
     assertThat(newest.get(0).length()).isEqualTo(1 << 20);
     assertThat(allocated).isLessThan((1 << 20) + (64 << 10) + 2_048 * 64);
+  }
+
+  @Test
+  void anAppendedValueReservesAtMostAnEighthOfItsLength() {
+    for (int length : LENGTHS) {
+      Value value = Value.of(bytes(new byte[length]), 1);
+      for (int i = 0; i < 300; i++) {
+        value = value.append(bytes(new byte[1 + i % 7]), 2);
+        assertThat(value.capacity()).isBetween(value.length(), value.length() * 9 / 8);
+      }
+    }
+  }
+
+  @Test
+  void aLargeValueHasNoArrayThatTheGarbageCollectorRoundsUp() {
+    Value put = Value.of(bytes(counting(1 << 20)), 1);
+    Value appended = Value.of(bytes(), 1).append(bytes(counting(1 << 20)), 2);
+    for (Value value : List.of(put, appended)) {
+      assertThat(value.toByteString().asReadOnlyByteBufferList())
+          .allMatch(chunk -> chunk.capacity() <= 32 << 10);
+    }
+    assertThat(put.isAppended()).as("the history must count a put in full").isFalse();
   }
 
   @Test
