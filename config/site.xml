@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The site that "mvn site" makes of README.md, docs and the Javadoc. -->
+<!-- The site that "mvn site" builds from README.md, docs and the Javadoc. -->
 <site xmlns="http://maven.apache.org/SITE/2.0.0"
       xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
       xsi:schemaLocation="http://maven.apache.org/SITE/2.0.0 https://maven.apache.org/xsd/site-2.0.0.xsd"
@@ -11,25 +11,33 @@
     <version>2.1.0</version>
   </skin>
   <body>
-    <menu name="Use it">
-      <item name="Start" href="index.html"/>
+    <menu name="Using">
+      <item name="Overview" href="index.html"/>
       <item name="Quickstart" href="docs/quickstart.html"/>
       <item name="Java client" href="docs/client.html"/>
       <item name="API reference" href="apidocs/index.html"/>
-      <item name="Members in your application" href="docs/embedded.html"/>
+      <item name="Embedded members" href="docs/embedded.html"/>
       <item name="Spring Boot" href="docs/spring.html"/>
-      <item name="Locks and leaders" href="docs/recipes.html"/>
-      <item name="Clients of Redis" href="docs/redis.html"/>
-      <item name="HTTP" href="docs/http.html"/>
+      <item name="Recipes" href="docs/recipes.html"/>
+      <item name="Redis compatibility" href="docs/redis.html"/>
+      <item name="HTTP API" href="docs/http.html"/>
       <item name="Guarantees" href="docs/guarantees.html"/>
-      <item name="What stays" href="docs/compatibility.html"/>
+      <item name="Compatibility" href="docs/compatibility.html"/>
     </menu>
-    <menu name="Run it">
+    <menu name="Operating">
       <item name="Operations" href="docs/operations.html"/>
       <item name="Containers and Kubernetes" href="docs/kubernetes.html"/>
       <item name="Monitoring" href="docs/monitoring.html"/>
       <item name="Security" href="docs/security.html"/>
       <item name="Performance" href="docs/performance.html"/>
+    </menu>
+    <menu name="Developing">
+      <item name="Contributing" href="CONTRIBUTING.html"/>
+      <item name="Architecture" href="docs/architecture.html"/>
+      <item name="Design decisions" href="docs/design-decisions.html"/>
+      <item name="Formats" href="docs/formats.html"/>
+      <item name="Ratis notes" href="docs/ratis-notes.html"/>
+      <item name="Changelog" href="CHANGELOG.html"/>
     </menu>
   </body>
 </site>
