@@ -1,8 +1,8 @@
 package io.ratiskv.client;
 
 /**
- * The servers don't know the client, or their rules forbid what it asked for. If they forbid a key,
- * only calls with this key fail.
+ * The servers don't recognize the client, or the access rules forbid the call. If access to one key
+ * is denied, only calls that use that key fail.
  */
 public final class AccessDeniedException extends KvException {
   private static final long serialVersionUID = 1;

@@ -1,12 +1,12 @@
 package io.ratiskv.client;
 
 /**
- * The answer to an append.
+ * The result of an append.
  *
- * @param applied false if a condition didn't hold
- * @param version the key's version now: that of this append if it was applied, else that of the
- *     write before; 0 if there is no such key
- * @param length the length in bytes of the key's value right after this append; 0 if it wasn't
+ * @param applied false if a condition failed
+ * @param version the version of this append if it was applied, otherwise the key's current version;
+ *     0 if the key does not exist
+ * @param length the length of the value in bytes immediately after this append; 0 if it was not
  *     applied
  */
 public record AppendResult(boolean applied, long version, int length) {}

@@ -1,49 +1,51 @@
 package io.ratiskv.client;
 
 /**
- * Is told of each call of a client when it ends, for metrics; not of scans and counts.
+ * Is notified when a call completes, typically to record metrics. Scans and counts are not
+ * reported.
  *
- * <p>Several threads call it at once, each before it completes the call's future. So it must be
- * quick, and must not call the client. Exceptions are logged and don't affect the call.
+ * <p>The listener is invoked concurrently from several threads, before the call's future completes.
+ * It must return quickly and must not call the client. Exceptions that it throws are logged and
+ * don't affect the call.
  */
 @FunctionalInterface
 public interface CallListener {
-  /** What was called. */
+  /** The type of call. */
   enum Kind {
     PUT,
     APPEND,
     DELETE,
-    /** A deletion of many keys is several calls, of at most 10,000 keys each. */
+    /** A large range deletion is reported as several calls of at most 10,000 keys each. */
     DELETE_RANGE,
     INCREMENT,
     TRANSACTION,
     GET,
-    /** A get of several keys. */
+    /** A read of several keys. */
     GET_ALL,
     RESOLVE,
     EXPIRE,
     OPEN_LEASE,
-    /** The client itself makes it, every third of a lease's time to live. */
+    /** An automatic lease renewal, sent three times per TTL. */
     RENEW_LEASE,
     CLOSE_LEASE
   }
 
-  /** How it ended. */
+  /** How a call completed. */
   enum End {
-    /** With an answer. */
+    /** The call returned a result. */
     DONE,
-    /** With an exception; it did not take effect and never will. */
+    /** The call failed; it was not applied and never will be. */
     NOT_APPLIED,
-    /** With an exception; it may have taken effect, or may still do so. */
+    /** The call failed; it may have been applied, or may be applied later. */
     UNKNOWN,
-    /** Its caller cancelled it. */
+    /** The caller cancelled the call. */
     CANCELLED
   }
 
   /**
-   * A call has ended.
+   * Called when a call completes.
    *
-   * @param nanos how long it took, in nanoseconds
+   * @param nanos the duration of the call in nanoseconds
    */
   void ended(Kind kind, End end, long nanos);
 }

@@ -3,7 +3,7 @@ package io.ratiskv.client;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
-/** A write to a key, as a watch tells of it. Immutable. */
+/** A change to one key, as reported by a watch. Immutable. */
 public final class Change {
   private final Entry entry;
   private final boolean deleted;
@@ -28,44 +28,49 @@ public final class Change {
     return entry;
   }
 
-  /** A copy of the key. */
+  /** Returns a copy of the key. */
   public byte[] key() {
     return entry.key();
   }
 
-  /** The key as UTF-8, with U+FFFD for malformed bytes. */
+  /** Returns the key decoded as UTF-8, with U+FFFD replacing malformed bytes. */
   public String keyAsString() {
     return entry.keyAsString();
   }
 
-  /** Whether the key was deleted. */
+  /** Returns whether the key was deleted. */
   public boolean deleted() {
     return deleted;
   }
 
-  /** A copy of the new value; empty if the key was deleted. */
+  /** Returns a copy of the new value; empty if the key was deleted. */
   public byte[] value() {
     return entry.value();
   }
 
-  /** The new value as UTF-8, with U+FFFD for malformed bytes; empty if the key was deleted. */
+  /**
+   * Returns the new value decoded as UTF-8, with U+FFFD replacing malformed bytes; empty if the key
+   * was deleted.
+   */
   public String valueAsString() {
     return entry.valueAsString();
   }
 
-  /** The version of the write. All changes of one transaction have the same. */
+  /** Returns the version of the write. All changes in a transaction share one version. */
   public long version() {
     return entry.version();
   }
 
   /**
-   * What the key was before; not {@code found} if it didn't exist.
+   * Returns the key's state before this change; {@code found()} is false if it did not exist.
    *
-   * @throws IllegalStateException if the watch was not begun by {@link KvClient#watchWithPrevious}
+   * @throws IllegalStateException if the watch was not started with {@link
+   *     KvClient#watchWithPrevious}
    */
   public GetResult previous() {
     if (previous == null) {
-      throw new IllegalStateException("only a watch with previous values knows them");
+      throw new IllegalStateException(
+          "previous values are available only from a watch started with watchWithPrevious");
     }
     return previous;
   }

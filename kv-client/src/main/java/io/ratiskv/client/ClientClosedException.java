@@ -1,6 +1,6 @@
 package io.ratiskv.client;
 
-/** The client was closed before the call was answered, or before it was made. */
+/** The client was closed before the call started or before it completed. */
 public final class ClientClosedException extends KvException {
   private static final long serialVersionUID = 1;
 

@@ -3,18 +3,18 @@ package io.ratiskv.client;
 import java.util.List;
 
 /**
- * The servers of a cluster.
+ * The membership of a cluster.
  *
- * @param members the voting members, in the order of their ids
- * @param retired the ids of removed members; no server can join under them again
+ * @param members the voting members, sorted by ID
+ * @param retired the IDs of removed members, which cannot be reused
  */
 public record ClusterMembers(List<Member> members, List<String> retired) {
   /**
-   * One server.
+   * A cluster member.
    *
-   * @param id its name in the cluster
-   * @param endpoint its address for clients, {@code host:port}
-   * @param raftEndpoint its address for the other servers, {@code host:port}
+   * @param id the server's ID
+   * @param endpoint the client address, as {@code host:port}
+   * @param raftEndpoint the peer address, as {@code host:port}
    */
   public record Member(String id, String endpoint, String raftEndpoint) {}
 

@@ -1,8 +1,8 @@
 package io.ratiskv.client;
 
 /**
- * The call had no answer within its timeout. If it is a write that was sent, the outcome is {@code
- * UNKNOWN}, and the client goes on trying.
+ * The call timed out. For a write that was already sent, the outcome is {@code UNKNOWN} and the
+ * client keeps retrying it in the background.
  */
 public final class DeadlineExceededException extends KvException {
   private static final long serialVersionUID = 1;

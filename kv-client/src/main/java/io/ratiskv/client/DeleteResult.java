@@ -1,10 +1,10 @@
 package io.ratiskv.client;
 
 /**
- * The answer to a delete.
+ * The result of a delete.
  *
- * @param applied whether a key was deleted; false if there was none, or if a condition didn't hold
- * @param version of the delete, greater than every version that the key had; if a condition didn't
- *     hold, the key's present version; 0 if there is no such key
+ * @param applied whether a key was deleted; false if it did not exist or a condition failed
+ * @param version the version of the delete, which is greater than every earlier version of the key;
+ *     the key's current version if a condition failed; 0 if the key did not exist
  */
 public record DeleteResult(boolean applied, long version) {}

@@ -2,21 +2,23 @@ package io.ratiskv.client;
 
 import java.time.Duration;
 
-/** When a key is deleted by itself. Immutable, and good for any number of keys. */
+/**
+ * Specifies when a key expires: after a time to live (TTL), with a {@link Lease}, or never. An
+ * instance is thread-safe and can be used for many keys.
+ */
 public sealed interface Expiry permits Lease, TimeToLive {
   /**
-   * The key is deleted after this time, counted from the write. It is never deleted earlier, but
-   * may be later: usually by less than a second, and by the time in which the cluster has no
-   * leader.
+   * Returns an expiry with a fixed TTL, measured from the write. A key never expires early. It may
+   * expire late, usually by less than a second plus any time the cluster has no leader.
    *
-   * @param duration 1 ms to 100 years (36,500 days); a part of a millisecond counts as a whole one
-   * @throws IllegalArgumentException if it is shorter or longer
+   * @param duration 1 ms to 100 years (36,500 days); rounded up to whole milliseconds
+   * @throws IllegalArgumentException if the duration is out of range
    */
   static Expiry after(Duration duration) {
     return TimeToLive.of(duration);
   }
 
-  /** The key stays until it is deleted. */
+  /** Returns the expiry of a key that never expires. */
   static Expiry never() {
     return TimeToLive.NEVER;
   }

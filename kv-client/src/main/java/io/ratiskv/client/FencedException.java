@@ -1,8 +1,8 @@
 package io.ratiskv.client;
 
 /**
- * Another client {@linkplain AsyncKvClient#resolve resolved} a write that was sent together with
- * this one, before they reached the servers. So neither is ever applied.
+ * Another client {@linkplain AsyncKvClient#resolve resolved} a write in the same batch before the
+ * batch reached the servers. None of the batch's writes will ever be applied.
  */
 public final class FencedException extends KvException {
   private static final long serialVersionUID = 1;

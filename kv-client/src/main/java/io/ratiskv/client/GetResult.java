@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The answer to a get. Immutable. */
+/** The result of reading a key. Immutable. */
 public final class GetResult {
   private final ReadResult answer;
 
@@ -22,38 +22,41 @@ public final class GetResult {
     return new GetResult(answer.build());
   }
 
-  /** Whether the key exists; its value may be empty. */
+  /** Returns whether the key exists. An existing key may have an empty value. */
   public boolean found() {
     return answer.getFound();
   }
 
-  /** A copy of the value; empty if the key was not found. */
+  /** Returns a copy of the value; empty if the key was not found. */
   public byte[] value() {
     return answer.getValue().toByteArray();
   }
 
-  /** The value as UTF-8, with U+FFFD for malformed bytes; empty if the key was not found. */
+  /**
+   * Returns the value decoded as UTF-8, with U+FFFD replacing malformed bytes; empty if the key was
+   * not found.
+   */
   public String valueAsString() {
     return answer.getValue().toStringUtf8();
   }
 
-  /** As {@link #valueAsString()}, but {@code otherwise} if the key was not found. */
+  /** Returns {@link #valueAsString()}, or {@code otherwise} if the key was not found. */
   public String valueAsString(String otherwise) {
     return found() ? valueAsString() : otherwise;
   }
 
   /**
-   * Tells the last write to the key from all others; 0 if the key was not found. Later writes, to
-   * any key, have greater versions.
+   * Returns the version of the last write to the key, or 0 if the key was not found. Versions
+   * increase monotonically across all keys.
    */
   public long version() {
     return answer.getVersion();
   }
 
   /**
-   * How long the key is still there, counted from when it was read, unless that is changed. Empty
-   * if it stays for good, or was not found. Only a {@code get} and a {@code getAll} of a client
-   * know it; elsewhere it is empty.
+   * Returns the key's remaining TTL at the time of the read; empty if the key never expires or was
+   * not found. Only a client's {@code get} and {@code getAll} report the TTL; in results from other
+   * sources it is always empty.
    */
   public Optional<Duration> expiresAfter() {
     long millis = answer.getExpiresAfterMillis();

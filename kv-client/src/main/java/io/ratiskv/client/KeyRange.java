@@ -6,8 +6,8 @@ import java.util.Comparator;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * The keys from one on, up to but not including another. Keys are ordered by their bytes, unsigned.
- * Immutable.
+ * A half-open range of keys: the start is inclusive and the end is exclusive. Keys are ordered
+ * lexicographically by unsigned bytes. Immutable.
  */
 public final class KeyRange {
   private static final Comparator<ByteString> ORDER =
@@ -23,15 +23,15 @@ public final class KeyRange {
     this.end = end;
   }
 
-  /** All keys. */
+  /** Returns the range of all keys. */
   public static KeyRange all() {
     return ALL;
   }
 
   /**
-   * The keys that begin with these bytes.
+   * Returns the range of keys that start with a prefix.
    *
-   * @param prefix not empty: for all keys there is {@link #all}
+   * @param prefix must not be empty; use {@link #all} for all keys
    */
   public static KeyRange prefix(byte[] prefix) {
     OperationFactory.checkKey(prefix, "prefix");
@@ -51,40 +51,40 @@ public final class KeyRange {
     return ByteString.copyFrom(end);
   }
 
-  /** As {@link #prefix(byte[])}, in UTF-8. */
+  /** Returns the range of keys with a UTF-8 prefix; see {@link #prefix(byte[])}. */
   public static KeyRange prefix(String prefix) {
     return prefix(Calls.utf8(prefix, "prefix"));
   }
 
   /**
-   * The keys from one on, up to but not including another.
+   * Returns the range from {@code from}, inclusive, to {@code end}, exclusive.
    *
-   * @param from empty for the first key of all
-   * @param end not empty, and not before {@code from}
+   * @param from empty for no lower bound
+   * @param end must not be empty or sort before {@code from}
    */
   public static KeyRange of(byte[] from, byte[] end) {
     if (from.length > 0) {
-      OperationFactory.checkKey(from, "beginning of the range");
+      OperationFactory.checkKey(from, "range start");
     }
-    OperationFactory.checkKey(end, "end of the range");
+    OperationFactory.checkKey(end, "range end");
     if (Arrays.compareUnsigned(from, end) > 0) {
-      throw new IllegalArgumentException("the range ends before it begins");
+      throw new IllegalArgumentException("the range end must not sort before the range start");
     }
     return new KeyRange(ByteString.copyFrom(from), ByteString.copyFrom(end));
   }
 
-  /** As {@link #of(byte[], byte[])}, in UTF-8. */
+  /** Returns the range between two UTF-8 keys; see {@link #of(byte[], byte[])}. */
   public static KeyRange of(String from, String end) {
     return of(Calls.utf8(from, "from"), Calls.utf8(end, "end"));
   }
 
-  /** The keys from this one on, to the last of all. */
+  /** Returns the range that starts at a key, inclusive, and has no upper bound. */
   public static KeyRange from(byte[] key) {
     OperationFactory.checkKey(key, "key");
     return new KeyRange(ByteString.copyFrom(key), ByteString.EMPTY);
   }
 
-  /** As {@link #from(byte[])}, in UTF-8. */
+  /** Returns the range that starts at a UTF-8 key; see {@link #from(byte[])}. */
   public static KeyRange from(String key) {
     return from(Calls.utf8(key, "key"));
   }

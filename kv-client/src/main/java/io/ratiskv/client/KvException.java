@@ -6,8 +6,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call failed. The synchronous client throws it; the asynchronous client completes the future
- * with it.
+ * The base class of all call failures. The blocking client throws it; the asynchronous client
+ * completes the future with it. Check {@link #outcome} before retrying a write.
  */
 public abstract class KvException extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -61,7 +61,8 @@ public abstract class KvException extends RuntimeException {
   /** The calling thread was interrupted while it waited. It stays interrupted. */
   static KvException interrupted(String call, InterruptedException cause) {
     Thread.currentThread().interrupt();
-    return of(call, new Failure(Failure.Kind.INTERRUPTED, "it was interrupted", cause), null);
+    return of(call, new Failure(Failure.Kind.INTERRUPTED,
+        "the thread was interrupted", cause), null);
   }
 
   /** Gives an exception that was made on another thread the caller's stack. */
@@ -73,20 +74,20 @@ public abstract class KvException extends RuntimeException {
     return (RuntimeException) failure;
   }
 
-  /** Whether the write may have taken effect. Of a read it is always {@code NOT_APPLIED}. */
+  /** Returns whether the write may have been applied. Always {@code NOT_APPLIED} for a read. */
   public final Outcome outcome() {
     return outcome;
   }
 
   /**
-   * Identifies the write for {@link AsyncKvClient#resolve}. Present if, and only if, the outcome is
-   * {@code UNKNOWN}. If a resolve failed, it is the id that was asked about.
+   * Returns the ID to pass to {@link AsyncKvClient#resolve}. It is present if and only if the
+   * outcome is {@code UNKNOWN}. For a failed resolve, it is the ID that was being resolved.
    */
   public final Optional<RequestId> requestId() {
     return Optional.ofNullable(requestId);
   }
 
-  /** Ends with the outcome and, if there is one, the request id. */
+  /** Returns the message, which ends with the outcome and the request ID, if any. */
   @Override
   public final String getMessage() {
     String message = String.valueOf(super.getMessage());

@@ -1,6 +1,6 @@
 package io.ratiskv.client;
 
-/** The calling thread was interrupted while it waited; its interrupt status is still set. */
+/** The calling thread was interrupted while waiting. Its interrupt status remains set. */
 public final class KvInterruptedException extends KvException {
   private static final long serialVersionUID = 1;
 

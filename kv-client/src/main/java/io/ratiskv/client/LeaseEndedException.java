@@ -1,8 +1,8 @@
 package io.ratiskv.client;
 
 /**
- * A write named a {@link Lease} that has ended, or that another principal has opened. It changed
- * nothing. Open another lease.
+ * A write used a {@link Lease} that has expired, was closed, or belongs to another principal. The
+ * write changed nothing. Open a new lease.
  */
 public final class LeaseEndedException extends KvException {
   private static final long serialVersionUID = 1;

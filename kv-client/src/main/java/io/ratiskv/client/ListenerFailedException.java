@@ -1,8 +1,8 @@
 package io.ratiskv.client;
 
 /**
- * The {@link WatchListener} of a watch threw an exception, which has ended the watch. The cause is
- * what it threw.
+ * A {@link WatchListener} threw an exception, which terminated its watch. The listener's exception
+ * is the cause.
  */
 public final class ListenerFailedException extends KvException {
   private static final long serialVersionUID = 1;

@@ -1,10 +1,13 @@
 package io.ratiskv.client;
 
-/** What is known of a write whose call failed. */
+/** Whether a write whose call failed may have been applied. */
 public enum Outcome {
-  /** It did not take effect and never will. It is safe to call again. */
+  /** The write was not applied and never will be. It is safe to retry. */
   NOT_APPLIED,
 
-  /** It may have taken effect, or may still do so; {@link AsyncKvClient#resolve} finds out. */
+  /**
+   * The write may have been applied, or may be applied later. Use {@link AsyncKvClient#resolve} to
+   * find out.
+   */
   UNKNOWN
 }

@@ -1,8 +1,8 @@
 package io.ratiskv.client;
 
 /**
- * The client has too many pending calls or bytes, or the cluster too many sessions or leases. A
- * write was not applied. Try again when other calls have been answered.
+ * The client has too many pending calls or bytes, or the cluster has too many sessions or leases.
+ * The write was not applied. Retry after other calls have completed.
  */
 public final class OverloadedException extends KvException {
   private static final long serialVersionUID = 1;

@@ -1,6 +1,6 @@
 package io.ratiskv.client;
 
-/** A server's answer makes no sense to this version of the client. */
+/** A server sent a response that this version of the client cannot interpret. */
 public final class ProtocolException extends KvException {
   private static final long serialVersionUID = 1;
 

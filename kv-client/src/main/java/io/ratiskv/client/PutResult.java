@@ -1,10 +1,10 @@
 package io.ratiskv.client;
 
 /**
- * The answer to a put.
+ * The result of a put.
  *
- * @param applied false if a condition didn't hold
- * @param version the key's version now: that of this put if it was applied, else that of the write
- *     before; 0 if there is no such key
+ * @param applied false if a condition failed
+ * @param version the version of this put if it was applied, otherwise the key's current version; 0
+ *     if the key does not exist
  */
 public record PutResult(boolean applied, long version) {}

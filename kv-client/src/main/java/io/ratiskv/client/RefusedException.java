@@ -1,8 +1,8 @@
 package io.ratiskv.client;
 
 /**
- * The servers refused what was asked, and the message says why. For example, an increment found a
- * value that is not a number.
+ * The servers rejected the call for the reason given in the message, for example an increment of a
+ * value that is not an integer.
  */
 public final class RefusedException extends KvException {
   private static final long serialVersionUID = 1;

@@ -9,41 +9,41 @@ import io.ratiskv.protocol.TypedText;
 import java.io.Serializable;
 
 /**
- * Identifies one write forever. A {@link KvException#requestId() failure} with an unknown outcome
- * has one; {@link AsyncKvClient#resolve} finds out by it what became of the write, in this process
- * or another.
+ * Uniquely identifies a write. Every {@linkplain KvException#requestId() failure} with an unknown
+ * outcome has a request ID. Pass it to {@link AsyncKvClient#resolve}, in this or another process,
+ * to determine the outcome.
  *
- * <p>As text it is the four numbers in decimal, without signs or leading zeros, joined by hyphens:
- * {@code 0-17-4-2}.
+ * <p>The text form is the four numbers in decimal, without signs or leading zeros, separated by
+ * hyphens: {@code 0-17-4-2}.
  *
- * @param epoch the cluster's epoch when the write was made; unsigned
- * @param session the client's session; unsigned, not 0
- * @param sequence the number of the request in its session, from 1
- * @param position the write's place among those that travelled in the request, from 0
+ * @param epoch the cluster's epoch at the time of the write; unsigned
+ * @param session the client's session ID; unsigned and nonzero
+ * @param sequence the batch's sequence number in the session, starting at 1
+ * @param position the write's position in the batch, starting at 0
  */
 public record RequestId(long epoch, long session, long sequence, int position)
     implements Serializable {
   private static final long serialVersionUID = 1;
 
   /**
-   * Makes an id of its parts.
+   * Creates a request ID from its components.
    *
-   * @throws IllegalArgumentException if no request can have this id
+   * @throws IllegalArgumentException if a component is out of range
    */
   public RequestId {
     if (session == 0 || sequence < 1 || position < 0 || position >= Limits.MAX_BATCH_OPERATIONS) {
       throw new IllegalArgumentException(
-          "no request has this id: " + text(epoch, session, sequence, position));
+          "request ID has a component out of range: " + text(epoch, session, sequence, position));
     }
   }
 
   /**
-   * Reads the text of an id, as {@link #toString} writes it, perhaps between blanks.
+   * Parses the format of {@link #toString}, ignoring surrounding whitespace.
    *
-   * @throws IllegalArgumentException if it is anything else
+   * @throws IllegalArgumentException if the text is not a valid request ID
    */
   public static RequestId parse(String text) {
-    String id = TypedText.clean("a request id", requireNonNull(text, "text"));
+    String id = TypedText.clean("request ID", requireNonNull(text, "text"));
     String[] parts = id.split("-", -1);
     IllegalArgumentException cause = null;
     if (parts.length == 4) {
@@ -62,7 +62,8 @@ public record RequestId(long epoch, long session, long sequence, int position)
       }
     }
     throw new IllegalArgumentException(
-        "a request id is epoch-session-sequence-position, such as 0-17-4-2, not \"" + text + "\"",
+        "request ID must have the form epoch-session-sequence-position, such as 0-17-4-2, got \""
+            + text + "\"",
         cause);
   }
 

@@ -1,11 +1,11 @@
 package io.ratiskv.client;
 
 /**
- * What became of a write. Only {@link Lost} is no final answer; the others can't change, unless the
- * cluster is restored from a backup.
+ * The outcome of a write, as determined by {@link AsyncKvClient#resolve}. Every outcome except
+ * {@link Lost} is final, unless the cluster is restored from a backup.
  */
 public sealed interface Resolution {
-  /** One method for each case. */
+  /** A visitor with one method per outcome. */
   interface Handler<R> {
     R applied(Applied applied);
 
@@ -16,15 +16,17 @@ public sealed interface Resolution {
     R lost(Lost lost);
   }
 
+  /** Calls the handler method for this outcome and returns its result. */
   <R> R handle(Handler<R> handler);
 
   /**
-   * It took effect, once.
+   * The write was applied exactly once.
    *
-   * @param version of the write; 0 if the servers no longer know it, and the number is 0 then, too
-   * @param number the length in bytes of the value right after a put or an append; the new number
-   *     after an increment; how many keys a delete found. Of a transaction, and of a write with
-   *     conditions: 1 if they held, else 0
+   * @param version the version of the write; this and {@code number} are 0 if the servers have
+   *     discarded the result
+   * @param number for a put or append, the resulting value length in bytes; for an increment, the
+   *     sum; for a delete, the number of keys deleted; for a transaction or conditional write, 1 if
+   *     the conditions held and 0 otherwise
    */
   record Applied(long version, long number) implements Resolution {
     @Override
@@ -34,11 +36,11 @@ public sealed interface Resolution {
   }
 
   /**
-   * The servers refused it because something was too large. It did not take effect and never will.
+   * The servers rejected the write because it exceeded a limit. It will never be applied.
    *
-   * @param what the quantity that was too large or too small
-   * @param actual its size
-   * @param limit the limit that it broke
+   * @param what a description of the quantity that was too large or too small
+   * @param actual the value of that quantity
+   * @param limit the limit that was violated
    */
   record RefusedByLimit(String what, long actual, long limit) implements Resolution {
     @Override
@@ -48,8 +50,8 @@ public sealed interface Resolution {
   }
 
   /**
-   * It did not take effect and never will. It is safe to call again. This is also the answer if a
-   * condition didn't hold, and nothing was to be done {@linkplain Transaction#otherwise otherwise}.
+   * The write was not applied and never will be. It is safe to retry. This is also the outcome if a
+   * condition failed and the write had no {@linkplain Transaction#otherwise otherwise} branch.
    */
   record NeverApplied() implements Resolution {
     @Override
@@ -59,9 +61,9 @@ public sealed interface Resolution {
   }
 
   /**
-   * The servers don't know, or no longer know, whether it took effect.
+   * The servers cannot determine whether the write was applied.
    *
-   * @param why in words, for a person
+   * @param why a human-readable reason
    */
   record Lost(String why) implements Resolution {
     @Override

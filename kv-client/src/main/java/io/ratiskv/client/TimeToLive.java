@@ -29,7 +29,8 @@ record TimeToLive(long millis) implements Expiry {
     Duration most = Duration.ofMillis(max);
     if (duration.compareTo(least) < 0 || duration.compareTo(most) > 0) {
       throw new IllegalArgumentException(
-          name + " is " + duration + ", at least " + least + ", at most " + most);
+          String.format(
+              "%s must be between %s ms and %s days, got %s", name, min, most.toDays(), duration));
     }
     return duration.plusNanos(999_999).toMillis();
   }

@@ -8,28 +8,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files for TLS, in PEM. Replaced files are used from the next connection on.
+ * The client's TLS configuration, as PEM files. Replaced files take effect for new connections, so
+ * certificates can be rotated without a restart.
  *
- * @param authorities certificates of the authorities that the client trusts; none for those that
- *     Java trusts
- * @param certificate the client's certificate, and any intermediate ones; null for none
- * @param key the private key of the certificate, not encrypted; may be the same file; null if there
- *     is no certificate
+ * @param authorities the trusted CA certificates; empty to use the JVM's default trust store
+ * @param certificate the client certificate for mutual TLS, with any intermediate certificates;
+ *     null for none
+ * @param key the certificate's unencrypted private key, which may be in the same file; null if
+ *     there is no certificate
  */
 public record Tls(List<Path> authorities, @Nullable Path certificate, @Nullable Path key) {
   public Tls {
     authorities = List.copyOf(authorities);
     if ((certificate == null) != (key == null)) {
-      throw new IllegalArgumentException("a certificate and its key go together");
+      throw new IllegalArgumentException(
+          "a client certificate and its private key must be specified together");
     }
   }
 
-  /** With one file of authorities; null for those that Java trusts. */
+  /** Creates a configuration with one CA file, or with the JVM's trust store if it is null. */
   public static Tls of(@Nullable Path authorities, @Nullable Path certificate, @Nullable Path key) {
     return new Tls(authorities == null ? List.of() : List.of(authorities), certificate, key);
   }
 
-  /** Trusts servers with certificates of these authorities; the client has no certificate. */
+  /** Creates a configuration that trusts the CAs in a file and has no client certificate. */
   public static Tls trusting(Path authorities) {
     return new Tls(List.of(authorities), null, null);
   }
@@ -38,7 +40,7 @@ public record Tls(List<Path> authorities, @Nullable Path certificate, @Nullable 
     return new TlsFiles(authorities, certificate, key);
   }
 
-  /** The same with a certificate of the client's own. */
+  /** Returns a copy that presents a client certificate, for mutual TLS. */
   public Tls with(Path ownCertificate, Path ownKey) {
     return new Tls(
         authorities,

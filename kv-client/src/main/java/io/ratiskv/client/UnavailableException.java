@@ -1,6 +1,6 @@
 package io.ratiskv.client;
 
-/** The server could not be reached, or can't do this at the moment. */
+/** The server is unreachable or temporarily unable to handle the call. */
 public final class UnavailableException extends KvException {
   private static final long serialVersionUID = 1;
 

@@ -1,17 +1,22 @@
 package io.ratiskv.client;
 
-/** Tells a {@link WatchListener} of each change to a range of keys, until it is closed. */
+/** A subscription that delivers changes in a key range to a {@link WatchListener} until closed. */
 public interface Watch extends AutoCloseable {
-  /** The listener has been told everything up to this version; 0 until it has the first state. */
+  /**
+   * Returns the version up to which the listener has received all changes; 0 before the initial
+   * state.
+   */
   long version();
 
   /**
-   * Where {@link AsyncKvClient#watchChanges} goes on behind what the listener has been told; empty
-   * until it was told something. It is a short text without blanks.
+   * Returns a token with which {@link AsyncKvClient#watchChanges} resumes after the last delivery
+   * to the listener; empty before the first delivery. It is a short string without whitespace.
    */
   String position();
 
-  /** Ends the watch. A callback that is running goes on; {@link WatchListener#ended} follows. */
+  /**
+   * Closes the watch. A running callback completes, and then {@link WatchListener#ended} is called.
+   */
   @Override
   void close();
 }

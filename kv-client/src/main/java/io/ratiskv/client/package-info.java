@@ -1,26 +1,27 @@
 /**
- * The client of a Ratis KV cluster.
+ * The Java client for a Ratis KV cluster.
  *
- * <h2>In five minutes</h2>
+ * <h2>Getting started</h2>
  *
- * <p>Name some servers, and keep the client for as long as the application runs:
+ * <p>Create one client with the addresses of some servers, and use it for the lifetime of the
+ * application:
  *
  * <pre>{@code
  * try (KvClient kv = KvClient.builder().endpoints("kv1:7001", "kv2:7001", "kv3:7001").build()) {
  *   kv.put("greeting", "hello");
  *   kv.append("greeting", " world");
  *   kv.get("greeting").valueAsString();  // "hello world"
- *   kv.get("nobody").found();            // false
+ *   kv.get("missing").found();           // false
  * }
  * }</pre>
  *
- * <p>The client finds the leader by itself, and follows it. Keys are 1 to 4096 bytes and values at
- * most 1 MiB, also those that appends make.
+ * <p>The client finds the leader and fails over automatically. Keys are 1 to 4,096 bytes. Values
+ * are at most 1 MiB, including values built by appends.
  *
- * <p>Writes take conditions, and a transaction has several of them:
+ * <p>Writes can be conditional, and a transaction applies several writes atomically:
  *
  * <pre>{@code
- * kv.put("leader", "me", If.absent()).applied();  // whether nobody was before us
+ * kv.put("leader", "me", If.absent()).applied();  // true if the key did not exist
  * kv.increment("views", 1);
  * kv.commit(
  *     new Transaction()
@@ -29,7 +30,7 @@
  *         .append("cart/9", "apple;"));
  * }</pre>
  *
- * <p>A range of keys can be listed as it was at one point of the log, counted and deleted:
+ * <p>A key range can be scanned from a consistent snapshot, counted or deleted:
  *
  * <pre>{@code
  * try (Stream<Entry> users = kv.scan(KeyRange.prefix("user/"))) {
@@ -38,16 +39,16 @@
  * kv.deleteRange(KeyRange.prefix("user/7/"));
  * }</pre>
  *
- * <p>A copy in memory follows the changes to a range, such as a configuration; a {@link
- * io.ratiskv.client.Watch} tells of each change:
+ * <p>A {@link io.ratiskv.client.Watch} reports every change in a range. A mirror keeps an in-memory
+ * copy of a range up to date, for example for configuration:
  *
  * <pre>{@code
  * Mirror config = kv.mirror(KeyRange.prefix("config/"));
  * config.onChange(() -> reload(config.entries()));
  * }</pre>
  *
- * <p>A key can be deleted by itself: after a time, or when this client closes its {@link
- * io.ratiskv.client.Lease} or dies:
+ * <p>A key can expire after a TTL, or when the client that holds its {@link
+ * io.ratiskv.client.Lease} closes the lease or crashes:
  *
  * <pre>{@code
  * kv.put("token/4711", "anna", Expiry.after(Duration.ofMinutes(30)));
@@ -55,7 +56,7 @@
  * kv.put("workers/host-7", "10.0.0.7", lease);
  * }</pre>
  *
- * <p>Without waiting, which lets one thread have thousands of calls under way:
+ * <p>The asynchronous client lets one thread keep thousands of calls in flight:
  *
  * <pre>{@code
  * AsyncKvClient async = kv.async();
@@ -64,69 +65,74 @@
  *     .thenAccept(result -> print(result.length()));  // on the callback executor
  * }</pre>
  *
- * <p>Less time for some calls than the 10 s that each has:
+ * <p>The default timeout is 10 seconds. To override it for some calls:
  *
  * <pre>{@code
- * KvClient hasty = kv.withTimeout(Duration.ofMillis(200));
+ * KvClient impatient = kv.withTimeout(Duration.ofMillis(200));
  * }</pre>
  *
- * <h2>What holds</h2>
+ * <h2>Guarantees</h2>
  *
  * <ul>
- *   <li>A write takes effect at most once: the client sends it again until it is answered, and the
- *       servers recognize it.
- *   <li>The writes of one client take effect in the order of the calls. A get sees those that were
- *       called before it, and all writes that were acknowledged to any client.
- *   <li>Every call ends by its deadline, whatever the servers do.
+ *   <li>A write is applied at most once. The client retries it until it is acknowledged, and the
+ *       servers deduplicate the retries.
+ *   <li>A client's writes are applied in call order. A get sees the same client's earlier writes
+ *       and every write that was acknowledged to any client.
+ *   <li>Every request completes or fails by its deadline, regardless of what the servers do.
  * </ul>
  *
- * <h2>Failures</h2>
+ * <h2>Error handling</h2>
  *
- * <p>All are {@link io.ratiskv.client.KvException}s, unchecked. The synchronous client throws them;
- * the asynchronous client completes its futures with them, not with wrappers of them. Each says by
- * {@link io.ratiskv.client.KvException#outcome()} what is known of the write:
+ * <p>Every failure is an unchecked {@link io.ratiskv.client.KvException}. The blocking client
+ * throws it; the asynchronous client completes the future with it, unwrapped. {@link
+ * io.ratiskv.client.KvException#outcome()} reports whether the write may have been applied:
  *
  * <pre>{@code
  * try {
  *   kv.append("log", "c");
  * } catch (KvException e) {
  *   switch (e.outcome()) {
- *     case NOT_APPLIED -> retry();    // safe: it can't take effect twice
- *     case UNKNOWN ->                 // it may have taken effect, or may still do so
+ *     case NOT_APPLIED -> retry();    // safe: it cannot be applied twice
+ *     case UNKNOWN ->                 // it may have been applied, or may be later
  *         e.requestId().ifPresent(id -> log(id));
  *   }
  * }
  * }</pre>
  *
- * <p>An unknown outcome can be resolved, by this client or later by another with the same
+ * <p>An unknown outcome can be resolved by this client, or later by another client with the same
  * principal:
  *
  * <pre>{@code
  * Resolution resolution = kv.resolve(RequestId.parse("0-17-4-2"));
  * }</pre>
  *
- * <p>The answer is the write's {@linkplain io.ratiskv.client.Resolution.Applied result}; or that it
- * {@linkplain io.ratiskv.client.Resolution.NeverApplied never takes effect}; or, if its session has
- * ended, that this is {@linkplain io.ratiskv.client.Resolution.Lost no longer known}.
+ * <p>The resolution is that the write was {@linkplain io.ratiskv.client.Resolution.Applied
+ * applied}, that it will {@linkplain io.ratiskv.client.Resolution.NeverApplied never be applied},
+ * or, if its session has expired, that the outcome is {@linkplain io.ratiskv.client.Resolution.Lost
+ * no longer known}.
+ *
+ * <p>The exception type identifies the cause:
  *
  * <ul>
- *   <li>{@link io.ratiskv.client.DeadlineExceededException}: no answer in time.
- *   <li>{@link io.ratiskv.client.OverloadedException}: too many pending calls.
- *   <li>{@link io.ratiskv.client.LimitExceededException}: a key or value of the wrong size, or a
- *       transaction that does too much.
- *   <li>{@link io.ratiskv.client.RefusedException}: an increment of something that is no number, or
- *       a write that the cluster's older servers don't know.
- *   <li>{@link io.ratiskv.client.LeaseEndedException}: a write with a lease that has ended.
+ *   <li>{@link io.ratiskv.client.DeadlineExceededException}: the call timed out.
+ *   <li>{@link io.ratiskv.client.OverloadedException}: too many calls are pending.
+ *   <li>{@link io.ratiskv.client.LimitExceededException}: a key, value or transaction violates a
+ *       size limit, or the store is full.
+ *   <li>{@link io.ratiskv.client.RefusedException}: an increment found a non-numeric value, or
+ *       older servers in the cluster don't support the write.
+ *   <li>{@link io.ratiskv.client.LeaseEndedException}: a write used an expired or closed lease.
  *   <li>{@link io.ratiskv.client.UnavailableException}: a scan lost its server, or a mirror has
- *       ended.
- *   <li>{@link io.ratiskv.client.ListenerFailedException}: the listener of a watch threw.
- *   <li>{@link io.ratiskv.client.AccessDeniedException}: forbidden by the cluster's rules.
- *   <li>{@link io.ratiskv.client.SessionExpiredException}: the client was silent for too long.
+ *       stopped.
+ *   <li>{@link io.ratiskv.client.ListenerFailedException}: a watch listener threw an exception.
+ *   <li>{@link io.ratiskv.client.AccessDeniedException}: the access rules forbid the call.
+ *   <li>{@link io.ratiskv.client.SessionExpiredException}: the client was out of contact for too
+ *       long.
  *   <li>{@link io.ratiskv.client.FencedException}: another client resolved the write.
  *   <li>{@link io.ratiskv.client.ClientClosedException}, {@link
- *       io.ratiskv.client.KvInterruptedException}: the application ended the call.
+ *       io.ratiskv.client.KvInterruptedException}: the application aborted the call.
  *   <li>{@link io.ratiskv.client.WrongClusterException}, {@link
- *       io.ratiskv.client.ProtocolException}: the wrong cluster, or an incompatible version.
+ *       io.ratiskv.client.ProtocolException}: the server belongs to another cluster or runs an
+ *       incompatible version.
  * </ul>
  */
 @NullMarked

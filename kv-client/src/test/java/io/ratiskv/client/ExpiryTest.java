@@ -84,11 +84,11 @@ class ExpiryTest {
             Duration.ofMillis(Limits.MAX_EXPIRY_MILLIS).plusNanos(1))) {
       assertThatThrownBy(() -> Expiry.after(wrong))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessage("time to live is " + wrong + ", at least PT0.001S, at most PT876000H");
+          .hasMessage("time to live must be between 1 ms and 36500 days, got " + wrong);
     }
     assertThatThrownBy(() -> client.lease(Duration.ofMillis(999)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("ttl is PT0.999S, at least PT1S, at most PT876000H");
+        .hasMessage("ttl must be between 1000 ms and 36500 days, got PT0.999S");
   }
 
   @Test

@@ -237,7 +237,7 @@ class FencedBatchTest {
     stream.takeBatch();
     CompletableFuture<Resolution> resolve = client.resolve(unknown(put));
     stream.say(refused(stream.takeFence(), Code.SESSION_EXPIRED));
-    assertLost(resolve, "session has ended");
+    assertLost(resolve, "the session is gone");
     client.put("k", "next");
     stream.open(20);
     assertThat(values(stream.takeBatch())).containsExactly("next");

@@ -60,7 +60,7 @@ class KvAdminTest {
             Duration.ofSeconds(Long.MAX_VALUE))) {
       assertThatThrownBy(() -> admin.changeSessionTtl(cluster.endpoint(0), wrong))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining(wrong + ", at least PT1S, at most PT720H");
+          .hasMessageContaining("must be between 1000 ms and 30 days, got " + wrong);
     }
   }
 

@@ -168,7 +168,7 @@ class MirrorTest {
   void aMirrorWithoutAStateInTimeFails() {
     assertThatThrownBy(() -> client.withTimeout(Duration.ofMillis(50)).mirror(RANGE))
         .isInstanceOf(DeadlineExceededException.class)
-        .hasMessageContaining("watch: no answer within 50 ms; last: h1:1 hasn't answered yet");
+        .hasMessageContaining("watch: timed out after 50 ms; last error: h1:1 hasn't answered yet");
     assertThat(transport.acceptWatch().isCancelled()).isTrue();
   }
 

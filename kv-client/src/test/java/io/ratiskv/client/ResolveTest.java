@@ -121,7 +121,7 @@ class ResolveTest {
     // The client forgot the first one, so it asks the servers.
     CompletableFuture<Resolution> forgotten = client.resolve(puts.get(0).requestId().orElseThrow());
     stream.say(refused(stream.takeFence(), Code.STALE));
-    assertLost(forgotten, "don't keep its answer");
+    assertLost(forgotten, "no longer retain the result");
   }
 
   @Test
@@ -173,13 +173,14 @@ class ResolveTest {
     CompletableFuture<Resolution> stale = client.resolve(RequestId.parse("0-5-7-0"));
     ScriptedTransport.Session stream = transport.welcome();
     stream.say(refused(stream.takeFence(), Code.STALE));
-    assertLost(stale, "don't keep its answer");
+    assertLost(stale, "no longer retain the result");
 
     CompletableFuture<Resolution> expired = client.resolve(RequestId.parse("0-6-7-0"));
     stream.say(refused(stream.takeFence(), Code.SESSION_EXPIRED));
-    assertLost(expired, "session has ended");
+    assertLost(expired, "the session is gone");
 
-    assertLost(client.resolve(RequestId.parse("1-6-7-0")), "epoch 1, the cluster is in epoch 0");
+    assertLost(client.resolve(RequestId.parse("1-6-7-0")),
+        "epoch 1, but the cluster is in epoch 0");
 
     CompletableFuture<Resolution> denied = client.resolve(RequestId.parse("0-7-7-0"));
     stream.say(refused(stream.takeFence(), Code.DENIED));
@@ -195,7 +196,7 @@ class ResolveTest {
     stream.say(refused(first, Code.SESSION_EXPIRED));
     CompletableFuture<Resolution> resolve = client.resolve(unknown(put));
     stream.say(refused(stream.takeFence(), Code.SESSION_EXPIRED));
-    assertLost(resolve, "session has ended");
+    assertLost(resolve, "the session is gone");
   }
 
   @Test

@@ -166,7 +166,7 @@ class ScanFaultsTest {
     assertThatThrownBy(() -> hasty.count(KeyRange.all()))
         .isInstanceOf(DeadlineExceededException.class)
         .hasMessageContaining(
-            "after 0 entries: no answer within 100 ms; last: h1:1 hasn't answered yet");
+            "after 0 entries: timed out after 100 ms; last error: h1:1 hasn't answered yet");
     await().until(transport.acceptScan()::isCancelled);
 
     Collector collector = new Collector(Long.MAX_VALUE);
@@ -174,7 +174,7 @@ class ScanFaultsTest {
     acceptLargeScan().say(page("a"));
     assertThat(failure(collector.end(), DeadlineExceededException.class))
         .hasMessageContaining(
-            "after 1 entries: no answer within 100 ms; last: h1:1 has sent nothing more");
+            "after 1 entries: timed out after 100 ms; last error: h1:1 has sent nothing more");
   }
 
   /** Its first reply, which the caller doesn't get, gives it no further time. */
@@ -188,7 +188,7 @@ class ScanFaultsTest {
     assertThat(call.tick(begun + timeout.toNanos())).isTrue();
     assertThatThrownBy(() -> Calls.taken(call.poll(), call))
         .isInstanceOf(DeadlineExceededException.class)
-        .hasMessageContaining("after 0 entries: no answer within 3600000 ms");
+        .hasMessageContaining("after 0 entries: timed out after 3600000 ms");
   }
 
   @Test

@@ -48,7 +48,7 @@ public record Failure(
    * @param last what went wrong before
    */
   public static Failure late(long timeoutNanos, Failure last) {
-    String text = "no answer within " + timeoutNanos / 1_000_000 + " ms; last: " + last.text;
+    String text = "timed out after " + timeoutNanos / 1_000_000 + " ms; last error: " + last.text;
     return new Failure(Kind.LATE, text, last.cause);
   }
 

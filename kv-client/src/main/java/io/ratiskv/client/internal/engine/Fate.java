@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Fate(@Nullable Failure failure, long version, long number) {
   /** It did nothing and never will. */
-  static final Fate NEVER_APPLIED = of(new Failure(Kind.FENCED, "it was never applied"));
+  static final Fate NEVER_APPLIED = of(new Failure(Kind.FENCED, "the write was never applied"));
 
   static Fate of(Failure failure) {
     return new Fate(failure, 0, 0);

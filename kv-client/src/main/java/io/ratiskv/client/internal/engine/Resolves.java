@@ -120,9 +120,9 @@ final class Resolves {
       BatchId batch = request.batch;
       WriteBatch own = writes.find(batch);
       if (batch.epoch() != to.epoch()) {
-        settle(batch, position -> lost("it is " + epochs(batch.epoch(), to)), to);
+        settle(batch, position -> lost("the write is " + epochs(batch.epoch(), to)), to);
       } else if (writes.isYetToUse(batch)) {
-        settle(batch, position -> lost("the client hasn't made such a request"), to);
+        settle(batch, position -> lost("this client has not sent such a request"), to);
       } else if (!pausing && !to.awaits(request)) {
         if (own == null) {
           fence(request, to, now);
@@ -136,7 +136,7 @@ final class Resolves {
 
   static String epochs(long epoch, Connection to) {
     return String.format(
-        "of epoch %s, the cluster is in epoch %s",
+        "from epoch %s, but the cluster is in epoch %s",
         Long.toUnsignedString(epoch), Long.toUnsignedString(to.epoch()));
   }
 
@@ -179,10 +179,10 @@ final class Resolves {
       return;
     }
     if (refusal.getCode() == Code.SESSION_EXPIRED) {
-      String why = "its session has ended: the client was closed, or unheard of for too long";
+      String why = "the session is gone: its client was closed or was out of contact for too long";
       settle(batch, position -> lost(why), by);
     } else if (refusal.getCode() == Code.STALE) {
-      settle(batch, position -> lost("the servers don't keep its answer any more"), by);
+      settle(batch, position -> lost("the servers no longer retain the result"), by);
     } else {
       end(request, by);
       if (Refusals.isPassing(refusal.getCode())) {

@@ -65,7 +65,7 @@ final class Ticker {
     try {
       tick.run();
     } catch (RuntimeException | Error e) {
-      LOG.error("A tick of the client failed", e);
+      LOG.error("The client's periodic timer task failed", e);
       var unused = runAt(System.nanoTime() + AFTER_FAILURE_NANOS, this::tick);
     }
   }
