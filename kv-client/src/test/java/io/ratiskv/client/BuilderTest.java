@@ -64,7 +64,7 @@ class BuilderTest {
   void aBlankThatIsSeenCountsOnlyInsideAnEndpoint(char blank) {
     assertThat(Endpoint.parse(blank + "kv1:7001" + blank)).hasToString("kv1:7001");
     assertThatThrownBy(() -> Endpoint.parse("kv" + blank + "1:7001"))
-        .hasMessageStartingWith("an endpoint is host:port");
+        .hasMessageStartingWith("endpoint must be host:port");
   }
 
   @Test

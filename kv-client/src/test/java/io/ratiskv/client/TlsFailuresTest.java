@@ -57,7 +57,7 @@ class TlsFailuresTest {
   void aClientWithTlsIsToldThatAServerSpeaksPlainText() {
     Status status =
         Status.UNAVAILABLE.withCause(new NotSslRecordException("not an SSL/TLS record: 0000"));
-    assertThat(TlsFailures.mismatch(status, true)).contains("the server speaks plain text");
+    assertThat(TlsFailures.mismatch(status, true)).contains("the server uses plaintext");
   }
 
   @Test

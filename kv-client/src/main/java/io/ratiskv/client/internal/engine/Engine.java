@@ -47,7 +47,7 @@ public final class Engine implements Connection.Owner {
 
   private static final long CLOSE_SESSION_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Failure CLOSED = new Failure(Kind.CLOSED, "the client is closed");
-  private static final Failure CANCELLED = new Failure(Kind.CANCELLED, "it was cancelled");
+  private static final Failure CANCELLED = new Failure(Kind.CANCELLED, "the call was cancelled");
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();

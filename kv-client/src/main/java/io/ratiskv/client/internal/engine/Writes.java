@@ -192,7 +192,8 @@ final class Writes {
     pause.reset();
     if (isLower) {
       LOG.warn(
-          "The cluster has lost data: session {} was there, and now {} is new", session.id, id);
+          "The cluster has lost data: it had opened session {}, but now assigned the lower ID {}",
+              session.id, id);
     }
     if (id != session.id && !session.unanswered.isEmpty()) {
       abandon(isLower ? lostData() : expired(), by);
@@ -216,7 +217,7 @@ final class Writes {
       pause.start(now);
       return;
     }
-    abandon("the session can't be opened again: " + Refusals.describe(refusal), by);
+    abandon("cannot reopen the session: " + Refusals.describe(refusal), by);
     Failure failure = Refusals.failure(refusal);
     while (!queue.isEmpty()) {
       queue.take(write -> true).forEach(write -> completions.fail(write, failure));
@@ -295,7 +296,8 @@ final class Writes {
       close(by);
     }
     abandon(
-        "the session ended: batch " + batch.sequence() + " was " + Refusals.describe(refusal), by);
+        "the session was abandoned: batch " + batch.sequence() + " was " + Refusals.describe(
+            refusal), by);
   }
 
   private String expired() {

@@ -58,9 +58,9 @@ public record Channels(@Nullable TlsFiles tls) {
     if (LoadBalancerRegistry.getDefaultRegistry().getProvider("pick_first") == null
         || NameResolverRegistry.getDefaultRegistry().getProviderForScheme("dns") == null) {
       throw new IllegalStateException(
-          "gRPC's files in META-INF/services are incomplete: a tool that makes one jar of many has"
-              + " let them overwrite each other. Have it merge them: ServicesResourceTransformer of"
-              + " Maven's Shade plugin, mergeServiceFiles() of Gradle's Shadow plugin");
+          "gRPC's META-INF/services files are incomplete because they overwrote each other in an"
+              + " uber-jar. Merge them with ServicesResourceTransformer (Maven Shade plugin) or"
+              + " mergeServiceFiles() (Gradle Shadow plugin)");
     }
   }
 

@@ -18,7 +18,7 @@ public record Endpoint(String host, int port) {
    * @throws IllegalArgumentException if it is anything else
    */
   public static Endpoint parse(String typed) {
-    String text = TypedText.clean("an endpoint", typed);
+    String text = TypedText.clean("endpoint", typed);
     if (HOST_AND_PORT.matcher(text).matches()) {
       int colon = text.lastIndexOf(':');
       int port = Integer.parseInt(text.substring(colon + 1));
@@ -27,7 +27,7 @@ public record Endpoint(String host, int port) {
       }
     }
     throw new IllegalArgumentException(
-        "an endpoint is host:port, with a port from 1 to " + MAX_PORT + ", not \"" + text + "\"");
+        "endpoint must be host:port with a port from 1 to " + MAX_PORT + ", got \"" + text + "\"");
   }
 
   // Java makes a record's own equals and hashCode at their first use. That takes each "kv get" some

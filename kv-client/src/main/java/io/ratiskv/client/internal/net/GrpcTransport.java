@@ -252,7 +252,7 @@ public final class GrpcTransport implements Transport {
         end(false);
         // A TLS file may be missing while it is being replaced.
         boolean isTls = e instanceof UncheckedIOException;
-        String text = isTls ? String.valueOf(e.getMessage()) : "can't send: " + e;
+        String text = isTls ? String.valueOf(e.getMessage()) : "cannot send the request: " + e;
         listener.onClosed(new Failure(isTls ? Kind.UNTRUSTED : Kind.UNAVAILABLE, text, e));
       }
     }

@@ -31,13 +31,13 @@ public final class TlsFailures {
   public static @Nullable String mismatch(Status status, boolean hasTls) {
     for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
       if (cause instanceof NotSslRecordException) {
-        return "the server speaks plain text, and this client expects TLS";
+        return "the server uses plaintext, but this client is configured for TLS";
       }
     }
     // A server with TLS hangs up without a word. But so does one that dies.
     String text = status.getDescription() + " " + status.getCause();
     return !hasTls && (text.startsWith("Network closed") || text.contains("Connection reset"))
-        ? "the server closed the connection. If it expects TLS, this client needs it too"
+        ? "the server closed the connection. If it expects TLS, configure TLS for this client"
         : null;
   }
 
@@ -52,7 +52,7 @@ public final class TlsFailures {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       String message = cause.getMessage();
       if (cause instanceof SSLException && isAlert(message)) {
-        return text + ": the server doesn't accept this client's certificate: " + message;
+        return text + ": the server rejected this client's certificate: " + message;
       }
       if (message != null && !all.contains(message) && !message.startsWith("General OpenSsl")) {
         all += ": " + message;

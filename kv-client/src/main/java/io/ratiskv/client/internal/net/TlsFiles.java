@@ -56,7 +56,7 @@ public final class TlsFiles {
       return context;
     } catch (IOException | IllegalArgumentException e) {
       throw new UncheckedIOException(
-          "can't use the files for TLS: " + e.getMessage(), new IOException(e));
+          "cannot load the TLS files: " + e.getMessage(), new IOException(e));
     }
   }
 
