@@ -8,6 +8,7 @@ import io.ratiskv.protocol.v1.WatchRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.function.Supplier;
 
@@ -49,6 +50,11 @@ public final class AsyncKvClient implements AutoCloseable {
   public AsyncKvClient withTimeout(Duration timeout) {
     long nanos = KvClientBuilder.positiveNanos(timeout, "timeout");
     return new AsyncKvClient(calls.withTimeout(nanos), closeTimeoutNanos);
+  }
+
+  /** Returns the executor that runs this client's callbacks. */
+  public Executor callbackExecutor() {
+    return calls.engine()::execute;
   }
 
   /**

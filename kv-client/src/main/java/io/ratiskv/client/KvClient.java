@@ -284,8 +284,7 @@ public final class KvClient implements AutoCloseable {
   /**
    * Returns an in-memory copy of a range that is updated automatically until it is closed. Blocks
    * until the initial state has loaded, and throws if that exceeds the timeout. After that, the
-   * mirror reconnects indefinitely. Don't call this from a callback, because the mirror itself
-   * needs the callback executor.
+   * mirror reconnects indefinitely.
    *
    * <p>To avoid blocking, for example during application startup, use {@link AsyncKvClient#mirror}.
    */

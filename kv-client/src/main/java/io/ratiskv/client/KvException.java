@@ -45,11 +45,14 @@ public abstract class KvException extends RuntimeException {
           case LIMIT ->
               new LimitExceededException(
                   failure.text(), failure.actual(), failure.limit(), outcome);
+          case NOT_A_NUMBER -> new RefusedException(reason, RefusedException.Code.NOT_A_NUMBER);
+          case OVERFLOW -> new RefusedException(reason, RefusedException.Code.OVERFLOW);
           case OVERLOADED -> new OverloadedException(reason);
           case PROTOCOL -> new ProtocolException(reason);
-          case REFUSED -> new RefusedException(reason);
+          case REFUSED -> new RefusedException(reason, RefusedException.Code.OTHER);
           case SESSION_EXPIRED -> new SessionExpiredException(reason);
           case UNAVAILABLE, UNTRUSTED -> new UnavailableException(reason);
+          case UNSUPPORTED -> new RefusedException(reason, RefusedException.Code.UNSUPPORTED);
           case WRONG_CLUSTER -> new WrongClusterException(reason);
         };
     if (failure.isUnknown() && id != null) {

@@ -7,7 +7,27 @@ package io.ratiskv.client;
 public final class RefusedException extends KvException {
   private static final long serialVersionUID = 1;
 
-  RefusedException(Reason reason) {
+  /** Why a call was rejected. Later releases may add codes. */
+  public enum Code {
+    /** An increment found a value that is not a 64-bit decimal integer. */
+    NOT_A_NUMBER,
+    /** An increment would overflow a 64-bit integer. */
+    OVERFLOW,
+    /** The call requires a feature level that the cluster has not reached. */
+    UNSUPPORTED,
+    /** Any other reason; see the message. */
+    OTHER
+  }
+
+  private final Code code;
+
+  RefusedException(Reason reason, Code code) {
     super(reason);
+    this.code = code;
+  }
+
+  /** Returns the reason for the rejection. Test this instead of the message, which may change. */
+  public Code code() {
+    return code;
   }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Failure(
     Kind kind, String text, long actual, long limit, boolean isUnknown, @Nullable Throwable cause) {
-  /** Each has its exception, but for two. */
+  /** Determines the type of the exception and, for a rejection, its code. */
   public enum Kind {
     /** The caller completes his future himself. */
     CANCELLED,
@@ -24,11 +24,14 @@ public record Failure(
     LATE,
     LEASE_ENDED,
     LIMIT,
+    NOT_A_NUMBER,
+    OVERFLOW,
     OVERLOADED,
     PROTOCOL,
     REFUSED,
     SESSION_EXPIRED,
     UNAVAILABLE,
+    UNSUPPORTED,
     WRONG_CLUSTER,
     /** Unavailable, because the certificates of either side don't allow a connection. */
     UNTRUSTED
