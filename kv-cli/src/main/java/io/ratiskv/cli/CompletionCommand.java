@@ -14,8 +14,8 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "completion",
-    header = "Prints a script that completes commands and options.",
-    description = "The script is for the shell that you name: bash, zsh or fish.",
+    header = "Prints a shell completion script.",
+    description = "Generates completions of commands and options for bash, zsh or fish.",
     footer = {
       "",
       "In ~/.bashrc:                 source <(kv completion bash)",

@@ -43,14 +43,15 @@ import picocli.CommandLine.Model.OptionSpec;
 
 @Command(
     name = "shell",
-    header = "Runs the commands that you type, without a start of Java for each.",
+    header = "Runs commands interactively in a single JVM.",
     description = {
-      "Type commands without the 'kv'. The tab key completes commands, options and keys; the"
-          + " arrow keys bring earlier lines back. Ctrl-C ends a command, Ctrl-D the shell.",
-      "Words are as in a POSIX shell, without expansions: quotes and backslashes, values of several"
-          + " lines in quotes, and comments after '# '. JSON without blanks needs no quotes.",
-      "The options below hold for all commands. If standard input is no terminal, runs its"
-          + " lines. The exit code is then that of the last line that failed."
+      "Type commands without the 'kv' prefix. Tab completes commands, options and keys; the arrow"
+          + " keys recall earlier lines. Ctrl-C cancels a command; Ctrl-D exits.",
+      "Input is parsed as in a POSIX shell, but without expansions: quotes, backslash escapes,"
+          + " quoted multi-line values, and comments after '# '. JSON without spaces needs no"
+          + " quotes.",
+      "The options below apply to all commands. If standard input is not a terminal, its lines"
+          + " are run as a script, and the exit code is that of the last line that failed."
     },
     footer = {"", "Examples:", "  kv shell", "  kv shell < commands.txt"})
 final class InteractiveCommand extends DataCommand {
@@ -86,7 +87,7 @@ final class InteractiveCommand extends DataCommand {
   private static final class NoInput extends InputStream {
     @Override
     public int read() throws IOException {
-      throw new IOException("in 'kv shell' a command has none");
+      throw new IOException("not available to commands in 'kv shell'");
     }
   }
 

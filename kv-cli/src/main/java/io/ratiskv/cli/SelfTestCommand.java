@@ -22,11 +22,11 @@ import picocli.CommandLine.Command;
 
 @Command(
     name = "selftest",
-    header = "Checks that everything works on this machine.",
+    header = "Checks that a cluster can run on this machine.",
     description = {
-      "Starts three servers on free ports, with their data in a temporary folder."
-          + " Writes, reads, takes a snapshot, restarts the servers and reads again. Then"
-          + " removes everything.",
+      "Starts three servers on free ports, with their data in a temporary directory. Writes,"
+          + " reads, takes a snapshot, restarts the servers and reads again, then removes the"
+          + " directory.",
       "Takes a few seconds."
     })
 final class SelfTestCommand implements Callable<Integer> {
@@ -62,7 +62,7 @@ final class SelfTestCommand implements Callable<Integer> {
         Servers again = LocalServers.start(shell, cluster.servers());
         try (again) {
           expect(endpoints, "hello, world", "get", "greeting");
-          shell.say("works: the data is there after a restart");
+          shell.say("works: data survives a restart");
         }
         shell.say("ok");
         return ExitCode.DONE.number();
@@ -70,7 +70,7 @@ final class SelfTestCommand implements Callable<Integer> {
         DurableFiles.deleteTree(cluster.data());
       }
     } catch (IOException e) {
-      throw new CommandException(ExitCode.NOT_STARTED, "the temporary folder: " + e, e);
+      throw new CommandException(ExitCode.NOT_STARTED, "cannot use a temporary directory: " + e, e);
     }
   }
 
@@ -87,7 +87,8 @@ final class SelfTestCommand implements Callable<Integer> {
     if (code != ExitCode.DONE.number() || (answer != null && !answer.equals(text))) {
       throw new CommandException(
           ExitCode.UNHEALTHY,
-          "kv " + String.join(" ", command) + " ended with " + code + " and said: " + text);
+          "kv " + String.join(" ", command) + " exited with code " + code +
+              " and printed: " + text);
     }
   }
 }

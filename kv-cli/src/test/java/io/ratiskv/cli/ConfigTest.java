@@ -84,8 +84,7 @@ class ConfigTest {
           .startsWith(
               "error: "
                   + file
-                  + ": there is no setting 'snapshot-log-byte'; did you mean"
-                  + " 'snapshot-log-bytes'?\n");
+                  + ": unknown setting 'snapshot-log-byte'; did you mean 'snapshot-log-bytes'?\n");
     }
   }
 
@@ -95,7 +94,7 @@ class ConfigTest {
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err())
         .startsWith(
-            "error: KV_ENDPOINT: there is no setting 'endpoint'; did you mean 'endpoints'?\n");
+            "error: KV_ENDPOINT: unknown setting 'endpoint'; did you mean 'endpoints'?\n");
   }
 
   /** Of a service called kv-client, and of a linked container. */
@@ -125,7 +124,7 @@ class ConfigTest {
   @Test
   void aMisspeltSettingThatLooksLikeAServiceOfKubernetesIsRefused() {
     Run run = Run.kv(Map.of("KV_HTTP_PORT", "8080"), NO_INPUT, "config");
-    assertThat(run.err()).startsWith("error: KV_HTTP_PORT: there is no setting 'http-port'");
+    assertThat(run.err()).startsWith("error: KV_HTTP_PORT: unknown setting 'http-port'");
   }
 
   @Test
@@ -155,7 +154,7 @@ class ConfigTest {
       for (String value : List.of("~/x", "$HOME/x", "\"/x\"/y", "/x'")) {
         Run run = Run.kv("config", "--" + name + "=" + value);
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err()).contains("--" + name, "[" + value + "]", "write the path itself");
+        assertThat(run.err()).contains("--" + name, "[" + value + "]", "specify the full path");
       }
     }
   }
@@ -198,7 +197,7 @@ class ConfigTest {
   void aFileCannotNameAnother() throws IOException {
     Run run = Run.kv("get", "k", "--config", file("config = other").toString());
     assertThat(run.exitCode()).isEqualTo(2);
-    assertThat(run.err()).contains("'config' can't be in the file itself");
+    assertThat(run.err()).contains("'config' cannot be set in the configuration file");
   }
 
   /** A store that was made under such a name must be found again. */
@@ -228,7 +227,7 @@ class ConfigTest {
             Run.kv("get", "k", "--tls-key", key),
             Run.kv("get", "k", "--config", file))) {
       assertThat(run.exitCode()).isEqualTo(2);
-      assertThat(run.err()).contains("a private key, not the name of its file");
+      assertThat(run.err()).contains("expected a file name, but got the contents of a private key");
       assertThat(run.out() + run.err()).doesNotContain("secret");
     }
   }
@@ -244,7 +243,7 @@ class ConfigTest {
   void aDuplicateSettingInTheFileIsRefused() throws IOException {
     Run run = Run.kv("config", "--config", file("id = a", "id = b").toString());
     assertThat(run.exitCode()).isEqualTo(2);
-    assertThat(run.err()).contains("the key 'id' stands there twice");
+    assertThat(run.err()).contains("duplicate setting 'id'");
   }
 
   @Test
@@ -258,7 +257,7 @@ class ConfigTest {
   void aMissingTlsFileIsAnError() {
     Run run = Run.kv("get", "k", "--tls-ca", folder.resolve("none").toString());
     assertThat(run.exitCode()).isEqualTo(2);
-    assertThat(run.err()).contains("there is no file " + folder.resolve("none"));
+    assertThat(run.err()).contains("TLS file " + folder.resolve("none") + " does not exist");
   }
 
   @Test
@@ -279,7 +278,7 @@ class ConfigTest {
   void aSizeWithAnotherUnitIsRefused(String text) {
     Run run = Run.kv("config", "--snapshot-log-bytes", text);
     assertThat(run.exitCode()).isEqualTo(2);
-    assertThat(run.err()).contains("--snapshot-log-bytes", "is not a size like");
+    assertThat(run.err()).contains("--snapshot-log-bytes", "is not a size such as");
   }
 
   @ParameterizedTest

@@ -103,7 +103,7 @@ class DataCommandsTest {
     assertThat(kv(write, "k", "x", "--if-absent")).isEqualTo(new Answer(0, "", ""));
     String version = version("k");
     assertThat(kv(write, "k", "y", "--if-absent"))
-        .isEqualTo(new Answer(9, "", "not applied: k has the version " + version + "\n"));
+        .isEqualTo(new Answer(9, "", "not applied: k has version " + version + "\n"));
     assertThat(kv("get", "k").out()).isEqualTo("x");
     assertThat(kv(write, "k", "y", "--if-version", version).exitCode()).isZero();
     assertThat(kv(write, "k", "z", "--if-version", version).exitCode()).isEqualTo(9);
@@ -114,7 +114,7 @@ class DataCommandsTest {
     kv("put", "k", "x");
     String version = version("k");
     assertThat(kv("delete", "k", "--if-version", "1"))
-        .isEqualTo(new Answer(9, "", "not applied: k has the version " + version + "\n"));
+        .isEqualTo(new Answer(9, "", "not applied: k has version " + version + "\n"));
     assertThat(kv("delete", "k", "--if-version", version)).isEqualTo(new Answer(0, "", ""));
     assertThat(kv("delete", "k")).isEqualTo(new Answer(1, "", "no such key: k\n"));
   }
@@ -182,7 +182,7 @@ class DataCommandsTest {
             .split(" ");
     assertThat(kv(sell)).isEqualTo(new Answer(0, "sold\t1\n", ""));
     assertThat(kv(sell))
-        .isEqualTo(new Answer(9, "seat\tanna\n", "no such key: none\na condition does not hold\n"));
+        .isEqualTo(new Answer(9, "seat\tanna\n", "no such key: none\na condition failed\n"));
     assertThat(
             kv("txn", "when", "seat", "value", "anna", "when", "sold", "exists", "delete", "seat"))
         .isEqualTo(new Answer(0, "", ""));
@@ -194,7 +194,7 @@ class DataCommandsTest {
     kv("put", "stock", "1");
     String[] sell = "txn when stock at-least 1 when sold at-most 9 increment stock -1".split(" ");
     assertThat(kv(sell)).isEqualTo(new Answer(0, "stock\t0\n", ""));
-    assertThat(kv(sell)).isEqualTo(new Answer(9, "", "a condition does not hold\n"));
+    assertThat(kv(sell)).isEqualTo(new Answer(9, "", "a condition failed\n"));
   }
 
   @Test

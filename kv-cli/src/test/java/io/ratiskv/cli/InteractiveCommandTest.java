@@ -40,7 +40,8 @@ class InteractiveCommandTest {
   @Test
   void aCommandTakesNoValueFromTheLinesThatFollow(TestCluster cluster) {
     Run run = shell(cluster, "put a 1\nput a\nappend a --lines\nget a\n");
-    assertThat(run.err()).contains("can't read standard input: in 'kv shell' a command has none");
+    assertThat(run.err()).contains(
+        "cannot read standard input: not available to commands in 'kv shell'");
     assertThat(run.out()).endsWith("1");
     assertThat(run.exitCode()).isEqualTo(3);
   }
@@ -51,7 +52,7 @@ class InteractiveCommandTest {
     assertThat(shell(cluster, "get nothing\nput a 2 --if-absent\nget a\n").exitCode()).isEqualTo(9);
     assertThat(shell(cluster, "get nothing\nexit\nget a\n").exitCode()).isEqualTo(1);
     Run open = shell(cluster, "get a\nput b 'x\nget a\n");
-    assertThat(open.err()).contains("line 2: the quote that begins here isn't closed");
+    assertThat(open.err()).contains("line 2: unterminated quote");
     assertThat(open.exitCode()).isEqualTo(2);
   }
 }

@@ -25,7 +25,7 @@ class KvTest {
     assertThat(run.exitCode()).isZero();
     assertThat(run.out())
         .contains("get ", "put ", "append ", "status ", "snapshot ", "dev ", "server ")
-        .contains("Exit codes:", "there is no such key", "Examples:", "KV_ENDPOINTS");
+        .contains("Exit codes:", "the key does not exist", "Examples:", "KV_ENDPOINTS");
   }
 
   @ParameterizedTest
@@ -146,7 +146,7 @@ class KvTest {
   void aCommandWhoseOutputCannotBeWrittenFails(String command) {
     Run run = into(failing("No space left on device"), command.split(" ", -1));
     assertThat(run.exitCode()).isEqualTo(3);
-    assertThat(run.err()).isEqualTo("error: can't write to standard output\n");
+    assertThat(run.err()).isEqualTo("error: cannot write to standard output\n");
   }
 
   @ParameterizedTest
@@ -198,32 +198,33 @@ class KvTest {
       delimiter = '|',
       value = {
         "put k v --if-version -1 | version is -1, at least 0",
-        "append k --lines --if-exists | --lines appends without conditions",
-        "delete | name one of these: KEY, --prefix, --from and --to, --all",
-        "delete k --all | name one of these",
-        "delete --prefix p --from a | name one of these",
-        "delete --all --if-exists | conditions are for one KEY",
+        "append k --lines --if-exists | --lines cannot be combined with conditions",
+        "delete | specify exactly one of: KEY, --prefix, --from/--to, --all",
+        "delete k --all | specify exactly one of",
+        "delete --prefix p --from a | specify exactly one of",
+        "delete --all --if-exists | conditions apply only to a single KEY",
         "delete --from b --to a | the range end must not sort before the range start",
-        "expire k | name one of these: --ttl, --never",
-        "expire k --ttl 1s --never | name one of these: --ttl, --never",
+        "expire k | specify exactly one of: --ttl, --never",
+        "expire k --ttl 1s --never | specify exactly one of: --ttl, --never",
         "put k v --ttl 999999999h | must be between 1 ms and 36500 days",
         "watch p --previous | --previous needs --json",
         "lock a#b true | \"a#b\"",
         "lock a --ttl 999ms true | at least PT1S",
         "lock a | COMMAND",
         "increment k much | 'much'",
-        "scan p --from a | a prefix can't be combined with --from and --to",
-        "watch p --from a | a prefix can't be combined with --from and --to",
+        "scan p --from a | a prefix cannot be combined with --from or --to",
+        "watch p --from a | a prefix cannot be combined with --from or --to",
         "scan --count --limit 1 | --count counts all keys",
         "scan --limit 0 | the limit of a scan is 0, at least 1",
         "txn add k 1 | 'add' is not when, then, else, put, append, increment, delete, expire or"
             + " get",
-        "txn put k | something is missing after 'k'",
-        "txn increment k much | 'much' is not a whole number",
-        "txn expire k soon | 'soon' is not a time like 500ms, 10s, 1h30m or 7d, more than zero; or",
+        "txn put k | missing argument after 'k'",
+        "txn increment k much | 'much' is not a 64-bit integer",
+        "txn expire k soon | 'soon' is not a positive duration such as 500ms, 10s, 1h30m or 7d;"
+            + " or",
         "txn when k new put k v | 'new' is not exists, absent, version, value, at-least or at-most",
-        "txn get k else get k when k exists | 'when' comes before 'else'",
-        "txn get k else get k else get k | 'else' only once"
+        "txn get k else get k when k exists | 'when' must come before 'else'",
+        "txn get k else get k else get k | 'else' may appear only once"
       })
   void aWrongCommandLineIsRefusedWithTheReason(String command, String reason) {
     Run run = Run.kv(command.split(" "));
@@ -278,7 +279,7 @@ class KvTest {
             "--data",
             folder.toString());
     assertThat(run.exitCode()).isEqualTo(7);
-    assertThat(run.err()).contains("server n1 can't start").contains("letter.txt");
+    assertThat(run.err()).contains("server n1 cannot start").contains("letter.txt");
   }
 
   @Test

@@ -19,15 +19,15 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "config",
-    header = "Shows the settings in force, and where each comes from.",
+    header = "Shows the effective settings and their sources.",
     description = {
-      "Each option below is a setting. It has the same name as an option"
-          + " (--snapshot-log-bytes), as an environment variable (KV_SNAPSHOT_LOG_BYTES) and"
-          + " in the file that --config or KV_CONFIG names (snapshot-log-bytes = 256MiB). The"
-          + " option takes precedence over the variable, and the variable over the file.",
-      "An unknown name in the file, or an unknown variable that begins with KV_, is an"
-          + " error. Sizes are in bytes or have a unit (64KiB, 256MiB, 1GiB). Times have a"
-          + " unit (500ms, 10s, 2m, 1h)."
+      "Each option below is a setting. Specify it as an option (--snapshot-log-bytes), as an"
+          + " environment variable (KV_SNAPSHOT_LOG_BYTES), or in the file named by --config or"
+          + " KV_CONFIG (snapshot-log-bytes = 256MiB). Options override variables, and variables"
+          + " override the file.",
+      "An unknown setting in the file, or an unknown variable that starts with KV_, is an error."
+          + " Sizes are in bytes or have a unit (64KiB, 256MiB, 1GiB). Durations require a unit"
+          + " (500ms, 10s, 2m, 1h)."
     },
     footer = {"", "Example:", "  kv config --config /etc/ratis-kv/kv.properties --id n1"})
 public final class ConfigCommand implements Callable<Integer> {
@@ -36,7 +36,7 @@ public final class ConfigCommand implements Callable<Integer> {
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  @Option(names = "--json", description = "Print a JSON object a line, one for each setting.")
+  @Option(names = "--json", description = "Print each setting as a JSON object, one per line.")
   private boolean json;
 
   public ConfigCommand(Shell shell, Settings settings) {

@@ -10,7 +10,7 @@ public final class FileOption {
       names = "--config",
       paramLabel = "FILE",
       description =
-          "Read settings from this file, 'name = value' each, without the hyphens."
-              + " Default: $KV_CONFIG. See 'kv help config'.")
+          "Read settings from this file: one 'name = value' per line, without the leading"
+              + " hyphens. Default: $KV_CONFIG. See 'kv help config'.")
   @Nullable String file;
 }

@@ -106,7 +106,7 @@ public final class Settings implements IDefaultValueProvider {
           public synchronized @Nullable Object put(Object typed, Object value) {
             String key = TypedText.strip((String) typed);
             if (containsKey(key)) {
-              throw new IllegalArgumentException("the key '" + key + "' stands there twice");
+              throw new IllegalArgumentException("duplicate setting '" + key + "'");
             }
             return super.put(key, value);
           }
@@ -116,10 +116,10 @@ public final class Settings implements IDefaultValueProvider {
     } catch (IOException e) {
       problem = "--config: " + e.getMessage();
     } catch (IllegalArgumentException e) {
-      problem = "--config: can't read " + file + ": " + e.getMessage();
+      problem = "--config: cannot read " + file + ": " + e.getMessage();
     }
     if (lines.containsKey("config")) {
-      problem = file + ": 'config' can't be in the file itself";
+      problem = file + ": 'config' cannot be set in the configuration file";
     }
     lines.stringPropertyNames().forEach(name -> add(name, lines.getProperty(name), file));
   }
@@ -130,7 +130,7 @@ public final class Settings implements IDefaultValueProvider {
       String meant = meant(origin, unquote(value));
       if (COMMENT.matcher(meant).find()) {
         String is = ": the value of " + name + " is [" + meant + "]; ";
-        problem = origin + is + "write the comment in a line of its own";
+        problem = origin + is + "move the comment to a separate line";
       }
       found.put(name, new Found(meant, origin));
     }
@@ -152,7 +152,7 @@ public final class Settings implements IDefaultValueProvider {
   private String meant(String origin, String value) {
     if (value.contains("PRIVATE KEY-----")) {
       // Other messages would show it.
-      problem = origin + ": this is a private key, not the name of its file";
+      problem = origin + ": expected a file name, but got the contents of a private key";
       return "";
     }
     return new File(value).exists() ? value : TypedText.strip(value);
@@ -244,7 +244,7 @@ public final class Settings implements IDefaultValueProvider {
         String near =
             Suggestion.of(name, names).map(it -> "; did you mean '" + it + "'?").orElse("");
         throw new ParameterException(
-            command, found.get(name).origin() + ": there is no setting '" + name + "'" + near);
+            command, found.get(name).origin() + ": unknown setting '" + name + "'" + near);
       }
     }
   }

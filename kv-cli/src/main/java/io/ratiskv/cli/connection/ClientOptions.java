@@ -21,7 +21,7 @@ public final class ClientOptions {
       names = "--cluster",
       paramLabel = "NAME",
       defaultValue = "",
-      description = "Refuse servers of another cluster.")
+      description = "Connect only to the cluster with this name.")
   private String cluster = "";
 
   @Setting
@@ -29,7 +29,7 @@ public final class ClientOptions {
       names = "--timeout",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "How long a read or a write may take, like 500ms, 10s, 2m. Default: 10s.")
+      description = "Timeout for each read or write, such as 500ms, 10s or 2m. Default: 10s.")
   private @Nullable Duration timeout;
 
   public List<String> endpoints() {

@@ -24,8 +24,8 @@ public final class ConnectionOptions {
       defaultValue = Endpoints.DEFAULT,
       converter = Endpoints.Converter.class,
       description = {
-        "Servers of the cluster; one that runs is enough.",
-        "Default: those of 'kv dev'. Also $KV_ENDPOINTS."
+        "Server addresses; one reachable server is enough.",
+        "Default: $KV_ENDPOINTS, or the 'kv dev' servers."
       })
   // Not parsed here: that would log something in every command before a server has set the level.
   private Endpoints endpoints = new Endpoints(List.of());
@@ -42,13 +42,14 @@ public final class ConnectionOptions {
     for (Path file : Arrays.asList(tls.authorities(), tls.certificate(), tls.key())) {
       if (file != null && !Files.isReadable(file)) {
         throw new CommandException(
-            ExitCode.USAGE, "there is no file " + file + " to read, for TLS");
+            ExitCode.USAGE, "TLS file " + file + " does not exist or is not readable");
       }
     }
     try {
       return Tls.of(tls.authorities(), tls.certificate(), tls.key());
     } catch (IllegalArgumentException e) {
-      throw new CommandException(ExitCode.USAGE, "--tls-cert and --tls-key go together", e);
+      throw new CommandException(ExitCode.USAGE,
+          "--tls-cert and --tls-key must be specified together", e);
     }
   }
 

@@ -79,7 +79,7 @@ public final class LeaderCalls implements AutoCloseable {
         throw last != null
             ? failure(unknown, last)
             : new CommandException(
-                ExitCode.NOT_APPLIED, "no leader found; asked " + endpoints + " (not applied)");
+                ExitCode.NOT_APPLIED, "no leader found; tried " + endpoints + " (not applied)");
       }
       pause();
     }
@@ -92,7 +92,7 @@ public final class LeaderCalls implements AutoCloseable {
     return new CommandException(
         ExitCode.UNKNOWN,
         unknown.getMessage()
-            + "; then a repetition failed, which does not tell whether the first call was applied: "
+            + "; a retry also failed, so the outcome of the first attempt is still unknown: "
             + last.getMessage(),
         unknown);
   }

@@ -14,14 +14,14 @@ public final class TlsOptions {
   @Option(
       names = "--tls-cert",
       paramLabel = "FILE",
-      description = "The certificate of this client or server: PEM.")
+      description = "PEM certificate of this client or server.")
   private @Nullable Path certificate;
 
   @Setting
   @Option(
       names = "--tls-key",
       paramLabel = "FILE",
-      description = "Its private key: PEM, readable by its owner only.")
+      description = "PEM private key for --tls-cert, readable only by its owner.")
   private @Nullable Path key;
 
   @Setting
@@ -29,8 +29,8 @@ public final class TlsOptions {
       names = "--tls-ca",
       paramLabel = "FILE",
       description =
-          "The CA certificates for checking the other side's certificate. A server that has"
-              + " them accepts only clients with a certificate.")
+          "CA certificates for verifying the other side. On a server, this enables mutual TLS:"
+              + " clients must present a certificate.")
   private @Nullable Path authorities;
 
   public @Nullable Path certificate() {

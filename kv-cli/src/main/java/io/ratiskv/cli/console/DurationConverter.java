@@ -35,7 +35,7 @@ public final class DurationConverter implements ITypeConverter<Duration> {
     }
     if (end < typed.length() || sum == 0) {
       throw new TypeConversionException(
-          "'" + text + "' is not a time like 500ms, 10s, 1h30m or 7d, more than zero");
+          "'" + text + "' is not a positive duration such as 500ms, 10s, 1h30m or 7d");
     }
     return Duration.ofMillis(sum);
   }

@@ -26,9 +26,9 @@ public final class PathConverter implements ITypeConverter<Path> {
     }
     if (FOR_SHELLS.matcher(text).matches()) {
       throw new TypeConversionException(
-          "no shell has replaced the ~, the $ or the quotes in ["
+          "~, $ and quotes are not expanded in ["
               + text
-              + "]: write the path itself, or ./ before a name that begins like this");
+              + "]: specify the full path, or prefix it with ./ if the name is literal");
     }
     return Path.of(text);
   }

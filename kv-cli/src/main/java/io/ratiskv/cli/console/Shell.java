@@ -71,9 +71,9 @@ public record Shell(
   public void flush() {
     if (out.checkError()) {
       if (out instanceof Output output && output.target.isReaderGone) {
-        throw new CommandException(ExitCode.DONE, "the reader of the output has gone");
+        throw new CommandException(ExitCode.DONE, "standard output was closed by its reader");
       }
-      throw new CommandException(ExitCode.NOT_APPLIED, "can't write to standard output");
+      throw new CommandException(ExitCode.NOT_APPLIED, "cannot write to standard output");
     }
   }
 

@@ -18,7 +18,7 @@ public final class SizeConverter implements ITypeConverter<Long> {
     Matcher typed = FORM.matcher(TypedText.strip(text));
     if (!typed.matches()) {
       throw new TypeConversionException(
-          "'" + text + "' is not a size like 65536, 64KiB, 256MiB or 1GiB");
+          "'" + text + "' is not a size such as 65536, 64KiB, 256MiB or 1GiB");
     }
     return typed.group(1) != null
         ? Long.parseLong(typed.group(1))

@@ -84,7 +84,7 @@ public final class WordReader {
     } else if (c != '\\' || !skipsLineEnd()) {
       boolean isEscape = c == '\\' && !isJson;
       if (isEscape && peek() == END) {
-        throw new EOFException("line " + line + ": nothing follows the backslash");
+        throw new EOFException("line " + line + ": unexpected end of input after a backslash");
       }
       word.append((char) (isEscape ? read() : c));
     }
@@ -109,7 +109,7 @@ public final class WordReader {
   private int inside(int opened) throws IOException {
     int c = read();
     if (c == END) {
-      throw new EOFException("line " + opened + ": the quote that begins here isn't closed");
+      throw new EOFException("line " + opened + ": unterminated quote");
     }
     return c;
   }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Spec;
 /** A command that reads or writes keys. */
 public abstract class DataCommand implements Callable<Integer> {
   static final String KEY = "1 to 4096 bytes.";
-  static final String PREFIX = "Only the keys that begin with it.";
+  static final String PREFIX = "Only keys with this prefix.";
 
   @Mixin ClientOptions client = new ClientOptions();
   @Spec protected CommandSpec spec = CommandSpec.create();
@@ -73,7 +73,7 @@ public abstract class DataCommand implements Callable<Integer> {
 
   /** Says that a condition doesn't hold. The key has this version; 0: there is no such key. */
   int conditionFailed(String key, long version) {
-    String present = version == 0 ? "no such key: " + key : key + " has the version " + version;
+    String present = version == 0 ? "no such key: " + key : key + " has version " + version;
     shell.note("not applied: " + present);
     return ExitCode.CONDITION_FAILED.number();
   }
@@ -87,10 +87,10 @@ public abstract class DataCommand implements Callable<Integer> {
     @Option(
         names = "--from",
         paramLabel = "KEY",
-        description = "Begin with this key. Keys are in the order of their bytes.")
+        description = "Start of the range, inclusive. Keys are sorted by their bytes.")
     private @Nullable String from;
 
-    @Option(names = "--to", paramLabel = "KEY", description = "End before this key.")
+    @Option(names = "--to", paramLabel = "KEY", description = "End of the range, exclusive.")
     private @Nullable String to;
 
     boolean isGiven() {
@@ -100,7 +100,7 @@ public abstract class DataCommand implements Callable<Integer> {
     /** Returns all keys if nothing is given. */
     KeyRange with(@Nullable String prefix) {
       if (prefix != null && isGiven()) {
-        throw usage("a prefix can't be combined with --from and --to");
+        throw usage("a prefix cannot be combined with --from or --to");
       }
       if (prefix != null) {
         return KeyRange.prefix(prefix);

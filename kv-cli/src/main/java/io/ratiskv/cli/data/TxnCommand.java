@@ -20,15 +20,15 @@ import picocli.CommandLine.TypeConversionException;
 
 @Command(
     name = "txn",
-    header = "Reads and writes several keys together.",
+    header = "Reads and writes several keys atomically.",
     description = {
-      "All operations take effect at the same moment, or none does.",
+      "Either all operations are applied or none is.",
       "Conditions come first: 'when KEY exists', 'when KEY absent', 'when KEY version NUMBER',"
           + " 'when KEY value VALUE', 'when KEY at-least NUMBER', 'when KEY at-most NUMBER'. If all"
           + " hold, the operations before 'else' are executed; otherwise those after it, and the"
           + " exit code is 9.",
       "Operations: 'put KEY VALUE', 'append KEY VALUE', 'increment KEY DELTA', 'delete KEY',"
-          + " 'expire KEY TIME' with a time like 10m or 'never', 'get KEY'.",
+          + " 'expire KEY TIME' with a duration such as 10m or 'never', 'get KEY'.",
       "Prints a line for each get and each increment: the key, a tab, and the value."
     },
     footer = {
@@ -60,12 +60,12 @@ public final class TxnCommand extends ReadCommands.PrintingCommand {
         clause(next());
       }
     } catch (IllegalStateException e) {
-      throw usage("'when' comes before 'else', and 'else' only once");
+      throw usage("'when' must come before 'else', and 'else' may appear only once");
     }
     TransactionResult result = kv.commit(transaction);
     print(result, result.applied() ? then : otherwise);
     if (!result.applied()) {
-      shell.note("a condition does not hold");
+      shell.note("a condition failed");
       return ExitCode.CONDITION_FAILED.number();
     }
     return ExitCode.DONE.number();
@@ -136,7 +136,7 @@ public final class TxnCommand extends ReadCommands.PrintingCommand {
 
   private String next() {
     if (!rest.hasNext()) {
-      throw usage("something is missing after '" + last + "'");
+      throw usage("missing argument after '" + last + "'");
     }
     last = rest.next();
     return last;
@@ -152,7 +152,7 @@ public final class TxnCommand extends ReadCommands.PrintingCommand {
     try {
       return Long.parseLong(next());
     } catch (NumberFormatException e) {
-      throw usage("'" + last + "' is not a whole number");
+      throw usage("'" + last + "' is not a 64-bit integer");
     }
   }
 }

@@ -36,8 +36,8 @@ import picocli.CommandLine.Parameters;
  */
 public final class WriteCommands {
   private static final String UNLESS_CONDITION =
-      "If a condition does not hold, nothing is written, the message names the key's present"
-          + " version, and the exit code is 9.";
+      "If a condition fails, nothing is written, the key's current version is reported, and the"
+          + " exit code is 9.";
 
   private WriteCommands() {}
 
@@ -46,13 +46,13 @@ public final class WriteCommands {
     @Option(
         names = "--if-version",
         paramLabel = "VERSION",
-        description = "Only if the key still has this version, which 'kv get -v' shows.")
+        description = "Only if the key has this version (see 'kv get -v').")
     private @Nullable Long version;
 
-    @Option(names = "--if-absent", description = "Only if there is no such key.")
+    @Option(names = "--if-absent", description = "Only if the key does not exist.")
     private boolean absent;
 
-    @Option(names = "--if-exists", description = "Only if there is such a key.")
+    @Option(names = "--if-exists", description = "Only if the key exists.")
     private boolean exists;
 
     If[] all() {
@@ -84,7 +84,7 @@ public final class WriteCommands {
         index = "1",
         arity = "0..1",
         paramLabel = "VALUE",
-        description = "At most 1 MiB. If it is absent or -, it is read from standard input.")
+        description = "At most 1 MiB. If omitted or -, the value is read from standard input.")
     @Nullable String value;
 
     int report(boolean applied, long version, long length) {
@@ -108,11 +108,11 @@ public final class WriteCommands {
     }
     if (typed == null && isBegun(shell.in())) {
       throw DataCommand.usage(
-          "VALUE is missing, and others have read a part of standard input: write \"$variable\" in"
-              + " quotes if it may be empty, or - for the rest of the input");
+          "VALUE is missing, and standard input has already been partly read: quote \"$variable\""
+              + " if it may be empty, or pass - to read the rest of the input");
     }
     if (shell.readsFromPerson() && shell.hasInput()) {
-      shell.note("(type the value; end it with Ctrl-D)");
+      shell.note("(type the value, then press Ctrl-D)");
     }
     byte[] value;
     try {
@@ -120,7 +120,7 @@ public final class WriteCommands {
       value = new BufferedInputStream(shell.in()).readNBytes(Limits.MAX_VALUE_BYTES + 1);
     } catch (IOException e) {
       throw new CommandException(
-          ExitCode.NOT_APPLIED, "can't read standard input: " + e.getMessage(), e);
+          ExitCode.NOT_APPLIED, "cannot read standard input: " + e.getMessage(), e);
     }
     if (value.length > Limits.MAX_VALUE_BYTES) {
       throw new CommandException(
@@ -133,9 +133,9 @@ public final class WriteCommands {
     // Of a single line, nobody can tell whether it was meant.
     if (typed == null && lines > 1 && shell.hasInput() && isShared()) {
       shell.note(
-          "VALUE is missing, so it is the rest of the script's input, "
+          "VALUE is missing, so it was read from the rest of the script's input, "
               + lines
-              + " lines: write \"$variable\" in quotes if it may be empty, or - if this is meant");
+              + " lines: quote \"$variable\" if it may be empty, or pass - if this is intended");
     }
     return value;
   }
@@ -168,7 +168,7 @@ public final class WriteCommands {
       name = "put",
       header = "Sets the value of a key.",
       description = {
-        "Prints length and version of the value on a terminal or with -v, otherwise nothing.",
+        "Prints the value's length and version on a terminal or with -v.",
         UNLESS_CONDITION
       },
       footer = {
@@ -179,14 +179,14 @@ public final class WriteCommands {
         "  kv put seat/12 \"$USER\" --if-absent --ttl 10m",
         "  kv put offset -- -5                 (-- before a hyphen)",
         "  while read -r key value; do kv put \"$key\" \"$value\"; done < list",
-        "                                      (without quotes, an empty one is no VALUE)"
+        "                                      (quotes preserve an empty value)"
       })
   public static final class PutCommand extends ValueCommand {
     @Option(
         names = "--ttl",
         paramLabel = "TIME",
         converter = DurationConverter.class,
-        description = "Delete the key after this time, like 10s, 1h30m, 7d. Default: never.")
+        description = "Time to live, such as 10s, 1h30m or 7d. Default: never expires.")
     private @Nullable Duration ttl;
 
     @Override
@@ -205,8 +205,8 @@ public final class WriteCommands {
       name = "append",
       header = "Appends bytes to a key's value.",
       description = {
-        "Creates the key if it does not exist. Each append takes effect once, even if a server"
-            + " fails. The whole value has at most 1 MiB.",
+        "Creates the key if it does not exist. Each append is applied exactly once, even if a"
+            + " server fails. The resulting value must not exceed 1 MiB.",
         "Prints the value's new length and version on a terminal or with -v.",
         UNLESS_CONDITION
       },
@@ -222,8 +222,8 @@ public final class WriteCommands {
     @Option(
         names = "--lines",
         description =
-            "Append each line of standard input by itself, many at a time but in order, and print"
-                + " their number. The default of --timeout is then 60s.")
+            "Append each line of standard input separately, pipelined but in order, and print the"
+                + " number of lines. --timeout then defaults to 60s.")
     private boolean lines;
 
     @Override
@@ -234,13 +234,13 @@ public final class WriteCommands {
         return report(result.applied(), result.version(), result.length());
       }
       if (value != null && !value.equals("-")) {
-        throw usage("--lines reads standard input: leave VALUE out");
+        throw usage("--lines reads standard input and cannot be combined with VALUE");
       }
       if (conditions.all().length > 0) {
-        throw usage("--lines appends without conditions");
+        throw usage("--lines cannot be combined with conditions");
       }
       if (json) {
-        throw usage("--lines prints a number: leave --json out");
+        throw usage("--lines cannot be combined with --json");
       }
       KvClient patient = kv.withTimeout(client.timeout(LINES_TIMEOUT));
       return new LineAppends(line -> patient.async().append(name, line)).run(shell);
@@ -249,11 +249,11 @@ public final class WriteCommands {
 
   @Command(
       name = "delete",
-      header = "Deletes a key, or many.",
+      header = "Deletes a key or a range of keys.",
       description = {
-        "Deletes one key. If there is no such key, the exit code is 1.",
-        "With --prefix, --from, --to or --all, deletes all keys of a range and prints how many."
-            + " A large range is deleted in steps, which other clients can see."
+        "Deletes one key. If the key does not exist, the exit code is 1.",
+        "With --prefix, --from, --to or --all, deletes all keys in a range and prints their"
+            + " number. A range of more than 10,000 keys is not deleted atomically."
       },
       footer = {
         "",
@@ -270,10 +270,10 @@ public final class WriteCommands {
     @Option(
         names = "--prefix",
         paramLabel = "PREFIX",
-        description = "Delete the keys that begin with it.")
+        description = "Delete all keys with this prefix.")
     private @Nullable String prefix;
 
-    @Option(names = "--all", description = "Delete all keys of the cluster.")
+    @Option(names = "--all", description = "Delete all keys in the cluster.")
     private boolean all;
 
     @Option(names = "--json", description = "With a range: print the number as a JSON object.")
@@ -286,7 +286,7 @@ public final class WriteCommands {
     protected int run(KvClient kv) {
       if (Stream.of(key != null, prefix != null, range.isGiven(), all).filter(is -> is).count()
           != 1) {
-        throw usage("name one of these: KEY, --prefix, --from and --to, --all");
+        throw usage("specify exactly one of: KEY, --prefix, --from/--to, --all");
       }
       If[] required = conditions.all();
       if (key != null) {
@@ -297,7 +297,7 @@ public final class WriteCommands {
         return required.length == 0 ? noSuchKey(key) : conditionFailed(key, result.version());
       }
       if (required.length > 0) {
-        throw usage("conditions are for one KEY, not for a range");
+        throw usage("conditions apply only to a single KEY, not to a range");
       }
       long deleted = kv.deleteRange(range.with(prefix));
       shell.say(
@@ -310,10 +310,10 @@ public final class WriteCommands {
 
   @Command(
       name = "increment",
-      header = "Adds to a number, and prints the sum.",
+      header = "Atomically adds to an integer and prints the sum.",
       description =
-          "The value is a whole number in decimal digits; a key that does not exist counts as 0."
-              + " Each call counts once, even if a server fails.",
+          "The value must be a 64-bit decimal integer; a missing key is treated as 0. Each"
+              + " increment is applied exactly once, even if a server fails.",
       footer = {"", "Examples:", "  kv increment visits", "  kv increment stock/apples -3"})
   public static final class IncrementCommand extends DataCommand {
     @Parameters(index = "0", paramLabel = "KEY", description = KEY)
@@ -323,7 +323,7 @@ public final class WriteCommands {
         index = "1",
         arity = "0..1",
         paramLabel = "DELTA",
-        description = "What to add; may be negative. Default: 1.")
+        description = "The amount to add; may be negative. Default: 1.")
     private long delta = 1;
 
     @Override
@@ -335,10 +335,11 @@ public final class WriteCommands {
 
   @Command(
       name = "expire",
-      header = "Says when a key is deleted by itself.",
+      header = "Sets or removes a key's time to live (TTL).",
       description = {
-        "Changes neither value nor version. The next 'kv put' ends it; other writes do not.",
-        "If there is no such key, the exit code is 1. 'kv get --json' shows what is left."
+        "The value and version do not change. A later 'kv put' resets the TTL; other writes keep"
+            + " it.",
+        "If the key does not exist, the exit code is 1. 'kv get --json' shows the remaining TTL."
       },
       footer = {
         "",
@@ -351,10 +352,10 @@ public final class WriteCommands {
         names = "--ttl",
         paramLabel = "TIME",
         converter = DurationConverter.class,
-        description = "Delete the key after this time, like 10s, 1h30m, 7d.")
+        description = "Time to live, such as 10s, 1h30m or 7d.")
     private @Nullable Duration ttl;
 
-    @Option(names = "--never", description = "Keep the key for good.")
+    @Option(names = "--never", description = "Remove the TTL, so that the key never expires.")
     private boolean never;
 
     @Parameters(index = "0", paramLabel = "KEY", description = KEY)
@@ -363,7 +364,7 @@ public final class WriteCommands {
     @Override
     protected int run(KvClient kv) {
       if ((ttl != null) == never) {
-        throw usage("name one of these: --ttl, --never");
+        throw usage("specify exactly one of: --ttl, --never");
       }
       Expiry expiry = ttl == null ? Expiry.never() : Expiry.after(ttl);
       return kv.expire(key, expiry) ? ExitCode.DONE.number() : noSuchKey(key);

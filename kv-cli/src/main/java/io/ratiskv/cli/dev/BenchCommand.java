@@ -28,18 +28,17 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "bench",
-    header = "Measures how fast a cluster is.",
+    header = "Measures a cluster's throughput and latency.",
     description = {
-      "Makes calls for a while, and shows throughput and latencies. Without --rate this"
-          + " is a closed loop: each answer makes room for the next call. With --rate, calls"
-          + " are due at fixed times, and latencies count from then, even while the cluster"
-          + " stalls.",
-      "Puts a heavy load on the cluster, and leaves keys that begin with 'bench'."
+      "Without --rate, the load is closed-loop: each response triggers the next request. With"
+          + " --rate, it is open-loop: requests follow a fixed schedule, and latency is measured"
+          + " from the scheduled time, even while the cluster stalls.",
+      "Puts a heavy load on the cluster and leaves behind keys with the prefix 'bench'."
     },
     footer = {
       "",
       "Examples:",
-      "  kv bench --start                    three servers of its own, puts",
+      "  kv bench --start                    three temporary servers, puts",
       "  kv bench --start --mix put=50,get=40,append=10 --keys 100000 --zipfian",
       "  kv bench --endpoints kv1:7001,kv2:7001,kv3:7001 --rate 5000 --json result.json"
     })
@@ -57,35 +56,34 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--start",
       description =
-          "Start servers on this machine, each in a process of its own, and stop them"
-              + " afterwards.")
+          "Start servers on this machine, each in a separate process, and stop them afterwards.")
   private boolean start;
 
   @Option(
       names = "--server-count",
       paramLabel = "NUMBER",
-      description = "With --start: how many servers. Default: 3.")
+      description = "With --start: the number of servers. Default: 3.")
   private int serverCount = 3;
 
   @Option(
       names = "--slow-follower",
       description =
-          "With --start: slow one follower down to a tenth of its speed. It is stopped and"
-              + " continued five times a second.")
+          "With --start: slow one follower to a tenth of its speed by pausing and resuming it"
+              + " five times per second.")
   private boolean slowFollower;
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
       description =
-          "With --start: where to make a temporary folder for their data. Its disk matters"
-              + " for the result. Default: the system's temporary folder.")
+          "With --start: where to create the temporary data directory. Its disk affects the"
+              + " result. Default: the system's temporary directory.")
   private Path data = Path.of(System.getProperty("java.io.tmpdir", "."));
 
   @Option(
       names = "--json",
       paramLabel = "FILE",
-      description = "Also write the result there, as JSON; latencies are in microseconds.")
+      description = "Also write the result to this file as JSON, with latencies in microseconds.")
   private @Nullable Path json;
 
   public BenchCommand(Shell shell) {
@@ -97,7 +95,7 @@ public final class BenchCommand implements Callable<Integer> {
     Workload workload = load.workload();
     LoadOptions.require(serverCount, 1, MAX_SERVERS, "--server-count");
     if (slowFollower && serverCount == 1) {
-      throw new CommandException(ExitCode.USAGE, "--slow-follower: one server has no follower");
+      throw new CommandException(ExitCode.USAGE, "--slow-follower requires at least two servers");
     }
     if (!start) {
       return measure(
@@ -177,16 +175,16 @@ public final class BenchCommand implements Callable<Integer> {
     shell.say("");
     result.lines().forEach(shell::say);
     shell.say(
-        "repeated batches, answered from the session table: " + labels.get("repeatedBatches"));
+        "retried batches deduplicated by the servers: " + labels.get("repeatedBatches"));
     if (labels.containsKey("serverMebibytes")) {
-      shell.say("memory of the servers together: " + labels.get("serverMebibytes") + " MiB");
+      shell.say("total server memory: " + labels.get("serverMebibytes") + " MiB");
     }
     if (json != null) {
       try {
         Files.writeString(json, result.json(labels) + "\n");
       } catch (IOException e) {
         throw new CommandException(
-            ExitCode.NOT_APPLIED, "can't write " + json + ": " + e.getMessage(), e);
+            ExitCode.NOT_APPLIED, "cannot write " + json + ": " + e.getMessage(), e);
       }
     }
     shell.flush();

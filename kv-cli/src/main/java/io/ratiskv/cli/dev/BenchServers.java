@@ -45,7 +45,7 @@ final class BenchServers implements AutoCloseable {
     try {
       cluster = DevCluster.temporary(parent, count, ServiceLimits.DEFAULT);
     } catch (IOException e) {
-      throw new CommandException(ExitCode.NOT_STARTED, "no folder for the servers: " + e, e);
+      throw new CommandException(ExitCode.NOT_STARTED, "cannot create the data directory: " + e, e);
     }
     servers = new ChildServers(shell, cluster);
     // Also after Ctrl-C.
@@ -56,7 +56,7 @@ final class BenchServers implements AutoCloseable {
       if (slowFollower) {
         int follower = cluster.servers().get(0).id().equals(leader) ? 1 : 0;
         slow(processes().get(follower).pid());
-        shell.note("slow: " + cluster.servers().get(follower).id());
+        shell.note("slow follower: " + cluster.servers().get(follower).id());
       }
     } catch (RuntimeException e) {
       close();
@@ -81,7 +81,7 @@ final class BenchServers implements AutoCloseable {
           .start();
     } catch (IOException e) {
       throw new CommandException(
-          ExitCode.NOT_STARTED, "can't slow a server down: " + e.getMessage(), e);
+          ExitCode.NOT_STARTED, "cannot slow down the follower: " + e.getMessage(), e);
     }
   }
 
@@ -148,7 +148,7 @@ final class BenchServers implements AutoCloseable {
     try {
       DurableFiles.deleteTree(cluster.data());
     } catch (IOException e) {
-      shell.note("can't remove " + cluster.data() + ": " + e.getMessage());
+      shell.note("cannot remove " + cluster.data() + ": " + e.getMessage());
     }
   }
 }

@@ -61,7 +61,7 @@ final class ChildServers implements Servers {
     } catch (IOException e) {
       close();
       throw new CommandException(
-          ExitCode.NOT_STARTED, "can't start a server: " + e.getMessage(), e);
+          ExitCode.NOT_STARTED, "cannot start a server: " + e.getMessage(), e);
     }
   }
 
@@ -103,8 +103,8 @@ final class ChildServers implements Servers {
 
   private static String ending(Member server, int code) {
     // As shells and Java have it.
-    String how = code > 128 ? "by signal " + (code - 128) : "with exit code " + code;
-    return server.id() + " has ended, " + how + ".";
+    String how = code > 128 ? "on signal " + (code - 128) : "with code " + code;
+    return server.id() + " exited " + how + ".";
   }
 
   @Override
@@ -123,7 +123,7 @@ final class ChildServers implements Servers {
       file.readFully(bytes);
       return new String(bytes, StandardCharsets.UTF_8).strip();
     } catch (IOException e) {
-      return "(its log can't be read: " + e.getMessage() + ")";
+      return "(cannot read its log: " + e.getMessage() + ")";
     }
   }
 
@@ -142,7 +142,7 @@ final class ChildServers implements Servers {
           if (!closing) {
             String again = ShellWords.join(child.words());
             shell.note(
-                "\n" + how + " To start it again, in another terminal:\n\n  " + again + "\n");
+                "\n" + how + " To restart it, run in another terminal:\n\n  " + again + "\n");
           }
         });
   }

@@ -102,7 +102,7 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
       return leader(endpoints());
     } catch (CompletionException e) {
       throw new CommandException(
-          ExitCode.NOT_STARTED, "the servers found no leader: " + e.getCause(), e);
+          ExitCode.NOT_STARTED, "the servers did not elect a leader: " + e.getCause(), e);
     }
   }
 

@@ -20,10 +20,10 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "dev",
-    header = "Runs three servers on this machine, for trying things out.",
+    header = "Runs a local three-server cluster for development.",
     description =
-        "Needs no settings. Runs until Ctrl-C. The data is there again at the next start;"
-            + " remove the folder to start afresh.",
+        "Requires no configuration and runs until Ctrl-C. The data persists across restarts;"
+            + " remove the data directory to start with an empty cluster.",
     footer = {
       "",
       "Examples:",
@@ -39,21 +39,21 @@ public final class DevCommand implements Callable<Integer> {
       names = "--data",
       paramLabel = "DIR",
       description =
-          "The folder for the data; created if it does not exist. Default: kv-data, and with"
-              + " another --port kv-data-PORT: a cluster remembers its ports.")
+          "Data directory; created if it does not exist. Default: kv-data, or kv-data-PORT with a"
+              + " non-default --port, because the data records the cluster's ports.")
   private @Nullable Path data;
 
   @Option(
       names = "--port",
       paramLabel = "PORT",
-      description = "The first of the ports for clients. Default: ${DEFAULT-VALUE}.")
+      description = "The first client port. Default: ${DEFAULT-VALUE}.")
   private int port = PORT;
 
   @Option(
       names = "--processes",
       description =
-          "Run each server in a process of its own, which you can kill. Its output goes to"
-              + " DIR/ID.log.")
+          "Run each server in a separate process, which you can kill to test failover. Its output"
+              + " goes to DIR/ID.log.")
   private boolean processes;
 
   public DevCommand(Shell shell) {
@@ -97,7 +97,7 @@ public final class DevCommand implements Callable<Integer> {
   }
 
   private void show(Member server, String leader, Servers servers) {
-    String role = server.id().equals(leader) ? "  leads  " : "         ";
+    String role = server.id().equals(leader) ? "  leader " : "         ";
     String line = "  " + server.id() + "  " + server.client() + role + servers.remark(server);
     shell.say(line.stripTrailing());
   }
@@ -106,7 +106,7 @@ public final class DevCommand implements Callable<Integer> {
     shell.say(
         "\nData: "
             + cluster.data()
-            + " (kept for the next start; remove the folder to start afresh)");
+            + " (kept across restarts; remove the directory to reset the cluster)");
     shell.say("\nNow, in another terminal:\n");
     String endpoints = String.join(",", cluster.endpoints());
     if (!endpoints.equals(Endpoints.DEFAULT)) {
@@ -116,11 +116,11 @@ public final class DevCommand implements Callable<Integer> {
     shell.say("  " + shell.kv() + " get greeting");
     shell.say("  " + shell.kv() + " status");
     if (processes) {
-      shell.say("  kill -9 PID                  (of the leader: nothing is lost)");
+      shell.say("  kill -9 PID                  (kill the leader: no data is lost)");
     }
     ServerConfig first = cluster.servers().get(0);
-    shell.say("\nOr look at http://" + first.http() + "/ in a browser.");
-    shell.say("Clients of Redis connect to " + first.redis() + ".");
+    shell.say("\nOr open http://" + first.http() + "/ in a browser.");
+    shell.say("Redis clients can connect to " + first.redis() + ".");
     shell.say("\nCtrl-C stops the servers.");
   }
 }

@@ -18,35 +18,33 @@ final class LoadOptions {
       names = "--mix",
       paramLabel = "KIND=WEIGHT,...",
       description =
-          "Which calls to make: put, get, append, delete, increment, cas (a get, and a put on"
-              + " the condition that nobody has written in between), scan (of 100 entries)."
-              + " Default: ${DEFAULT-VALUE}.")
+          "Operation mix: put, get, append, delete, increment, cas (a get followed by a put"
+              + " conditional on its version), scan (100 entries). Default: ${DEFAULT-VALUE}.")
   String mix = "put";
 
   @Option(
       names = "--keys",
       paramLabel = "NUMBER",
       description =
-          "How many keys. If the mix has gets or scans, the keys are written first. Default:"
-              + " 10000.")
+          "Number of keys. They are preloaded if the mix includes gets or scans. Default: 10000.")
   int keys = 10_000;
 
   @Option(
       names = "--zipfian",
-      description = "Use few keys often, as YCSB does; otherwise all keys are equally likely.")
+      description = "Choose keys from a Zipfian distribution, as YCSB does, instead of uniformly.")
   boolean zipfian;
 
   @Option(
       names = "--value",
       paramLabel = "BYTES",
-      description = "Length of the values. Default: ${DEFAULT-VALUE}.")
+      description = "Value size in bytes. Default: ${DEFAULT-VALUE}.")
   int value = 128;
 
   @Option(
       names = "--connections",
       paramLabel = "NUMBER",
       description =
-          "How many clients, each with its own session and connection. Default:"
+          "Number of clients, each with its own session and connection. Default:"
               + " ${DEFAULT-VALUE}.")
   int connections = 3;
 
@@ -54,28 +52,28 @@ final class LoadOptions {
       names = "--outstanding",
       paramLabel = "NUMBER",
       description =
-          "How many unanswered calls a client may have. Default: 16; with --rate 4096, and"
-              + " further calls wait.")
+          "Maximum calls in flight per client. Default: 16, or 4096 with --rate, where further"
+              + " calls are queued.")
   @Nullable Integer outstanding;
 
   @Option(
       names = "--rate",
       paramLabel = "NUMBER",
-      description = "Calls a second, of all clients together.")
+      description = "Target operations per second, across all clients.")
   @Nullable Integer rate;
 
   @Option(
       names = "--warm",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "How long to warm up before measuring. Default: 5s.")
+      description = "Warm-up time before the measurement. Default: 5s.")
   Duration warm = Duration.ofSeconds(5);
 
   @Option(
       names = "--time",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "How long to measure. Default: 10s.")
+      description = "Duration of the measurement. Default: 10s.")
   Duration time = Duration.ofSeconds(10);
 
   int outstanding() {
@@ -103,7 +101,8 @@ final class LoadOptions {
   static void require(int number, int least, int most, String option) {
     if (number < least || number > most) {
       throw new CommandException(
-          ExitCode.USAGE, option + " is " + number + ", at least " + least + ", at most " + most);
+          ExitCode.USAGE, option + " must be between " + least + " and " + most +
+              ", got " + number);
     }
   }
 

@@ -171,16 +171,16 @@ final class Measurement {
       // They have waited already, which is part of their latencies.
       lines.add(
           format(
-              "behind the plan: p50 %.3f ms, p99 %.3f ms, max %.3f ms",
+              "schedule lag: p50 %.3f ms, p99 %.3f ms, max %.3f ms",
               millis(lateness, 50), millis(lateness, 99), millis(lateness, 100)));
     }
     lines.add("failed: " + failures());
-    String processors = format("processors: client %.1f s", clientSeconds);
+    String processors = format("CPU time: client %.1f s", clientSeconds);
     if (serverSeconds > 0) {
       long done = requireNonNull(calls.get(ALL)).done().sum();
       processors +=
           format(
-              ", servers %.1f s, of %.0f s on %d; %.0f calls for each second of all",
+              ", servers %.1f s, in %.0f s on %d cores; %.0f calls per CPU second",
               serverSeconds,
               seconds(),
               Runtime.getRuntime().availableProcessors(),
@@ -215,12 +215,12 @@ final class Measurement {
     List<String> parts = new ArrayList<>();
     failures.forEach((name, count) -> parts.add(count + " " + name));
     if (outstanding.get() > 0) {
-      parts.add(outstanding + " without an answer");
+      parts.add(outstanding + " without a response");
     }
     if (neverMade > 0) {
       parts.add(
           neverMade
-              + " due but never made: the rate is too high, and the true latencies are longer");
+              + " scheduled but never sent: the rate is too high, so latencies are understated");
     }
     return parts.isEmpty() ? "none" : String.join(", ", parts);
   }

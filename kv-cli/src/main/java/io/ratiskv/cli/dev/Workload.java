@@ -109,17 +109,17 @@ final class Workload {
       Matcher matcher = PART.matcher(part);
       if (!matcher.matches()) {
         throw new IllegalArgumentException(
-            "'" + part + "' is none of " + KINDS + ", with a weight as in put=50 or without");
+            "'" + part + "' is not one of " + KINDS + ", with an optional weight as in put=50");
       }
       Kind kind = Kind.valueOf(matcher.group(1).toUpperCase(Locale.ROOT));
       int weight = matcher.group(3) == null ? 1 : Integer.parseInt(matcher.group(3));
       if (weights.put(kind, weight) != null) {
-        throw new IllegalArgumentException(kind + " is there twice");
+        throw new IllegalArgumentException(kind + " is listed twice");
       }
     }
     weights.values().removeIf(weight -> weight == 0);
     if (weights.isEmpty()) {
-      throw new IllegalArgumentException("'" + mix + "' leaves nothing to do");
+      throw new IllegalArgumentException("'" + mix + "' has no operation with a weight above 0");
     }
     return weights;
   }

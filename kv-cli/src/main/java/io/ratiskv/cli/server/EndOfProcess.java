@@ -39,12 +39,11 @@ final class EndOfProcess implements Fatal {
   }
 
   private void report(Reason reason, String message, Throwable cause) {
-    shell.note("server " + server + " ends itself: " + reason + ": " + message.replace('\n', ' '));
+    shell.note("server " + server + " is exiting: " + reason + ": " + message.replace('\n', ' '));
     if (reason == Reason.OUT_OF_MEMORY) {
       shell.note(
-          "its heap has "
-              + Runtime.getRuntime().maxMemory()
-              + " bytes: give it more, with -Xmx in KV_JAVA_OPTS");
+          "the maximum heap size is " + (Runtime.getRuntime().maxMemory() >> 20) +
+              " MiB: increase it with -Xmx in KV_JAVA_OPTS");
     }
     if (shell.debugs()) {
       cause.printStackTrace(shell.err());

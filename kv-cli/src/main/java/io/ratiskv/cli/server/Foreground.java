@@ -21,7 +21,7 @@ public final class Foreground {
     try {
       servers.allEnded().get();
       hook.remove();
-      shell.note("error: all servers have ended");
+      shell.note("error: all servers have exited");
       return ExitCode.NOT_STARTED.number();
     } catch (InterruptedException e) {
       hook.remove();
@@ -43,7 +43,7 @@ public final class Foreground {
       Thread.currentThread().interrupt();
     }
     boolean isStopped = !stop.isAlive();
-    shell.note(isStopped ? "stopped" : "not stopped after 15 s; ending the process");
+    shell.note(isStopped ? "stopped" : "shutdown timed out after 15 s; terminating the process");
     Runtime.getRuntime().halt((isStopped ? ExitCode.DONE : ExitCode.INTERNAL).number());
   }
 }

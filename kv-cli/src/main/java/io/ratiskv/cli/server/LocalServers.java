@@ -68,7 +68,8 @@ public final class LocalServers implements Servers {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      failure = new CommandException(ExitCode.NOT_STARTED, "interrupted while servers started", e);
+      failure = new CommandException(ExitCode.NOT_STARTED,
+          "interrupted while starting the servers", e);
     } finally {
       threads.shutdownNow();
     }
@@ -94,7 +95,7 @@ public final class LocalServers implements Servers {
         throw e;
       }
     } catch (OutOfMemoryError e) {
-      end.halt(Fatal.Reason.OUT_OF_MEMORY, "it can't read its data", e);
+      end.halt(Fatal.Reason.OUT_OF_MEMORY, "not enough heap to load the data", e);
       throw e;
     } catch (DataFolderException | DamagedSnapshotsException e) {
       throw failure(ExitCode.DATA_UNUSABLE, config, e);
@@ -109,12 +110,12 @@ public final class LocalServers implements Servers {
     String message = cause.getMessage() == null ? cause.toString() : cause.getMessage();
     String help =
         count == 1 && Rejoin.helps(config, cause)
-            ? "\nWhile the other servers run, this command brings it back; it moves the present data"
-                + " aside:\n  "
+            ? "\nIf the other servers are running, this command moves the current data"
+                        + " aside and rejoins the cluster:\n  "
                 + ShellWords.join(ServerOptions.words(shell.kv(), "rejoin", config))
             : "";
     return new CommandException(
-        code, "server " + config.id() + " can't start: " + message + help, cause);
+        code, "server " + config.id() + " cannot start: " + message + help, cause);
   }
 
   @Override

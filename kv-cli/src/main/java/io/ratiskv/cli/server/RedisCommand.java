@@ -17,11 +17,11 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "redis",
-    header = "Lets clients of Redis use the cluster.",
+    header = "Runs a proxy that lets Redis clients use the cluster.",
     description = {
-      "Runs beside an application, until SIGTERM or Ctrl-C. Everybody who can connect to it has the"
-          + " rights of the certificate in --tls-cert.",
-      "Servers without TLS can do the same themselves: 'kv server --redis'."
+      "Runs as a sidecar of an application until SIGTERM or Ctrl-C. Anyone who can connect to it"
+          + " has the permissions of the --tls-cert certificate.",
+      "Servers without TLS can serve Redis clients directly: see 'kv server --redis'."
     },
     footer = {
       "",
@@ -38,15 +38,15 @@ public final class RedisCommand implements Callable<Integer> {
       names = "--listen",
       paramLabel = "HOST:PORT",
       defaultValue = "127.0.0.1:6379",
-      description = "The address for clients of Redis. Default: ${DEFAULT-VALUE}.")
+      description = "Address to listen on for Redis clients. Default: ${DEFAULT-VALUE}.")
   private String address = "";
 
   @Setting
   @Option(
       names = "--insecure-plain-text",
       description =
-          "Allow an address that the network can reach. Anybody there can then read and change what"
-              + " this command may.")
+          "Allow a non-loopback address. Anyone who can reach it can read and write with this"
+              + " proxy's permissions.")
   private boolean plainText;
 
   public RedisCommand(Shell shell) {
@@ -59,7 +59,7 @@ public final class RedisCommand implements Callable<Integer> {
     try {
       RedisServer redis =
           RedisServer.start(client.builder(Duration.ofSeconds(10)), endpoint().address());
-      shell.say("clients of Redis connect to " + address);
+      shell.say("Redis clients can connect to " + address);
       return Foreground.stay(shell, redis::close);
     } catch (IOException e) {
       throw new CommandException(ExitCode.NOT_STARTED, String.valueOf(e.getMessage()), e);
@@ -76,15 +76,13 @@ public final class RedisCommand implements Callable<Integer> {
     InetAddress host = endpoint.address().getAddress();
     if (host == null) {
       throw new CommandException(
-          ExitCode.USAGE, "--listen: the host of " + address + " is not known");
+          ExitCode.USAGE, "--listen: cannot resolve the host in " + address);
     }
     if (!plainText && !host.isLoopbackAddress()) {
       throw new CommandException(
           ExitCode.USAGE,
-          "the network can reach "
-              + address
-              + ", and anyone there could read and change data. Take a loopback address, or allow"
-              + " it with --insecure-plain-text");
+          address + " is reachable from the network, so anyone there could read and modify data."
+                      + " Use a loopback address, or allow this with --insecure-plain-text");
     }
     return endpoint;
   }

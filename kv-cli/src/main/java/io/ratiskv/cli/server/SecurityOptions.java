@@ -19,32 +19,32 @@ final class SecurityOptions {
   @Option(
       names = "--peer-tls-cert",
       paramLabel = "FILE",
-      description = "This server's certificate for other servers, with the role peer.")
+      description = "This server's certificate for peer connections; must have the peer role.")
   private @Nullable Path peerCertificate;
 
   @Option(
       names = "--peer-tls-key",
       paramLabel = "FILE",
-      description = "Its private key: PEM, readable by its owner only.")
+      description = "PEM private key for --peer-tls-cert, readable only by its owner.")
   private @Nullable Path peerKey;
 
   @Option(
       names = "--peer-tls-ca",
       paramLabel = "FILE",
-      description = "The CA certificates for checking other servers' certificates.")
+      description = "CA certificates for verifying other servers.")
   private @Nullable Path peerAuthorities;
 
   @Option(
       names = "--access-rules",
       paramLabel = "FILE",
-      description = "Who may read and write which keys. Without it, clients may use all keys.")
+      description = "Access control rules for keys. Default: clients can access all keys.")
   private @Nullable Path rules;
 
   @Option(
       names = "--insecure-plain-text",
       description =
-          "Allow plain text on addresses that the network can reach. Anybody there can then"
-              + " read and change everything.")
+          "Allow plaintext on non-loopback addresses. Anyone who can reach them can read and"
+              + " modify all data.")
   private boolean plainText;
 
   @Option(
@@ -59,8 +59,8 @@ final class SecurityOptions {
       paramLabel = "NUMBER",
       defaultValue = "1000",
       description =
-          "Maximum number of clients whose certificates have the same role and name."
-              + " Default: ${DEFAULT-VALUE}.")
+          "Maximum number of clients per principal (the role and name in a certificate). Default:"
+              + " ${DEFAULT-VALUE}.")
   private int clientsPerPrincipal;
 
   @Option(
@@ -68,8 +68,8 @@ final class SecurityOptions {
       paramLabel = "NUMBER",
       defaultValue = "0",
       description =
-          "Maximum number of requests a second from these clients together; a batch counts"
-              + " as one. 0: no limit. Default: ${DEFAULT-VALUE}.")
+          "Maximum requests per second per principal; a batch counts as one request. 0 means"
+              + " unlimited. Default: ${DEFAULT-VALUE}.")
   private int requestsPerSecond;
 
   /** Throws an {@link IllegalArgumentException} if they don't fit together. */

@@ -75,7 +75,7 @@ public record Authority(Certified own) {
   public static Authority read(Path certificate, Path key) throws IOException {
     Pem.Identity found = Pem.identity(certificate, key);
     if (!found.key().getAlgorithm().equals("EC")) {
-      throw new IOException(key + " is not a key on an elliptic curve: use another CA's folder");
+      throw new IOException(key + " is not an elliptic-curve key: use a different CA directory");
     }
     return new Authority(new Certified(found.chain().get(0), found.key()));
   }
@@ -131,7 +131,7 @@ public record Authority(Certified own) {
       // An address is only read here: no name is looked up.
       return element(0x87, InetAddress.getByName(host).getAddress());
     } catch (IOException e) {
-      throw new IllegalArgumentException("'" + host + "' is no address", e);
+      throw new IllegalArgumentException("'" + host + "' is not a valid IP address", e);
     }
   }
 
@@ -141,7 +141,7 @@ public record Authority(Certified own) {
       generator.initialize(new ECGenParameterSpec("secp256r1"), RANDOM);
       return generator.generateKeyPair();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no P-256", e);
+      throw new IllegalStateException("this JVM does not support the P-256 curve", e);
     }
   }
 
@@ -187,7 +187,7 @@ public record Authority(Certified own) {
                   .generateCertificate(new ByteArrayInputStream(encoded)),
           keys.getPrivate());
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("no certificate could be made", e);
+      throw new IllegalStateException("cannot generate the certificate", e);
     }
   }
 

@@ -17,13 +17,13 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "certificate",
-    header = "Makes a certificate for trying out TLS, and a CA if there is none yet.",
+    header = "Issues a TLS certificate for testing, creating a CA if needed.",
     description = {
-      "Writes ROLE-NAME.crt and ROLE-NAME.key into the folder. The CA is there, too:"
-          + " ca.crt and ca.key. Existing certificates are replaced, an existing CA is not.",
-      "Anybody who has ca.key can pretend to be anybody: keep it off the servers, or"
-          + " use a CA of your own. Each of its certificates needs one URI ratiskv:ROLE/NAME"
-          + " among the subject alternative names."
+      "Writes ROLE-NAME.crt and ROLE-NAME.key to the directory, which also holds the CA (ca.crt"
+          + " and ca.key). Existing certificates are replaced; an existing CA is kept.",
+      "Anyone with ca.key can impersonate any server or client: keep it off the servers, or use"
+          + " your own CA. Each certificate must have exactly one URI ratiskv:ROLE/NAME among its"
+          + " subject alternative names."
     },
     footer = {
       "",
@@ -39,14 +39,14 @@ public final class CertificateCommand implements Callable<Integer> {
       paramLabel = "DIR",
       defaultValue = "certificates",
       description =
-          "The folder for the files; created if it does not exist. Default: ${DEFAULT-VALUE}.")
+          "Output directory; created if it does not exist. Default: ${DEFAULT-VALUE}.")
   private Path folder = Path.of("certificates");
 
   @Option(
       names = "--days",
       paramLabel = "NUMBER",
       defaultValue = "90",
-      description = "How long it is valid. Default: ${DEFAULT-VALUE}.")
+      description = "Validity period in days. Default: ${DEFAULT-VALUE}.")
   private int days;
 
   @Parameters(
@@ -61,7 +61,7 @@ public final class CertificateCommand implements Callable<Integer> {
   @Parameters(
       index = "2..*",
       paramLabel = "HOST",
-      description = "Names and addresses of a server's host. Default: localhost, 127.0.0.1, ::1.")
+      description = "Host names and IP addresses of a server. Default: localhost, 127.0.0.1, ::1.")
   private List<String> hosts = List.of("localhost", "127.0.0.1", "::1");
 
   public CertificateCommand(Shell shell) {
@@ -80,10 +80,10 @@ public final class CertificateCommand implements Callable<Integer> {
     if (!Principal.isName(name)) {
       throw new CommandException(
           ExitCode.USAGE,
-          "'" + name + "' is not of letters, digits, dots, hyphens and underscores, 64 at most");
+          "NAME must be 1 to 64 letters, digits, dots, hyphens or underscores, got '" + name + "'");
     }
     if (days < 1 || days > 36_500) {
-      throw new CommandException(ExitCode.USAGE, "--days is " + days + ", at least 1");
+      throw new CommandException(ExitCode.USAGE, "--days must be between 1 and 36500, got " + days);
     }
     try {
       Files.createDirectories(folder);
@@ -91,7 +91,7 @@ public final class CertificateCommand implements Callable<Integer> {
       Path key = folder.resolve("ca.key");
       if (!Files.exists(key)) {
         Authority.create("Ratis KV, for trying out").own().write(certificate, key);
-        shell.say(certificate + ": a new CA");
+        shell.say(certificate + ": created a new CA");
       }
       Certified made =
           Authority.read(certificate, key)
@@ -107,7 +107,7 @@ public final class CertificateCommand implements Callable<Integer> {
       return ExitCode.DONE.number();
     } catch (IOException e) {
       throw new CommandException(
-          ExitCode.NOT_APPLIED, "no certificate was made: " + e.getMessage(), e);
+          ExitCode.NOT_APPLIED, "cannot issue the certificate: " + e.getMessage(), e);
     }
   }
 }

@@ -20,7 +20,7 @@ public record Certified(X509Certificate certificate, PrivateKey key) {
       replace(keyFile, pem("PRIVATE KEY", key.getEncoded()), "rw-------");
       replace(certificateFile, pem("CERTIFICATE", certificate.getEncoded()), "rw-r--r--");
     } catch (CertificateEncodingException e) {
-      throw new IOException("the certificate can't be encoded", e);
+      throw new IOException("cannot encode the certificate", e);
     }
   }
 

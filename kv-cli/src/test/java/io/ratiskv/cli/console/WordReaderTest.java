@@ -93,9 +93,9 @@ class WordReaderTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "get a\\nput b 'c\\nget d\\n | line 2: the quote that begins here isn't closed",
-        "put b \"c\\\" | line 1: the quote that begins here isn't closed",
-        "put b c\\ | line 1: nothing follows the backslash"
+        "get a\\nput b 'c\\nget d\\n | line 2: unterminated quote",
+        "put b \"c\\\" | line 1: unterminated quote",
+        "put b c\\ | line 1: unexpected end of input after a backslash"
       })
   void anUnfinishedCommandIsAnErrorThatNamesItsLine(String text, String message) {
     assertThatThrownBy(() -> read(text.replace("\\n", "\n"))).hasMessage(message);

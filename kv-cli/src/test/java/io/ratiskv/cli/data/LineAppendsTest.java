@@ -88,7 +88,8 @@ class LineAppendsTest {
     assertThat(err.toString(UTF_8))
         .contains("error: line 2: ")
         .endsWith(
-            "all lines before it were appended; of the 2 from it on: 1 appended, 1 not, 0 unknown\n");
+            "all earlier lines were appended; of the 2 sent from that line on: 1 appended, 1 not"
+                + " applied, 0 unknown\n");
   }
 
   @Test

@@ -42,7 +42,7 @@ class ValueTest {
   @Test
   void whoTakesTheRestOfALoopsInputFromAPipeIsTold() throws Exception {
     assumeThat(Path.of("/proc/self/fd")).exists();
-    String told = "VALUE is missing, so it is the rest of the script's input, 2 lines";
+    String told = "VALUE is missing, so it was read from the rest of the script's input, 2 lines";
     assertThat(errors("printf 'a\\nb\\nc\\n' | while read -r key; do \"$@\"; done")).contains(told);
     assertThat(errors("printf 'a\\nb\\nc\\n' | \"$@\"")).doesNotContain("VALUE");
   }

@@ -11,15 +11,16 @@ class BenchCommandTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "--mix remove | --mix: 'remove' is none of put, get, append, delete, increment, cas, scan",
-        "--keys 0 | --keys is 0, at least 1, at most 100000000",
-        "--value 1048577 | --value is 1048577, at least 0, at most 1048576",
-        "--rate 0 | --rate is 0, at least 1, at most 10000000",
-        "--outstanding 0 | --outstanding is 0, at least 1, at most 16384",
-        "--connections 0 | --connections is 0, at least 1, at most 10000",
-        "--start --server-count 0 | --server-count is 0, at least 1, at most 9",
-        "--start --server-count 1 --slow-follower | --slow-follower: one server has no follower",
-        "--time 0s | '0s' is not a time",
+        "--mix remove | --mix: 'remove' is not one of put, get, append, delete, increment, cas,"
+            + " scan",
+        "--keys 0 | --keys must be between 1 and 100000000, got 0",
+        "--value 1048577 | --value must be between 0 and 1048576, got 1048577",
+        "--rate 0 | --rate must be between 1 and 10000000, got 0",
+        "--outstanding 0 | --outstanding must be between 1 and 16384, got 0",
+        "--connections 0 | --connections must be between 1 and 10000, got 0",
+        "--start --server-count 0 | --server-count must be between 1 and 9, got 0",
+        "--start --server-count 1 --slow-follower | --slow-follower requires at least two servers",
+        "--time 0s | '0s' is not a positive duration",
         "--endpoints nowhere | --endpoints"
       })
   void benchRefusesImpossibleOptions(String options, String message) {

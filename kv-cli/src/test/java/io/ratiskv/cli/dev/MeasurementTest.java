@@ -68,12 +68,12 @@ class MeasurementTest {
             "all                92          46      1.000      1.000      1.000      3.002     "
                 + " 3.002",
             "",
-            "behind the plan: p50 0.001 ms, p99 4.002 ms, max 4.002 ms",
-            "failed: 7 Overloaded, 3 without an answer, 2 due but never made: the rate is too high,"
-                + " and the true latencies are longer",
-            "processors: client 1.0 s, servers 3.0 s, of 2 s on "
+            "schedule lag: p50 0.001 ms, p99 4.002 ms, max 4.002 ms",
+            "failed: 7 Overloaded, 3 without a response, 2 scheduled but never sent: the rate is"
+                + " too high, so latencies are understated",
+            "CPU time: client 1.0 s, servers 3.0 s, in 2 s on "
                 + Runtime.getRuntime().availableProcessors()
-                + "; 23 calls for each second of all");
+                + " cores; 23 calls per CPU second");
   }
 
   @Test

@@ -48,8 +48,9 @@ class WorkloadTest {
 
   @Test
   void aMixNeedsEachKindOnceAndAtLeastOne() {
-    assertThatThrownBy(() -> of("put=1,put=2")).hasMessage("put is there twice");
-    assertThatThrownBy(() -> of("put=0")).hasMessage("'put=0' leaves nothing to do");
+    assertThatThrownBy(() -> of("put=1,put=2")).hasMessage("put is listed twice");
+    assertThatThrownBy(() -> of("put=0")).hasMessage(
+        "'put=0' has no operation with a weight above 0");
   }
 
   @Test

@@ -35,7 +35,7 @@ class PassingFaultsTest {
     all.addAll(List.of("--servers", "n1=" + host + ":" + port + "/127.0.0.1:" + FreePorts.next()));
     all.addAll(List.of(options));
     Run run = Run.kv(all.toArray(String[]::new));
-    assertThat(run.err()).contains("server n1 can't start: ", message);
+    assertThat(run.err()).contains("server n1 cannot start: ", message);
     assertThat(run.exitCode()).isEqualTo(5);
   }
 
