@@ -87,8 +87,12 @@ final class SelfTestCommand implements Callable<Integer> {
     if (code != ExitCode.DONE.number() || (answer != null && !answer.equals(text))) {
       throw new CommandException(
           ExitCode.UNHEALTHY,
-          "kv " + String.join(" ", command) + " exited with code " + code +
-              " and printed: " + text);
+          "kv "
+              + String.join(" ", command)
+              + " exited with code "
+              + code
+              + " and printed: "
+              + text);
     }
   }
 }

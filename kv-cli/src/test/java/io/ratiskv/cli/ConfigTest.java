@@ -93,8 +93,7 @@ class ConfigTest {
     Run run = Run.kv(Map.of("KV_ENDPOINT", "a:1", "HOME", "/"), NO_INPUT, "get", "k");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err())
-        .startsWith(
-            "error: KV_ENDPOINT: unknown setting 'endpoint'; did you mean 'endpoints'?\n");
+        .startsWith("error: KV_ENDPOINT: unknown setting 'endpoint'; did you mean 'endpoints'?\n");
   }
 
   /** Of a service called kv-client, and of a linked container. */

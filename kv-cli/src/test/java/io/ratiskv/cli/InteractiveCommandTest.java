@@ -40,8 +40,8 @@ class InteractiveCommandTest {
   @Test
   void aCommandTakesNoValueFromTheLinesThatFollow(TestCluster cluster) {
     Run run = shell(cluster, "put a 1\nput a\nappend a --lines\nget a\n");
-    assertThat(run.err()).contains(
-        "cannot read standard input: not available to commands in 'kv shell'");
+    assertThat(run.err())
+        .contains("cannot read standard input: not available to commands in 'kv shell'");
     assertThat(run.out()).endsWith("1");
     assertThat(run.exitCode()).isEqualTo(3);
   }

@@ -64,8 +64,8 @@ public abstract class KvException extends RuntimeException {
   /** The calling thread was interrupted while it waited. It stays interrupted. */
   static KvException interrupted(String call, InterruptedException cause) {
     Thread.currentThread().interrupt();
-    return of(call, new Failure(Failure.Kind.INTERRUPTED,
-        "the thread was interrupted", cause), null);
+    return of(
+        call, new Failure(Failure.Kind.INTERRUPTED, "the thread was interrupted", cause), null);
   }
 
   /** Gives an exception that was made on another thread the caller's stack. */

@@ -63,7 +63,8 @@ public record RequestId(long epoch, long session, long sequence, int position)
     }
     throw new IllegalArgumentException(
         "request ID must have the form epoch-session-sequence-position, such as 0-17-4-2, got \""
-            + text + "\"",
+            + text
+            + "\"",
         cause);
   }
 

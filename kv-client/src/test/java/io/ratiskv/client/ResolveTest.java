@@ -179,8 +179,8 @@ class ResolveTest {
     stream.say(refused(stream.takeFence(), Code.SESSION_EXPIRED));
     assertLost(expired, "the session is gone");
 
-    assertLost(client.resolve(RequestId.parse("1-6-7-0")),
-        "epoch 1, but the cluster is in epoch 0");
+    assertLost(
+        client.resolve(RequestId.parse("1-6-7-0")), "epoch 1, but the cluster is in epoch 0");
 
     CompletableFuture<Resolution> denied = client.resolve(RequestId.parse("0-7-7-0"));
     stream.say(refused(stream.takeFence(), Code.DENIED));

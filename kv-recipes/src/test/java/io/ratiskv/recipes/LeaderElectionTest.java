@@ -139,7 +139,7 @@ class LeaderElectionTest {
     assertThat(log.list.get(0).getThrowableProxy()).isNull();
     assertThat(log.list.get(0).getFormattedMessage())
         .startsWith("The election election goes on after")
-        .contains("no answer within 50 ms");
+        .contains("timed out after 50 ms");
   }
 
   /** An application that ends doesn't wait for the minute. */

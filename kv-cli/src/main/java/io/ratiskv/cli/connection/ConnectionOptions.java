@@ -48,8 +48,8 @@ public final class ConnectionOptions {
     try {
       return Tls.of(tls.authorities(), tls.certificate(), tls.key());
     } catch (IllegalArgumentException e) {
-      throw new CommandException(ExitCode.USAGE,
-          "--tls-cert and --tls-key must be specified together", e);
+      throw new CommandException(
+          ExitCode.USAGE, "--tls-cert and --tls-key must be specified together", e);
     }
   }
 

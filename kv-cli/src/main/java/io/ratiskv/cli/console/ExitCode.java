@@ -12,12 +12,13 @@ public enum ExitCode {
   NOT_FOUND(1, "get, delete, expire: the key does not exist."),
   USAGE(2, "Invalid command line or setting; nothing was done."),
   NOT_APPLIED(3, "The command failed. The reported write was not applied and never will be."),
-  UNKNOWN(4,
-      "The command failed. The reported write may have been applied, or may be applied later."),
+  UNKNOWN(
+      4, "The command failed. The reported write may have been applied, or may be applied later."),
   NOT_STARTED(5, "A server could not start, or all 'kv dev' servers have exited."),
   UNHEALTHY(
-      6, "status: no quorum agrees on a leader, or replicas have diverged. selftest: a check"
-                  + " failed."),
+      6,
+      "status: no quorum agrees on a leader, or replicas have diverged. selftest: a check"
+          + " failed."),
   DATA_UNUSABLE(7, "A data directory or backup is corrupt, in use, or belongs to another server."),
   NO_JAVA(8, "kv itself could not be built or run."),
   CONDITION_FAILED(

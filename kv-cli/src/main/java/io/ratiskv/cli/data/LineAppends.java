@@ -71,7 +71,7 @@ final class LineAppends {
       shell.note(
           "all earlier lines were appended; of the %d sent from that line on: %d appended, %d not"
               + " applied, %d unknown"
-              .formatted(sent - before, appended - before, sent - appended - unknown, unknown));
+                  .formatted(sent - before, appended - before, sent - appended - unknown, unknown));
       exitCode = unknown == 0 ? ExitCode.NOT_APPLIED : ExitCode.UNKNOWN;
     }
     return exitCode.number();

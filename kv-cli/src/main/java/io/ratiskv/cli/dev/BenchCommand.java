@@ -174,8 +174,7 @@ public final class BenchCommand implements Callable<Integer> {
     shell.say(labels.get("workload") + ", " + labels.get("load"));
     shell.say("");
     result.lines().forEach(shell::say);
-    shell.say(
-        "retried batches deduplicated by the servers: " + labels.get("repeatedBatches"));
+    shell.say("retried batches deduplicated by the servers: " + labels.get("repeatedBatches"));
     if (labels.containsKey("serverMebibytes")) {
       shell.say("total server memory: " + labels.get("serverMebibytes") + " MiB");
     }

@@ -101,8 +101,8 @@ final class LoadOptions {
   static void require(int number, int least, int most, String option) {
     if (number < least || number > most) {
       throw new CommandException(
-          ExitCode.USAGE, option + " must be between " + least + " and " + most +
-              ", got " + number);
+          ExitCode.USAGE,
+          option + " must be between " + least + " and " + most + ", got " + number);
     }
   }
 

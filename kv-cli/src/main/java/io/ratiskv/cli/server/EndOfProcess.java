@@ -42,8 +42,9 @@ final class EndOfProcess implements Fatal {
     shell.note("server " + server + " is exiting: " + reason + ": " + message.replace('\n', ' '));
     if (reason == Reason.OUT_OF_MEMORY) {
       shell.note(
-          "the maximum heap size is " + (Runtime.getRuntime().maxMemory() >> 20) +
-              " MiB: increase it with -Xmx in KV_JAVA_OPTS");
+          "the maximum heap size is "
+              + (Runtime.getRuntime().maxMemory() >> 20)
+              + " MiB: increase it with -Xmx in KV_JAVA_OPTS");
     }
     if (shell.debugs()) {
       cause.printStackTrace(shell.err());

@@ -68,8 +68,8 @@ public final class LocalServers implements Servers {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      failure = new CommandException(ExitCode.NOT_STARTED,
-          "interrupted while starting the servers", e);
+      failure =
+          new CommandException(ExitCode.NOT_STARTED, "interrupted while starting the servers", e);
     } finally {
       threads.shutdownNow();
     }
@@ -111,7 +111,7 @@ public final class LocalServers implements Servers {
     String help =
         count == 1 && Rejoin.helps(config, cause)
             ? "\nIf the other servers are running, this command moves the current data"
-                        + " aside and rejoins the cluster:\n  "
+                + " aside and rejoins the cluster:\n  "
                 + ShellWords.join(ServerOptions.words(shell.kv(), "rejoin", config))
             : "";
     return new CommandException(

@@ -75,14 +75,14 @@ public final class RedisCommand implements Callable<Integer> {
     }
     InetAddress host = endpoint.address().getAddress();
     if (host == null) {
-      throw new CommandException(
-          ExitCode.USAGE, "--listen: cannot resolve the host in " + address);
+      throw new CommandException(ExitCode.USAGE, "--listen: cannot resolve the host in " + address);
     }
     if (!plainText && !host.isLoopbackAddress()) {
       throw new CommandException(
           ExitCode.USAGE,
-          address + " is reachable from the network, so anyone there could read and modify data."
-                      + " Use a loopback address, or allow this with --insecure-plain-text");
+          address
+              + " is reachable from the network, so anyone there could read and modify data."
+              + " Use a loopback address, or allow this with --insecure-plain-text");
     }
     return endpoint;
   }

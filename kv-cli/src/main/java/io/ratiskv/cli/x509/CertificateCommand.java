@@ -38,8 +38,7 @@ public final class CertificateCommand implements Callable<Integer> {
       names = "--folder",
       paramLabel = "DIR",
       defaultValue = "certificates",
-      description =
-          "Output directory; created if it does not exist. Default: ${DEFAULT-VALUE}.")
+      description = "Output directory; created if it does not exist. Default: ${DEFAULT-VALUE}.")
   private Path folder = Path.of("certificates");
 
   @Option(

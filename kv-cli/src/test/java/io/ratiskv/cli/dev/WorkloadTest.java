@@ -49,8 +49,8 @@ class WorkloadTest {
   @Test
   void aMixNeedsEachKindOnceAndAtLeastOne() {
     assertThatThrownBy(() -> of("put=1,put=2")).hasMessage("put is listed twice");
-    assertThatThrownBy(() -> of("put=0")).hasMessage(
-        "'put=0' has no operation with a weight above 0");
+    assertThatThrownBy(() -> of("put=0"))
+        .hasMessage("'put=0' has no operation with a weight above 0");
   }
 
   @Test

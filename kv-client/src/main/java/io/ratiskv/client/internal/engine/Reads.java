@@ -119,9 +119,16 @@ final class Reads {
     int first = reply.getFirst();
     int size = request.results.size();
     if (first < 0 || first > size - reply.getResultsCount()) {
-      fail(request, new Failure(Kind.PROTOCOL, "invalid response: results at offset " + first +
-          " don't fit a read of " + size +
-          " keys"), by);
+      fail(
+          request,
+          new Failure(
+              Kind.PROTOCOL,
+              "invalid response: results at offset "
+                  + first
+                  + " don't fit a read of "
+                  + size
+                  + " keys"),
+          by);
       return;
     }
     for (int i = 0; i < reply.getResultsCount(); i++) {

@@ -193,7 +193,8 @@ final class Writes {
     if (isLower) {
       LOG.warn(
           "The cluster has lost data: it had opened session {}, but now assigned the lower ID {}",
-              session.id, id);
+          session.id,
+          id);
     }
     if (id != session.id && !session.unanswered.isEmpty()) {
       abandon(isLower ? lostData() : expired(), by);
@@ -296,8 +297,11 @@ final class Writes {
       close(by);
     }
     abandon(
-        "the session was abandoned: batch " + batch.sequence() + " was " + Refusals.describe(
-            refusal), by);
+        "the session was abandoned: batch "
+            + batch.sequence()
+            + " was "
+            + Refusals.describe(refusal),
+        by);
   }
 
   private String expired() {
