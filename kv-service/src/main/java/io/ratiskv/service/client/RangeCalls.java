@@ -9,7 +9,9 @@ import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
 import io.ratiskv.service.config.ServerIdentity;
+import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.MalformedException;
 import io.ratiskv.statemachine.core.OperationDecoder;
 import java.time.Duration;
@@ -41,6 +43,12 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
 
   /** Those that count. Changed by the thread alone. */
   final Set<C> open = ConcurrentHashMap.newKeySet();
+
+  /**
+   * The heap that the data and the old values retained by open calls may use together, in bytes.
+   * Only tests change it.
+   */
+  volatile long heapBudget = ServiceLimits.DEFAULT.dataBytes() / 2 * 3;
 
   private final String name;
   private final ServerIdentity identity;
@@ -117,6 +125,14 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
         : Refusals.of(Code.OVERLOADED, next + " " + name + " are open, the limit is " + limit)
             .setActual(next)
             .setLimit(limit);
+  }
+
+  /** Returns whether a call must fail so that the old values of its view can be freed. */
+  final boolean retainsTooMuch(ScanPages view) {
+    KvState current = committer.raft().state();
+    // A store above the default limit, which max-data allows, still gets a share for its scans.
+    long free = Math.max(heapBudget - current.dataBytes(), heapBudget / 6);
+    return view.retainedBytes(current, open.size()) > free;
   }
 
   /** Counts a call until it ends. If there are too many, it ends now, and this returns false. */

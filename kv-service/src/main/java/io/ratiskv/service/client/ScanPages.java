@@ -21,6 +21,9 @@ final class ScanPages {
   private final ScanRequest request;
   private final RadixWalk walk;
   private final long version;
+  private final KvState state;
+  private final long initialBytes;
+  private final long initiallyReplacedBytes;
   private long count;
 
   /** Called by the applying thread. Any thread may make the replies. */
@@ -29,6 +32,21 @@ final class ScanPages {
     this.request = request;
     this.walk = state.walk(range, request.getDescending());
     this.version = state.version();
+    this.state = state;
+    this.initialBytes = state.dataBytes();
+    this.initiallyReplacedBytes = state.replacedBytes();
+  }
+
+  /**
+   * Returns an upper bound for the heap, in bytes, that this view and all later views retain beyond
+   * the current data.
+   *
+   * @param views how many views are open; none retains more than the whole store
+   */
+  @SuppressWarnings("ReferenceEquality") // installing a snapshot replaces the object
+  long retainedBytes(KvState current, int views) {
+    long replaced = state.replacedBytes() - initiallyReplacedBytes;
+    return Math.min(replaced, views * initialBytes) + (current == state ? 0 : state.dataBytes());
   }
 
   /**

@@ -28,6 +28,9 @@ public final class Scans extends RangeCalls<Scans.Scan> {
   /** How long a scan waits for a client that reads nothing, usually. */
   public static final Duration TIMEOUT = Duration.ofMinutes(1);
 
+  /** Short, because writes can replace much of a small heap within a second. */
+  private static final Duration CHECK_PERIOD = Duration.ofMillis(200);
+
   private final Duration timeout;
   private final AtomicLong entries = new AtomicLong();
   private final AtomicLong timeouts = new AtomicLong();
@@ -46,7 +49,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
       RequestMetrics requests,
       int limit,
       Duration timeout) {
-    super("scans", identity, committer, requests, limit, timeout.dividedBy(10));
+    super("scans", identity, committer, requests, limit, CHECK_PERIOD);
     this.timeout = timeout;
   }
 
@@ -125,6 +128,11 @@ public final class Scans extends RangeCalls<Scans.Scan> {
         fail(
             Status.ABORTED.withDescription(
                 "the client read nothing of the scan for " + timeout.toSeconds() + " s"));
+      } else if (pages != null && retainsTooMuch(pages)) {
+        fail(
+            Status.ABORTED.withDescription(
+                "the server has no heap left for the old values that were overwritten during the"
+                    + " scan. Read faster, scan smaller ranges or increase the server's heap"));
       }
     }
 

@@ -266,6 +266,8 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     } else if (pages != null && silentNanos >= 4 * progressNanos) {
       // The state keeps the values in memory that were replaced since.
       end(Refusals.of(Code.UNAVAILABLE, "the client read nothing of the state for too long"));
+    } else if (pages != null && watches.retainsTooMuch(pages)) {
+      end(Refusals.of(Code.UNAVAILABLE, "too much data changed while the client read the state"));
     }
   }
 

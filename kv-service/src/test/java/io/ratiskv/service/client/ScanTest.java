@@ -341,4 +341,21 @@ class ScanTest {
       assertThat(impatient.open()).isZero();
     }
   }
+
+  @Test
+  void aScanFailsOnceTheOldValuesThatItRetainsExceedTheHeapBudget() throws Exception {
+    scans.heapBudget = raft.state().dataBytes() + 2L * LARGE.length();
+    FakeCall<ScanReply> call = new FakeCall<>();
+    call.setReady(false);
+    begin(range("", ""), call);
+    await().until(() -> scans.open() == 1);
+
+    for (String key : List.of("a", "b/1", "b/2")) {
+      put(key, "new" + LARGE);
+    }
+
+    await().until(() -> call.failure() != null);
+    assertThat(call.failure()).hasMessageContaining("no heap left");
+    assertThat(scans.open()).isZero();
+  }
 }
