@@ -218,7 +218,7 @@ class FencedBatchTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     Batch first = stream.takeBatch();
-    assertLost(client.resolve(RequestId.parse("0-9-2-0")), "hasn't made");
+    assertLost(client.resolve(RequestId.parse("0-9-2-0")), "has not sent");
     stream.assertNothingSent();
     stream.say(applied(first, 10));
 

@@ -69,9 +69,8 @@ final class LineAppends {
       shell.note("error: line " + failedLine + ": " + why);
       long before = failedLine - 1;
       shell.note(
-          "all earlier lines were appended; of the %d sent from that line on: %d appended, %d not"
-              + " applied, %d unknown"
-                  .formatted(sent - before, appended - before, sent - appended - unknown, unknown));
+          "earlier lines were appended; of the other %d sent: %d appended, %d failed, %d unknown"
+            .formatted(sent - before, appended - before, sent - appended - unknown, unknown));
       exitCode = unknown == 0 ? ExitCode.NOT_APPLIED : ExitCode.UNKNOWN;
     }
     return exitCode.number();

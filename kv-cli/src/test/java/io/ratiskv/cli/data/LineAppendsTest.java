@@ -88,8 +88,7 @@ class LineAppendsTest {
     assertThat(err.toString(UTF_8))
         .contains("error: line 2: ")
         .endsWith(
-            "all earlier lines were appended; of the 2 sent from that line on: 1 appended, 1 not"
-                + " applied, 0 unknown\n");
+            "earlier lines were appended; of the other 2 sent: 1 appended, 1 failed, 0 unknown\n");
   }
 
   @Test
