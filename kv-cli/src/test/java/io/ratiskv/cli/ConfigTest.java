@@ -176,11 +176,11 @@ class ConfigTest {
     String file = file("endpoints = a:1,\u00A0b:2").toString();
     Run run = Run.kv("get", "k", "--config", file);
     assertThat(run.exitCode()).isEqualTo(2);
-    assertThat(run.err()).startsWith("error: " + file + ": there is a character");
-    assertThat(run.err()).contains("U+00A0, behind [a:1,]");
+    assertThat(run.err()).startsWith("error: " + file + ": invisible character");
+    assertThat(run.err()).contains("U+00A0 after [a:1,]");
     run = Run.kv("get", "k", "--endpoints", "a:1,\u200Bb:2");
     assertThat(run.exitCode()).isEqualTo(2);
-    assertThat(run.err()).startsWith("error: --endpoints: there is a character");
+    assertThat(run.err()).startsWith("error: --endpoints: invisible character");
   }
 
   /** Servers and clients may share a file, but not their folders. */
@@ -189,7 +189,7 @@ class ConfigTest {
     String file = file("data = /srv/my\u00A0data", "endpoints = 127.0.0.1:1").toString();
     Run run = Run.kv("get", "k", "--config", file, "--timeout", "100ms");
     assertThat(run.exitCode()).isNotEqualTo(2);
-    assertThat(Run.kv("config", "--config", file).err()).contains("U+00A0, behind [/srv/my]");
+    assertThat(Run.kv("config", "--config", file).err()).contains("U+00A0 after [/srv/my]");
   }
 
   @Test
@@ -249,7 +249,7 @@ class ConfigTest {
   void aMissingConfigFileIsAnError() {
     Run run = Run.kv("get", "k", "--config", folder.resolve("none").toString());
     assertThat(run.exitCode()).isEqualTo(2);
-    assertThat(run.err()).startsWith("error: --config: there is no file");
+    assertThat(run.err()).startsWith("error: --config: file not found");
   }
 
   @Test

@@ -52,7 +52,7 @@ class BuilderTest {
     for (String wrong : List.of("kv" + blank + "1:7001", "kv1:70" + blank + "01")) {
       assertThatThrownBy(() -> KvClient.builder().endpoints("kv2:7001", wrong))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining(code + ", behind [kv");
+          .hasMessageContaining(code + " after [kv");
     }
     assertThatThrownBy(() -> KvClient.builder().cluster("my" + blank + "shop"))
         .isInstanceOf(IllegalArgumentException.class)

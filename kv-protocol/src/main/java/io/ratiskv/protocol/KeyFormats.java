@@ -74,14 +74,14 @@ final class KeyFormats {
       content(fields, OCTETS);
       return content(fields, CURVE);
     } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
-      throw new IllegalArgumentException("the key ends too early", e);
+      throw new IllegalArgumentException("the key is truncated", e);
     }
   }
 
   /** Of an element of less than 128 bytes. */
   private static byte[] content(ByteBuffer from, int tag) {
     if ((from.get() & 0xff) != tag) {
-      throw new IllegalArgumentException("there is no element " + tag);
+      throw new IllegalArgumentException("missing DER element with tag " + tag);
     }
     byte[] content = new byte[from.get() & 0x7f];
     from.get(content);

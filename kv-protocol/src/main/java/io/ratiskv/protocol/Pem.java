@@ -54,7 +54,7 @@ public final class Pem {
         return new Identity(own, chain(certificate, all));
       }
     }
-    throw new IOException(key + " is not the key of the certificate in " + certificates);
+    throw new IOException(key + " does not match the certificate in " + certificates);
   }
 
   private static List<X509Certificate> chain(X509Certificate own, List<X509Certificate> all) {
@@ -82,7 +82,7 @@ public final class Pem {
             .map(found -> found.group() + "\n")
             .collect(Collectors.joining());
     if (certificates.isEmpty()) {
-      throw new IOException(file + " holds no certificate in PEM");
+      throw new IOException(file + " contains no PEM certificate");
     }
     try {
       return CertificateFactory.getInstance("X.509")
@@ -91,14 +91,14 @@ public final class Pem {
           .map(X509Certificate.class::cast)
           .toList();
     } catch (GeneralSecurityException e) {
-      throw new IOException(file + " holds something that isn't a certificate in PEM", e);
+      throw new IOException(file + " contains an invalid PEM certificate", e);
     }
   }
 
   private static PrivateKey key(Path file) throws IOException {
     Matcher matcher = KEY.matcher(text(file));
     if (!matcher.find()) {
-      throw new IOException(file + " holds no private key in PEM");
+      throw new IOException(file + " contains no PEM private key");
     }
     byte @Nullable [] encoded;
     try {
@@ -108,13 +108,13 @@ public final class Pem {
               : KeyFormats.pkcs8(
                   matcher.group(1), Base64.getMimeDecoder().decode(matcher.group(2)));
     } catch (IllegalArgumentException e) {
-      throw new IOException(file + " holds no private key: it is damaged");
+      throw new IOException(file + " contains no valid private key: the data is corrupt");
     }
     if (encoded == null) {
       throw new IOException(
           String.format(
-              "%s holds a private key that is encrypted or of an unknown format. This converts it:"
-                  + " openssl pkey -in %s -out NEW-FILE",
+              "%s contains a private key that is encrypted or in an unsupported format. Convert"
+                  + " it with: openssl pkey -in %s -out NEW-FILE",
               file, file));
     }
     for (String algorithm : ALGORITHMS) {
@@ -123,10 +123,10 @@ public final class Pem {
       } catch (InvalidKeySpecException e) {
         // Try the next algorithm.
       } catch (GeneralSecurityException e) {
-        throw new IOException(algorithm + " is not known to this Java", e);
+        throw new IOException(algorithm + " is not supported by this JVM", e);
       }
     }
-    throw new IOException(file + " holds no private key of " + ALGORITHMS);
+    throw new IOException(file + " contains no valid private key of type " + ALGORITHMS);
   }
 
   private static boolean fits(PrivateKey key, X509Certificate certificate) {
@@ -150,10 +150,10 @@ public final class Pem {
   /** Reads a file, whatever it holds. */
   public static String text(Path file) throws IOException {
     if (file.toString().contains("PRIVATE KEY-----")) {
-      throw new IOException("this is a private key, not the name of its file");
+      throw new IOException("expected a file name, but got the contents of a private key");
     }
     if (!Files.isRegularFile(file)) {
-      throw new IOException("there is no file " + file);
+      throw new IOException("file not found: " + file);
     }
     if (Files.size(file) > MAX_BYTES) {
       throw new IOException(file + " is larger than " + MAX_BYTES + " bytes");

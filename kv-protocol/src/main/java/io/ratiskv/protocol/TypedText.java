@@ -31,7 +31,7 @@ public final class TypedText {
       if (isUnseen(text.charAt(i))) {
         throw new IllegalArgumentException(
             String.format(
-                "there is a character that can't be seen, U+%04X, behind [%s]: delete it",
+                "invisible character U+%04X after [%s]: delete it",
                 (int) text.charAt(i), text.substring(0, i)));
       }
     }

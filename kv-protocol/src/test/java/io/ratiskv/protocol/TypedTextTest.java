@@ -16,7 +16,7 @@ class TypedTextTest {
     assertThatThrownBy(() -> TypedText.check("a:1," + unseen + "b:2"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage(
-            "there is a character that can't be seen, U+%04X, behind [a:1,]: delete it",
+            "invisible character U+%04X after [a:1,]: delete it",
             (int) unseen);
   }
 

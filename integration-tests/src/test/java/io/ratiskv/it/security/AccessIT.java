@@ -130,7 +130,7 @@ class AccessIT {
       assertThat(client.status(leader).server()).isEqualTo(servers.leader().id());
       assertThatThrownBy(() -> client.snapshot(leader))
           .isInstanceOf(AccessDeniedException.class)
-          .hasMessageContaining("client/nosy may not call TakeSnapshot");
+          .hasMessageContaining("client/nosy is not permitted to call TakeSnapshot");
       assertThatThrownBy(() -> client.removeMember(leader, "n1"))
           .isInstanceOf(AccessDeniedException.class);
       assertThatThrownBy(() -> client.transferLeadership(leader, "n1"))
@@ -190,7 +190,7 @@ class AccessIT {
     try (KvClient kv = servers.client(files.tls("x"))) {
       assertThatThrownBy(() -> kv.get("any"))
           .isInstanceOf(AccessDeniedException.class)
-          .hasMessageContaining("names no role");
+          .hasMessageContaining("has no role");
     }
   }
 
@@ -205,7 +205,7 @@ class AccessIT {
       for (int session = 1; session <= 20; session++) {
         answers.add(answer(second, new RequestId(epoch, session, 1, 0)));
       }
-      assertThat(answers).anyMatch(answer -> answer.contains("another principal's"));
+      assertThat(answers).anyMatch(answer -> answer.contains("belongs to another principal"));
       assertThat(answers).noneMatch(answer -> answer.contains("Applied"));
       first.put("shared/session", "2");
     }

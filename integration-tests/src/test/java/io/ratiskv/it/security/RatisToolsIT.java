@@ -154,7 +154,7 @@ class RatisToolsIT {
         RaftClient nosy = client(files, "nosy")) {
       assertThat(ops.getGroupManagementApi(server).list().getGroupIds()).hasSize(1);
       assertThatThrownBy(() -> nosy.getGroupManagementApi(server).list())
-          .hasStackTraceContaining("with the role admin");
+          .hasStackTraceContaining("with the admin role");
     }
   }
 

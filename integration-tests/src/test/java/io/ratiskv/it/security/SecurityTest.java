@@ -94,7 +94,7 @@ class SecurityTest {
     replace("n1.key", files.path("n2.key"));
     assertThatThrownBy(() -> Security.open(config))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("n1.key is not the key of the certificate in")
+        .hasMessageContaining("n1.key does not match the certificate in")
         .hasMessageContaining("n1.crt");
 
     Files.setPosixFilePermissions(
@@ -102,14 +102,14 @@ class SecurityTest {
     assertThatThrownBy(() -> Security.open(config)).hasMessageContaining("chmod 600");
 
     Files.delete(files.path("n1.key"));
-    assertThatThrownBy(() -> Security.open(config)).hasMessageContaining("there is no file");
+    assertThatThrownBy(() -> Security.open(config)).hasMessageContaining("file not found");
 
     String secret = "-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----\n";
     Files.writeString(files.path("n1.key"), secret);
     Files.setPosixFilePermissions(
         files.path("n1.key"), PosixFilePermissions.fromString("rw-------"));
     assertThatThrownBy(() -> Security.open(config))
-        .hasMessageContaining("n1.key holds no private key")
+        .hasMessageContaining("n1.key contains no valid private key")
         .hasMessageNotContaining("c2VjcmV0");
   }
 }

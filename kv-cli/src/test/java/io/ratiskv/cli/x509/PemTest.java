@@ -96,7 +96,7 @@ class PemTest {
             Authority.integer(rsa.getCrtCoefficient()));
     Path old = file("rsa.key", pem("RSA PRIVATE KEY", whole));
     assertThatThrownBy(() -> Pem.identity(certificate, old))
-        .hasMessage(old + " is not the key of the certificate in " + certificate);
+        .hasMessage(old + " does not match the certificate in " + certificate);
   }
 
   @Test
@@ -127,6 +127,6 @@ class PemTest {
     Path damaged = file("damaged.key", pem(format, new byte[] {0x30, 5, 2, 1}));
     assertThatThrownBy(() -> Pem.identity(certificate, damaged))
         .isInstanceOf(IOException.class)
-        .hasMessageStartingWith(damaged + " holds no private key");
+        .hasMessageStartingWith(damaged + " contains no valid private key");
   }
 }

@@ -52,7 +52,8 @@ final class Authorizer {
   Refusal.@Nullable Builder toCall() {
     return use != null
         ? null
-        : Refusals.of(Code.OVERLOADED, principal + " has too many streams open")
+        : Refusals.of(Code.OVERLOADED, principal +
+            " has too many open streams; close some or raise max-clients-per-principal")
             .setActual(quotas.limit())
             .setLimit(quotas.limit());
   }
@@ -63,7 +64,7 @@ final class Authorizer {
         ? toCall()
         : Refusals.of(
                 Code.OVERLOADED,
-                principal + " makes more than " + use.perSecond + " requests a second")
+                principal + " exceeded the rate limit of " + use.perSecond + " requests per second")
             .setLimit(use.perSecond);
   }
 
@@ -92,7 +93,7 @@ final class Authorizer {
         isOpening
             ? rules.get().allowsAny(principal, Action.WRITE)
             : principal.role() != Role.READ_ONLY;
-    return mayWrite ? null : Refusals.of(Code.DENIED, principal + " may not write");
+    return mayWrite ? null : Refusals.of(Code.DENIED, principal + " is not permitted to write");
   }
 
   /** The positions of the operations that the client may not execute. */
@@ -124,7 +125,7 @@ final class Authorizer {
   Refusal.@Nullable Builder toScan(ScanRequest scan) {
     return rules.get().allowsRange(principal, Action.READ, scan.getFrom(), scan.getEnd())
         ? null
-        : Refusals.of(Code.DENIED, principal + " may not read all keys of the range");
+        : Refusals.of(Code.DENIED, principal + " is not permitted to read the whole range");
   }
 
   /** The positions of the keys that the client may not read. */

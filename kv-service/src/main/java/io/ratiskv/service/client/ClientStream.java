@@ -170,11 +170,11 @@ final class ClientStream {
 
   /** Ends the stream because of an unexpected failure to answer a request. */
   void failUnexpectedly(RuntimeException cause) {
-    LOG.error("Could not answer a request; its stream ends", cause);
+    LOG.error("Failed to handle a request; closing its stream", cause);
     try {
-      fail(Status.INTERNAL.withDescription("a request could not be answered"));
+      fail(Status.INTERNAL.withDescription("internal error while handling a request"));
     } catch (RuntimeException e) {
-      LOG.error("Could not end a stream", e);
+      LOG.error("Failed to close a stream", e);
     }
   }
 

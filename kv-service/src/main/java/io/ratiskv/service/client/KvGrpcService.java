@@ -133,7 +133,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       if (greeted != (message.getKindCase() != ClientMessage.KindCase.HELLO)) {
         stream.fail(
             Status.INVALID_ARGUMENT.withDescription(
-                "the first message, and no other, is a Hello; this one is "
+                "a stream must start with Hello and must not repeat it, got "
                     + message.getKindCase()));
         return;
       }
@@ -147,7 +147,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
         case CLOSE -> write(Command.newBuilder().setClose(known(message.getClose())));
         case FENCE -> write(Command.newBuilder().setFence(known(message.getFence())));
         case READ -> read(known(message.getRead()));
-        default -> stream.fail(Status.UNIMPLEMENTED.withDescription("unknown kind of message"));
+        default -> stream.fail(Status.UNIMPLEMENTED.withDescription("unknown message type"));
       }
     }
 
@@ -168,7 +168,8 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
           hello.getProtocolVersion() < PROTOCOL_VERSION
               ? Refusals.of(
                   Code.UNSUPPORTED_VERSION,
-                  "protocol version " + hello.getProtocolVersion() + ", the lowest is 1")
+                  "protocol version " + hello.getProtocolVersion() +
+                      " is not supported; the minimum is 1")
               : Refusals.wrongCluster(hello.getCluster(), identity);
       if (refusal != null) {
         stream.answer(ServerMessage.newBuilder().setRefusal(refusal).build());
@@ -202,7 +203,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
             e.code() == Code.FEATURE_LEVEL_TOO_LOW && e.limit() <= committer.clock().featureLevel()
                 ? Refusals.of(
                     Code.UNAVAILABLE,
-                    "the leader doesn't know yet which feature level the cluster has")
+                    "the leader has not yet determined the cluster's feature level")
                 : Refusals.of(e);
       }
       take(new ClientWrite(stream, command.setPrincipal(access.id()).build()), refusal);

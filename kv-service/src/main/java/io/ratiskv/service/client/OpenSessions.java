@@ -114,7 +114,7 @@ public final class OpenSessions {
     Refusal.Builder refusal =
         committer.offer(Request.OwnWrite.of(Command.newBuilder().setExpire(expire)));
     if (refusal != null) {
-      LOG.debug("Could not propose the end of session {}: {}", session, refusal.getMessage());
+      LOG.debug("Could not propose the expiry of session {}: {}", session, refusal.getMessage());
     }
   }
 }

@@ -75,14 +75,14 @@ public final class RequestMetrics {
         Metrics.counter(
             metrics,
             "ratiskv_requests_total",
-            "Client requests that were answered. A batch is one request.",
+            "Completed client requests. A batch counts as one request.",
             "kind",
             "outcome");
     Histogram times =
         Metrics.seconds(
             metrics,
             "ratiskv_request_seconds",
-            "Time from the arrival of a client's request to its answer, refusals included.",
+            "Time from receiving a client request to responding, including rejections.",
             "kind");
     for (Kind kind : Kind.values()) {
       Map<Outcome, CounterDataPoint> outcomes = new EnumMap<>(Outcome.class);

@@ -108,7 +108,8 @@ final class Watch extends RangeCalls.Call<WatchReply> {
       long now = state.version();
       later(() -> begin(state, end, now, found));
     } else {
-      refused(Refusals.of(Code.CHANGES_FORGOTTEN, "the changes since then are forgotten"));
+      refused(Refusals.of(Code.CHANGES_FORGOTTEN,
+          "the change history no longer reaches back to the requested position"));
     }
   }
 
@@ -265,9 +266,8 @@ final class Watch extends RangeCalls.Call<WatchReply> {
       sendProgress();
     } else if (pages != null && silentNanos >= 4 * progressNanos) {
       // The state keeps the values in memory that were replaced since.
-      end(Refusals.of(Code.UNAVAILABLE, "the client read nothing of the state for too long"));
-    } else if (pages != null && watches.retainsTooMuch(pages)) {
-      end(Refusals.of(Code.UNAVAILABLE, "too much data changed while the client read the state"));
+      end(Refusals.of(Code.UNAVAILABLE,
+          "the client stopped reading the initial state for too long"));
     }
   }
 

@@ -42,28 +42,28 @@ public final class Refusals {
     Refusal.Builder refusal =
         of(
             Code.NOT_LEADER,
-            leader == null ? "there is no leader at the moment" : leader.getServer() + " leads");
+            leader == null ? "no leader is currently known" : leader.getServer() +
+                " is the leader");
     return leader == null ? refusal : refusal.setLeader(leader);
   }
 
   private static String message(Code code, long actual, long limit) {
     return switch (code) {
-      case SESSION_EXPIRED -> "there is no such session (any more)";
-      case DENIED -> "the session is another principal's";
+      case SESSION_EXPIRED -> "the session has expired or does not exist";
+      case DENIED -> "the session belongs to another principal";
       case SEQUENCE_REUSED ->
-          "another batch was applied under the sequence number "
-              + actual
-              + "; the next is "
+          "a different batch was already applied with sequence number " + actual + "; the next is "
               + limit;
-      case FENCED -> "batch " + actual + " was given up by a fence, and never takes effect";
+      case FENCED -> "batch " + actual + " was fenced and will never be applied";
       case STALE ->
-          "the reply to batch " + actual + " is not kept any more; kept are those from " + limit;
-      case OUT_OF_ORDER -> "batch " + actual + " is not the next, which is " + limit;
+          "the response to batch " + actual +
+              " is no longer retained; the oldest retained is " + limit;
+      case OUT_OF_ORDER -> "batch " + actual + " is out of order; expected batch " + limit;
       case WINDOW_EXCEEDED ->
-          "a session of " + actual + " unanswered batches, the limit is " + limit;
-      case TOO_MANY_SESSIONS -> actual + " sessions are open, the limit is " + limit;
-      case OVERLOADED -> "the server has " + actual + " pending, the limit is " + limit;
-      default -> code + ": " + actual + ", the limit is " + limit;
+          "too many unacknowledged batches in the session: " + actual + ", limit " + limit;
+      case TOO_MANY_SESSIONS -> "too many open sessions: " + actual + ", limit " + limit;
+      case OVERLOADED -> "the server is overloaded: " + actual + " pending, limit " + limit;
+      default -> code + ": " + actual + ", limit " + limit;
     };
   }
 }

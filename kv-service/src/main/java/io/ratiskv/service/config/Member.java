@@ -20,7 +20,7 @@ public record Member(String id, Endpoint client, Endpoint raft) {
   public Member {
     if (!ID.matcher(id).matches()) {
       throw new IllegalArgumentException(
-          "the server id '%s' is not of 1 to 64 letters, digits, dots, hyphens and underscores"
+          "server ID must be 1 to 64 letters, digits, dots, hyphens or underscores, got '%s'"
               .formatted(id));
     }
   }
@@ -35,7 +35,7 @@ public record Member(String id, Endpoint client, Endpoint raft) {
     int slash = text.indexOf('/', equals + 1);
     if (equals < 0) {
       throw new IllegalArgumentException(
-          "'" + text + "' is not ID=HOST:PORT/HOST:PORT, for clients and for the other servers");
+          "'" + text + "' is not ID=HOST:PORT/HOST:PORT (client address, then peer address)");
     }
     try {
       Endpoint client =
@@ -67,12 +67,12 @@ public record Member(String id, Endpoint client, Endpoint raft) {
     public Endpoint {
       if (!HOST.matcher(host).matches()) {
         throw new IllegalArgumentException(
-            "'%s' is not a host: a name, an IPv4 address, or an IPv6 address in brackets"
+            "'%s' is not a host name, an IPv4 address, or an IPv6 address in brackets"
                 .formatted(host));
       }
       if (port < 1 || port > 65_535) {
         throw new IllegalArgumentException(
-            "port " + port + " of " + host + " is not in 1 to 65535");
+            "port for " + host + " must be between 1 and 65535, got " + port);
       }
     }
 

@@ -28,17 +28,17 @@ public final class PlainText {
     Member.Endpoint ratisAdmin = config.ratisAdmin();
     if (ratisAdmin != null && !security.knowsClients() && !isLoopback(ratisAdmin)) {
       throw new IllegalArgumentException(
-          "Ratis's admin port "
+          "the Ratis admin port "
               + ratisAdmin
               + " needs --tls-cert, --tls-key and --tls-ca, or a loopback address");
     }
     if (config.redis() != null && security.clients() != null) {
       throw new IllegalArgumentException(
-          "the port for Redis, "
+          "the Redis port "
               + config.redis()
-              + ", can't be had from a server with TLS: its clients would need no certificate. Run"
-              + " 'kv redis' beside the application, with a certificate that has the rights that it"
-              + " needs");
+              + " cannot be enabled on a server with TLS, because Redis clients would bypass"
+              + " certificate checks. Run 'kv redis' as a sidecar of the application instead,"
+              + " with a certificate that has the required permissions");
     }
     List<Member.Endpoint> clients =
         onNetwork(config.self().client(), config.redis(), config.http());
@@ -49,20 +49,20 @@ public final class PlainText {
     if (!open.isEmpty()) {
       refuseOrWarn(
           security,
-          "without TLS "
+          "without TLS, "
               + open
-              + " would be open to the network: anyone could read and change everything."
-              + " Configure certificates (--tls-cert and --tls-key for clients, --peer-tls-cert,"
-              + " --peer-tls-key and --peer-tls-ca for the other servers)",
-          "plain text at " + open);
+              + " would be open to the network: anyone could read and modify all data. Configure"
+              + " certificates (--tls-cert and --tls-key for clients; --peer-tls-cert,"
+              + " --peer-tls-key and --peer-tls-ca for peers)",
+          "plaintext at " + open);
     } else if (!clients.isEmpty() && !security.knowsClients()) {
       // That encrypts, but lets everyone in.
       refuseOrWarn(
           security,
           "without --tls-ca, clients need no certificate at "
               + clients
-              + ": anyone on the network can read and change everything, including the members of"
-              + " the cluster. Name the authorities of the clients' certificates",
+              + ": anyone on the network can read and modify all data and the cluster membership."
+              + " Specify the CA for client certificates",
           "clients need no certificate at " + clients);
     }
   }
@@ -80,8 +80,8 @@ public final class PlainText {
       throw new IllegalArgumentException(refusal + ", or allow it with --insecure-plain-text");
     }
     LOG.warn(
-        "INSECURE: {}: anyone on the network can read and change everything, including the members"
-            + " of the cluster",
+        "INSECURE: {}: anyone on the network can read and modify all data and the cluster"
+            + " membership",
         warning);
   }
 }

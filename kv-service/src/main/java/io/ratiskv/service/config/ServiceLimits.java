@@ -65,7 +65,7 @@ public record ServiceLimits(
 
   private static void check(String name, long value) {
     if (value < 1) {
-      throw new IllegalArgumentException(name + " is " + value + ", but must be at least 1");
+      throw new IllegalArgumentException(name + " must be at least 1, got " + value);
     }
   }
 }

@@ -53,11 +53,13 @@ public final class Authentication implements ServerInterceptor {
     if (caller.isEmpty()) {
       refusal =
           Status.UNAUTHENTICATED.withDescription(
-              "the certificate names no role: it has to have one URI ratiskv://ROLE/NAME");
+              "the certificate has no role: it must have exactly one URI ratiskv://ROLE/NAME as a"
+                  + " subject alternative name");
     } else if (!mayCall(caller.get().role(), call.getMethodDescriptor())) {
       refusal =
           Status.PERMISSION_DENIED.withDescription(
-              caller.get() + " may not call " + call.getMethodDescriptor().getBareMethodName());
+              caller.get() +
+                  " is not permitted to call " + call.getMethodDescriptor().getBareMethodName());
     }
     if (refusal != null) {
       call.close(refusal, new Metadata());

@@ -13,13 +13,13 @@ public final class NoAnswer {
   public static String reason(Throwable failure) {
     if (failure instanceof SocketTimeoutException
         || String.valueOf(failure.getMessage()).startsWith("DEADLINE_EXCEEDED")) {
-      return "no answer: is it busy, or behind a firewall?";
+      return "timed out: the server may be overloaded or behind a firewall";
     }
     // The last cause says most. But a socket's exception names the address, and its cause doesn't.
     String about = "";
     Throwable last = failure;
     while (last.getCause() != null && !(last instanceof SocketException)) {
-      about = last instanceof CertificateException ? "its certificate is not accepted: " : about;
+      about = last instanceof CertificateException ? "its certificate was rejected: " : about;
       last = last.getCause();
     }
     String words = last.getMessage();
@@ -27,13 +27,13 @@ public final class NoAnswer {
       return last.getClass().getSimpleName();
     }
     if (words.startsWith("not an SSL/TLS record")) {
-      return "it speaks plain text, not TLS";
+      return "it uses plaintext, not TLS";
     }
     if (words.startsWith("Network closed")) {
-      return "it closed the connection: does it expect TLS?";
+      return "it closed the connection and may require TLS";
     }
     if (words.toUpperCase(Locale.ROOT).contains("ALERT")) {
-      return "it doesn't accept this server's certificate: " + words;
+      return "it rejected this server's certificate: " + words;
     }
     // Without gRPC's code, and without the name of a function of Netty's.
     return about

@@ -179,7 +179,7 @@ public final class RatisRegistries extends MetricRegistries {
     /** Ratis 3.3.0 never does this. */
     @Override
     public void dec(long n) {
-      throw new UnsupportedOperationException("a counter only rises");
+      throw new UnsupportedOperationException("a counter cannot be decremented");
     }
 
     @Override

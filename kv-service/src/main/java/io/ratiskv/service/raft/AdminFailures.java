@@ -34,7 +34,7 @@ public final class AdminFailures {
   public static StatusRuntimeException ofCommand(@Nullable Throwable failure) {
     return failure instanceof RefusedException refused && !refused.isUnknown()
         ? notNow(String.valueOf(refused.getMessage()))
-        : unknown(failure == null ? "an answer to another question" : failure.toString());
+        : unknown(failure == null ? "unexpected response type" : failure.toString());
   }
 
   /** The failure of a change of members in Ratis. */
@@ -42,15 +42,15 @@ public final class AdminFailures {
     @Nullable Throwable cause =
         failure instanceof CompletionException ? failure.getCause() : failure;
     if (cause instanceof ReconfigurationInProgressException) {
-      return notNow("another change of members is in progress");
+      return notNow("another membership change is in progress");
     }
     if (cause instanceof ReconfigurationTimeoutException) {
-      return refused("the new server doesn't answer, or makes no progress: start it with --join");
+      return refused("the new server is not responding or not catching up: start it with --join");
     }
     if (cause instanceof SetConfigurationException) {
-      return refused("Raft refused: " + cause.getMessage());
+      return refused("Raft rejected the change: " + cause.getMessage());
     }
-    return unknown("the leader changed or stopped meanwhile: ask again (" + cause + ")");
+    return unknown("the leader changed or stopped during the operation: retry (" + cause + ")");
   }
 
   /** Any failure as a status, with a description. */

@@ -41,14 +41,14 @@ record AdminInterceptor(Member.Endpoint port, boolean needsRole, RaftServer serv
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     if (needsRole && !isAdmin(call)) {
-      return refuse(call, "this port is for certificates with the role admin");
+      return refuse(call, "this port requires a certificate with the admin role");
     }
     if (!ALLOWED.contains(call.getMethodDescriptor())) {
       return refuse(
           call,
           call.getMethodDescriptor().getBareMethodName()
-              + " is not allowed here: use 'kv member' to change the members, 'kv snapshot' to take"
-              + " a snapshot");
+              + " is not allowed on this port: use 'kv member' to change the membership or 'kv"
+              + " snapshot' to take a snapshot");
     }
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {

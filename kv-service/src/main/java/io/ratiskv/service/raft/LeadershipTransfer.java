@@ -53,14 +53,14 @@ public final class LeadershipTransfer {
    */
   public CompletableFuture<Void> to(String id) {
     if (!raft.isHere()) {
-      throw notNow("this server doesn't lead");
+      throw notNow("this server is not the leader");
     }
     RaftPeerId next = RaftPeerId.valueOf(id);
     if (division.getRaftConf().getPeer(next) == null) {
       throw refused("there is no member " + id);
     }
     if (!raft.present(PRESENT).contains(id)) {
-      throw refused(id + " doesn't answer: it can't take over");
+      throw refused(id + " is not responding and cannot become the leader");
     }
     return transfer(next)
         .thenAccept(
@@ -107,7 +107,8 @@ public final class LeadershipTransfer {
               boolean early = System.nanoTime() - start < TIMEOUT.toNanos() / 2;
               if (early && isAbandoned(reply.getException()) && raft.isHere()) {
                 LOG.warn(
-                    "a leadership transfer could not start; stepping down, to accept requests");
+                    "a leadership transfer could not start; stepping down so that the cluster"
+                        + " accepts requests again");
                 // The next leader, which may be this server again, has no pending transfer.
                 var unused = ask(null);
               }

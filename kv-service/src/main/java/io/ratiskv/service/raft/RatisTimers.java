@@ -40,7 +40,7 @@ public final class RatisTimers {
         }
       }
     } catch (ReflectiveOperationException e) {
-      LOG.warn("the threads of Ratis's timers stay", e);
+      LOG.warn("could not stop the Ratis timer threads", e);
     }
   }
 

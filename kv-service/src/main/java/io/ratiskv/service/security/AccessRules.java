@@ -84,7 +84,8 @@ public final class AccessRules {
     try {
       if (!text.isEmpty() && !text.endsWith("\n")) {
         // Half of a prefix would allow more keys than the whole prefix.
-        throw new IllegalArgumentException("the last line has no line feed: it may be incomplete");
+        throw new IllegalArgumentException(
+            "the last line does not end with a newline, so the file may be truncated");
       }
       return parse(text.lines().toList());
     } catch (IllegalArgumentException e) {
@@ -115,8 +116,8 @@ public final class AccessRules {
   private static Rule rule(String... words) {
     if (words.length != 3) {
       throw new IllegalArgumentException(
-          "a rule is ROLE/NAME, the allowed actions, and a prefix of keys or * for all keys; write"
-              + " a blank as %20, and a leading * as %2A");
+          "a rule must have three fields: ROLE/NAME, the allowed actions, and a key prefix or *"
+              + " for all keys; encode a space as %20 and a leading * as %2A");
     }
     int slash = words[0].indexOf('/');
     Role role =
@@ -132,7 +133,7 @@ public final class AccessRules {
     }
     Set<Action> actions = actions(words[1]);
     if (role == Role.READ_ONLY && actions.contains(Action.WRITE)) {
-      throw new IllegalArgumentException("the role read-only can't write");
+      throw new IllegalArgumentException("the read-only role cannot be granted write access");
     }
     return new Rule(
         role, name, actions, words[2].equals("*") ? ByteString.EMPTY : prefix(words[2]));

@@ -19,14 +19,15 @@ public record ClientLimits(int connections, int streams, int requestsPerSecond) 
 
   public ClientLimits {
     check("connections", connections, 1);
-    check("streams of a principal", streams, 1);
-    check("requests a second", requestsPerSecond, 0);
+    check("streams per principal", streams, 1);
+    check("requests per second", requestsPerSecond, 0);
   }
 
   private static void check(String what, int value, int least) {
     if (value < least || value > MOST) {
       throw new IllegalArgumentException(
-          "the number of " + what + " is " + value + ", but must be " + least + " to " + MOST);
+          "the number of " + what + " must be between " + least + " and " + MOST +
+              ", got " + value);
     }
   }
 }

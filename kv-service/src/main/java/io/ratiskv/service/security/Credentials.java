@@ -97,7 +97,7 @@ public final class Credentials {
           .setSslSocketAndEnginePeerVerifier(new RoleCheck(peersAlone))
           .build();
     } catch (CertificateException e) {
-      throw new IOException("this Java can't check certificates: " + e.getMessage(), e);
+      throw new IOException("this JVM cannot verify certificates: " + e.getMessage(), e);
     }
   }
 
@@ -109,14 +109,14 @@ public final class Credentials {
         throws CertificateException {
       if (peersAlone
           && Principal.of(chain[0]).filter(found -> found.role() == Role.PEER).isEmpty()) {
-        throw new CertificateException("not the certificate of a server: its role isn't peer");
+        throw new CertificateException("not a server certificate: it does not have the peer role");
       }
     }
 
     @Override
     public void verifyPeerCertificate(X509Certificate[] chain, String authType, Socket socket)
         throws CertificateException {
-      throw new CertificateException("all connections have an engine");
+      throw new CertificateException("only SSLEngine connections are supported");
     }
   }
 
@@ -147,7 +147,7 @@ public final class Credentials {
       try {
         trust.updateTrustCredentials(trusted.toArray(X509Certificate[]::new));
       } catch (GeneralSecurityException e) {
-        throw new IOException("the authorities' certificates can't be used: " + e.getMessage(), e);
+        throw new IOException("cannot load the CA certificates: " + e.getMessage(), e);
       }
     }
     keys.updateIdentityCredentials(
@@ -168,7 +168,7 @@ public final class Credentials {
         && key.getFileSystem().supportedFileAttributeViews().contains("posix")
         && Files.getPosixFilePermissions(key).contains(PosixFilePermission.OTHERS_READ)) {
       throw new IOException(
-          "everyone on this machine can read the private key in " + key + ": chmod 600 " + key);
+          "the private key " + key + " is world-readable; run: chmod 600 " + key);
     }
     return Pem.identity(files.certificate(), key);
   }
@@ -205,7 +205,7 @@ public final class Credentials {
           .trustManager(trust)
           .build();
     } catch (SSLException e) {
-      throw new IllegalStateException("the certificates can't be used for TLS", e);
+      throw new IllegalStateException("cannot use the certificates for TLS", e);
     }
   }
 
@@ -224,7 +224,7 @@ public final class Credentials {
       context.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);
       return context;
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no TLS", e);
+      throw new IllegalStateException("this JVM does not support TLS", e);
     }
   }
 }

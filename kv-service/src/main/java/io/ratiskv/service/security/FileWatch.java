@@ -59,12 +59,12 @@ final class FileWatch<T> {
       try {
         content = reader.read();
         failed = false;
-        LOG.info("using the changed {}", name);
+        LOG.info("reloaded {}", name);
       } catch (IOException | RuntimeException e) {
         failed = true;
         if (changed) {
           LOG.warn(
-              "the changed {} can't be used: {}; the old ones stay in use", name, e.getMessage());
+              "cannot reload {}: {}; keeping the previous version", name, e.getMessage());
         }
       }
     }

@@ -53,8 +53,8 @@ public final class Security implements AutoCloseable {
     Security security = new Security(config);
     if (config.clients() != null && !config.knowsClients()) {
       LOG.warn(
-          "clients need no certificate: anyone who can connect can read and change everything. To"
-              + " require certificates, name an authority with --tls-ca");
+          "clients need no certificate: anyone who can connect can read and modify all data. To"
+              + " require certificates, specify a CA with --tls-ca");
     }
     var unused =
         security.watch.scheduleWithFixedDelay(

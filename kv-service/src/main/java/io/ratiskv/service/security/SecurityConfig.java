@@ -26,11 +26,11 @@ public record SecurityConfig(
   public SecurityConfig {
     if (peers != null && peers.trusted() == null) {
       throw new IllegalArgumentException(
-          "connections between servers need certificates on both sides: name their authority");
+          "peer connections require mutual TLS: specify the CA with --peer-tls-ca");
     }
     if (rules != null && (clients == null || clients.trusted() == null)) {
       throw new IllegalArgumentException(
-          "access rules need clients with certificates: name their authority");
+          "access rules require client certificates: specify the CA with --tls-ca");
     }
   }
 

@@ -27,21 +27,22 @@ public final class TextFile {
     try {
       bytes = Files.readAllBytes(file);
     } catch (NoSuchFileException e) {
-      throw new IOException("there is no file " + file, e);
+      throw new IOException("file not found: " + file, e);
     } catch (IOException e) {
-      throw new IOException("can't read " + file + ": " + e.getMessage(), e);
+      throw new IOException("cannot read " + file + ": " + e.getMessage(), e);
     }
     CharBuffer decoded = CharBuffer.allocate(bytes.length);
     boolean fails = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), decoded, true).isError();
     String text = decoded.flip().toString();
     // Each second byte of a Latin letter in UTF-16 is a zero.
     if (new String(bytes, ISO_8859_1).indexOf('\0') >= 0) {
-      throw new IOException(file + " seems to be in UTF-16: save it in UTF-8");
+      throw new IOException(file + " appears to be UTF-16: save it as UTF-8");
     }
     if (fails) {
       long line = 1 + text.chars().filter(c -> c == '\n').count();
       throw new IOException(
-          file + ", line " + line + " isn't in UTF-8, maybe in ISO-8859-1: save the file in UTF-8");
+          file + ", line " + line +
+              " is not valid UTF-8 (it may be ISO-8859-1): save the file as UTF-8");
     }
     return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
   }

@@ -177,7 +177,7 @@ class CommitterReadsTest {
     raft.nextLeadershipCheck().accept(0);
 
     assertThat(reads()).containsExactly(1L, 2L);
-    assertThat(other.failure()).hasMessageContaining("a request could not be answered");
+    assertThat(other.failure()).hasMessageContaining("internal error while handling a request");
     assertThat(committer.load().requests()).isZero();
   }
 

@@ -63,7 +63,7 @@ class PendingEntryTest {
   }
 
   private void assertAllAnswered() {
-    assertThat(broken.failure()).hasMessageContaining("a request could not be answered");
+    assertThat(broken.failure()).hasMessageContaining("internal error while handling a request");
     assertThat(queue.load()).isEqualTo(new Committer.Load(0, 0, 0, 0));
   }
 }

@@ -21,17 +21,17 @@ class NoAnswerTest {
         new CertificateException("invalid", new IOException("Signature does not match."));
     assertThat(
             reason(new SSLHandshakeException("General OpenSslEngine problem").initCause(unsigned)))
-        .isEqualTo("its certificate is not accepted: Signature does not match.");
+        .isEqualTo("its certificate was rejected: Signature does not match.");
     assertThat(reason(new SSLHandshakeException("error:10000412: SSLV3_ALERT_BAD_CERTIFICATE")))
-        .startsWith("it doesn't accept this server's certificate: ");
+        .startsWith("it rejected this server's certificate: ");
     assertThat(reason(new IOException("not an SSL/TLS record: 0000")))
-        .isEqualTo("it speaks plain text, not TLS");
+        .isEqualTo("it uses plaintext, not TLS");
   }
 
   @Test
   void aServerThatSaysNothingMayBeBehindAFirewall() {
     Status late = Status.DEADLINE_EXCEEDED.withDescription("deadline exceeded after 3 s");
     assertThat(NoAnswer.reason(late.asRuntimeException()))
-        .isEqualTo("no answer: is it busy, or behind a firewall?");
+        .isEqualTo("timed out: the server may be overloaded or behind a firewall");
   }
 }

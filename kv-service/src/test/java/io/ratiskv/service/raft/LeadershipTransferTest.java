@@ -87,7 +87,7 @@ class LeadershipTransferTest {
             e ->
                 assertThat(Status.fromThrowable(e).getCode())
                     .isEqualTo(Status.Code.FAILED_PRECONDITION))
-        .hasMessageContaining("n3 doesn't answer");
+        .hasMessageContaining("n3 is not responding");
     assertThat(asked).isEmpty();
   }
 

@@ -99,7 +99,7 @@ class AccessRulesTest {
     AccessRules rules = AccessRules.parse(List.of("\u200Bclient/* read a\u00A0"));
     assertThat(may(rules, OTHER, Action.READ, "ab")).isTrue();
     assertThatThrownBy(() -> AccessRules.parse(List.of("client/* read \u00A0a")))
-        .hasMessageStartingWith("line 1: there is a character that can't be seen, U+00A0");
+        .hasMessageStartingWith("line 1: invisible character U+00A0");
     AccessRules meant = AccessRules.parse(List.of("client/* read a%C2%A0"));
     assertThat(may(meant, OTHER, Action.READ, "a\u00A0b")).isTrue();
   }
@@ -120,7 +120,7 @@ class AccessRulesTest {
     Files.writeString(file, "client/* read s");
     assertThatThrownBy(() -> AccessRules.read(file))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("the last line has no line feed");
+        .hasMessageContaining("the last line does not end with a newline");
   }
 
   @Test

@@ -31,20 +31,20 @@ class TextFileTest {
   void aFileInLatin1IsRefusedWithTheNumberOfItsFirstLineWithAnUmlaut() throws IOException {
     Path file = file("a\nb\nGrüße\nÜ", ISO_8859_1);
     assertThatThrownBy(() -> TextFile.read(file))
-        .hasMessageStartingWith(file + ", line 3 isn't in UTF-8, maybe in ISO-8859-1");
+        .hasMessageStartingWith(file + ", line 3 is not valid UTF-8 (it may be ISO-8859-1)");
   }
 
   @Test
   void aFileInUtf16IsRefusedByTheNameOfTheEncoding() throws IOException {
     for (Charset charset : List.of(UTF_16, UTF_16LE)) {
       Path file = file("id = n1", charset);
-      assertThatThrownBy(() -> TextFile.read(file)).hasMessageContaining("in UTF-16");
+      assertThatThrownBy(() -> TextFile.read(file)).hasMessageContaining("appears to be UTF-16");
     }
   }
 
   @Test
   void aMissingFileIsNamed() {
     assertThatThrownBy(() -> TextFile.read(folder.resolve("none")))
-        .hasMessage("there is no file " + folder.resolve("none"));
+        .hasMessage("file not found: " + folder.resolve("none"));
   }
 }

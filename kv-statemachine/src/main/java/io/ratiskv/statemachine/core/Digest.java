@@ -74,7 +74,7 @@ final class Digest {
       stream.putByte((byte) 7).putLong(configured.parameters().sessionTtlMillis());
       configured.parameters().retiredServers().forEach(stream::putString);
     } else {
-      throw new IllegalStateException("a reply without a place in the digest: " + reply);
+      throw new IllegalStateException("the digest does not cover this reply type: " + reply);
     }
   }
 
@@ -94,7 +94,8 @@ final class Digest {
     if (here != null && here.index() == leader.getIndex() && here.digest() != leader.getDigest()) {
       throw new IllegalStateException(
           String.format(
-              "the state after log entry %d has the digest %016x here and %016x on the leader",
+              "replica divergence: the state digest after log entry %d is %016x on this server"
+                  + " but %016x on the leader",
               here.index(), here.digest(), leader.getDigest()));
     }
   }

@@ -64,17 +64,17 @@ public final class EntryDecoder {
       entry = PARSER.parseFrom(in);
       in.checkLastTagWas(0);
     } catch (IOException e) {
-      throw new MalformedException("bytes that are not a log entry");
+      throw new MalformedException("the log entry cannot be parsed");
     }
     int level = entry.getFeatureLevel();
     if (level == 0) {
-      throw new MalformedException("a log entry without a feature level");
+      throw new MalformedException("the log entry has no feature level");
     }
     if (Integer.compareUnsigned(level, FeatureLevel.NEWEST) > 0) {
       throw new IllegalStateException(
-          "the entry needs the feature level "
+          "the entry requires feature level "
               + Integer.toUnsignedString(level)
-              + ", this server knows up to "
+              + ", but this server supports only up to "
               + FeatureLevel.NEWEST
               + ": run a version at least as new as the leader's");
     }
@@ -88,7 +88,8 @@ public final class EntryDecoder {
   private static Request request(Command command, int level) throws MalformedException {
     int principal = command.getPrincipal().getBytes(StandardCharsets.UTF_8).length;
     if (principal > Limits.MAX_PRINCIPAL_BYTES) {
-      throw new MalformedException("a principal of " + principal + " bytes");
+      throw new MalformedException("the principal is too long: " + principal +
+          " bytes, limit " + Limits.MAX_PRINCIPAL_BYTES);
     }
     List<Operation> operations = List.of();
     switch (command.getKindCase()) {
@@ -105,7 +106,7 @@ public final class EntryDecoder {
         checkServerId(command.getSetParameters().getRetiredServer());
       }
       case CLOSE, EXPIRE -> {}
-      case KIND_NOT_SET -> throw new MalformedException("a command of unknown kind");
+      case KIND_NOT_SET -> throw new MalformedException("unknown command type");
     }
     return new Request(command, operations, refused(command, operations.size(), level));
   }
@@ -125,10 +126,10 @@ public final class EntryDecoder {
     for (Map.Entry<Integer, OperationRefusal> each : refused.entrySet()) {
       if (each.getKey() < 0 || each.getKey() >= operations) {
         throw new MalformedException(
-            "a refused operation at a position that the command doesn't have");
+            "the position of a rejected operation is outside the command");
       }
       if (each.getValue().getCode() == Code.UNRECOGNIZED) {
-        throw new MalformedException("an operation that is refused for an unknown reason");
+        throw new MalformedException("a rejected operation has an unknown error code");
       }
     }
     return refused;
@@ -137,7 +138,8 @@ public final class EntryDecoder {
   /** Checks the length of a nonce in bytes. */
   public static void checkNonce(int length) throws MalformedException {
     if (length != Limits.NONCE_BYTES) {
-      throw new MalformedException("a nonce of " + length + " bytes, not " + Limits.NONCE_BYTES);
+      throw new MalformedException("the nonce must be " + Limits.NONCE_BYTES +
+          " bytes, got " + length);
     }
   }
 
@@ -149,9 +151,9 @@ public final class EntryDecoder {
   public static void checkNumbers(long sequence, long firstUnanswered) throws MalformedException {
     if (sequence < 1 || firstUnanswered < 1 || firstUnanswered > sequence) {
       throw new MalformedException(
-          "a batch with the sequence number "
+          "invalid batch numbers: sequence number "
               + sequence
-              + " and the first unanswered "
+              + ", first unacknowledged "
               + firstUnanswered);
     }
   }
@@ -161,7 +163,7 @@ public final class EntryDecoder {
     MalformedException.check(
         Code.MALFORMED, "length of a server id", id.length(), Limits.MAX_SERVER_ID_BYTES);
     if (!id.chars().allMatch(letter -> letter > ' ' && letter <= '~')) {
-      throw new MalformedException("a server id with other than visible ASCII characters");
+      throw new MalformedException("a server ID must contain only visible ASCII characters");
     }
   }
 

@@ -81,7 +81,7 @@ class EntryDecoderTest {
       byte[] newer = LogEntry.newBuilder().setFeatureLevel(level).build().toByteArray();
       assertThatThrownBy(() -> Replica.empty().apply(newer))
           .isInstanceOf(IllegalStateException.class)
-          .hasMessageContaining("needs the feature level " + Integer.toUnsignedString(level));
+          .hasMessageContaining("requires feature level " + Integer.toUnsignedString(level));
     }
   }
 
