@@ -222,7 +222,7 @@ public final class KvService implements AutoCloseable {
     } else {
       fatal.halt(
           Fatal.Reason.DIVISION_CLOSED,
-          "Ratis closed its part of this server; its log above says why",
+          "Ratis shut down this server's Raft group; see the preceding log entries for the cause",
           cause);
     }
   }

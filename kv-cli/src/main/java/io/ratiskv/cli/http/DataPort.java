@@ -84,7 +84,8 @@ public final class DataPort implements HttpData, AutoCloseable {
         call.answer(request.isRead() ? get(request) : new HttpWrite(kv, request).execute());
       } else if (!request.isRead()) {
         call.answer(
-            request.withMethods(Answer.text(405, "a write names its key, as in PUT /kv/greeting")));
+            request.withMethods(Answer.text(405,
+                "a write requires a key, as in PUT /kv/greeting")));
       } else if (!request.has("watch")) {
         call.answer(list(request));
       } else if (call.method().equals("GET")) {
@@ -111,10 +112,10 @@ public final class DataPort implements HttpData, AutoCloseable {
 
   private static String sentence(KvException e) {
     return e.outcome() == Outcome.UNKNOWN
-        ? "nobody knows whether this was done. If the request had an Idempotency-Key, send it again"
-            + " with the same one: it takes effect once. "
+        ? "outcome unknown: the write may have been applied. If the request had an"
+                    + " Idempotency-Key, retry with the same key; it is applied at most once. "
             + e.getMessage()
-        : "not done: " + CommandException.reason(e);
+        : "not applied: " + CommandException.reason(e);
   }
 
   private Answer get(DataRequest request) {
@@ -129,7 +130,7 @@ public final class DataPort implements HttpData, AutoCloseable {
     List<String> known = request.etags("If-None-Match");
     Answer answer;
     if (!match.isEmpty() && !match.contains("*") && !match.contains(etag)) {
-      answer = Answer.text(412, "the key has another ETag");
+      answer = Answer.text(412, "the key's ETag does not match If-Match");
     } else if (known.contains("*") || known.contains(etag) || known.contains("W/" + etag)) {
       answer = new Answer(304, VALUE, new byte[0]);
     } else {
@@ -192,7 +193,7 @@ public final class DataPort implements HttpData, AutoCloseable {
     request.require(Action.READ, prefix);
     String last = request.call.header("Last-Event-ID");
     if (!streams.tryAcquire()) {
-      throw new HttpError(503, "not done: " + MAX_STREAMS + " streams are open, the limit");
+      throw new HttpError(503, "too many open streams: the limit is " + MAX_STREAMS);
     }
     ChangeStream stream = new ChangeStream(request.call, prefix);
     try {
@@ -235,7 +236,7 @@ public final class DataPort implements HttpData, AutoCloseable {
 
     @Override
     public void state(List<Entry> entries) {
-      throw new IllegalStateException("a watch without the state got it");
+      throw new IllegalStateException("a changes-only watch received a state");
     }
 
     @Override
@@ -276,10 +277,10 @@ public final class DataPort implements HttpData, AutoCloseable {
         call.answer(
             Answer.text(
                 410,
-                "the servers have forgotten changes since this id: list the keys again, and begin a"
-                    + " stream without an id"));
+                "the change history no longer reaches back to this event ID: list the keys again"
+                    + " and start a stream without Last-Event-ID"));
       } else {
-        call.answer(Answer.text(503, "no stream: " + CommandException.reason(why)));
+        call.answer(Answer.text(503, "cannot open the stream: " + CommandException.reason(why)));
       }
       streams.release();
     }

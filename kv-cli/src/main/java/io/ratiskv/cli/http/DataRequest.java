@@ -46,7 +46,7 @@ final class DataRequest {
       String name = equals < 0 ? part : part.substring(0, equals);
       byte[] value = decode(equals < 0 ? "" : part.substring(equals + 1));
       if (!part.isEmpty() && parameters.put(name, value) != null) {
-        throw new HttpError(400, "a parameter is there twice");
+        throw new HttpError(400, "duplicate query parameter");
       }
     }
   }
@@ -56,7 +56,7 @@ final class DataRequest {
     try {
       return URLDecoder.decode(text, ISO_8859_1).getBytes(ISO_8859_1);
     } catch (IllegalArgumentException e) {
-      throw new HttpError(400, "two hexadecimal digits have to follow % in an address");
+      throw new HttpError(400, "% in a URL must be followed by two hexadecimal digits");
     }
   }
 
@@ -77,7 +77,9 @@ final class DataRequest {
   void require(Action action, byte[] prefix) {
     if (!call.may(action, prefix)) {
       throw new HttpError(
-          403, call.caller() + " may not " + (action == Action.READ ? "read" : "write") + " this");
+          403, call.caller() + " is not permitted to " + (action == Action.READ ? "read" :
+              "write") +
+              " this");
     }
   }
 
@@ -92,10 +94,10 @@ final class DataRequest {
     if (!List.of(names).containsAll(parameters.keySet())) {
       throw new HttpError(
           400,
-          "there is no such parameter for a "
+          "unknown query parameter for "
               + call.method()
-              + " of this address; there "
-              + (names.length == 0 ? "is none" : "is " + String.join(", ", names)));
+              + " on this path; allowed: "
+              + (names.length == 0 ? "none" : String.join(", ", names)));
     }
   }
 
@@ -118,7 +120,7 @@ final class DataRequest {
     } catch (NumberFormatException e) {
       // Refused below.
     }
-    throw new HttpError(400, parameter + " has to be a number from " + least + " to " + most);
+    throw new HttpError(400, parameter + " must be an integer from " + least + " to " + most);
   }
 
   /**
@@ -136,7 +138,7 @@ final class DataRequest {
         etags.add(next.group(1));
       }
       if (end == 0 || !text.substring(end).matches("[ \\t,]*")) {
-        throw new HttpError(400, header + " has to be * or a list of ETags, such as \"17\"");
+        throw new HttpError(400, header + " must be * or a list of ETags, such as \"17\"");
       }
     }
     return etags;

@@ -92,7 +92,8 @@ final class HttpWrite {
     }
     GetResult earlier = result.value(0);
     if (!Arrays.equals(earlier.value(), content)) {
-      throw new HttpError(422, "another request had this Idempotency-Key; nothing was changed");
+      throw new HttpError(422,
+          "this Idempotency-Key was already used for a different request; nothing was changed");
     }
     return answer(earlier.version(), "*".equals(call.header("If-None-Match")));
   }
@@ -135,7 +136,8 @@ final class HttpWrite {
       }
       default ->
           throw new HttpError(
-              request.withMethods(Answer.text(405, "there are GET, HEAD, PUT, POST and DELETE")));
+              request.withMethods(Answer.text(405,
+                  "supported methods: GET, HEAD, PUT, POST, DELETE")));
     }
   }
 
@@ -146,12 +148,13 @@ final class HttpWrite {
   /** The body has to be what a reader gets: values have no headers of their own. */
   private void checkWhole() {
     if (call.header("Content-Range") != null) {
-      throw new HttpError(400, "a part of a value can't be written: leave out Content-Range");
+      throw new HttpError(400, "partial writes are not supported: remove Content-Range");
     }
     String encoding = call.header("Content-Encoding");
     if (encoding != null && !encoding.equalsIgnoreCase("identity")) {
       throw new HttpError(
-          Answer.text(415, "readers would get it encoded: send the value without Content-Encoding")
+          Answer.text(415, "values are stored as sent and are not decoded: send the value without"
+                      + " Content-Encoding")
               .with("Accept-Encoding", "identity"));
     }
   }
@@ -219,11 +222,11 @@ final class HttpWrite {
     if (version == 0 && done.equals("deleted")) {
       return new HttpError(404, "there is no such key");
     }
-    String begin = "the condition doesn't hold, and nothing was changed; ";
+    String begin = "the precondition failed and nothing was changed; ";
     return version == 0
         ? new HttpError(412, begin + "there is no such key")
         : new HttpError(
-            Answer.text(412, begin + "the key has the ETag " + DataPort.etag(version))
+            Answer.text(412, begin + "the key has ETag " + DataPort.etag(version))
                 .with("ETag", DataPort.etag(version)));
   }
 }

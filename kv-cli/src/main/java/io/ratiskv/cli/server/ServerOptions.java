@@ -28,21 +28,20 @@ public final class ServerOptions {
   @Option(
       names = "--id",
       paramLabel = "ID",
-      description = "This server's id, one of those in --servers.")
+      description = "This server's ID; must be listed in --servers.")
   String id = "";
 
   @Option(
       names = "--servers",
       paramLabel = "ID=HOST:PORT/HOST:PORT,...",
       description =
-          "All servers of the cluster: the address for clients, and the one for other"
-              + " servers.")
+          "All servers in the cluster, each with its client address and peer address.")
   String servers = "";
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "The folder for this server's data; created if it does not exist.")
+      description = "This server's data directory; created if it does not exist.")
   Path data = Path.of("");
 
   @Option(
@@ -50,16 +49,16 @@ public final class ServerOptions {
       paramLabel = "NAME",
       defaultValue = CLUSTER,
       description =
-          "The name of the cluster. Servers and data folders of other clusters are refused."
-              + " Default: ${DEFAULT-VALUE}.")
+          "Cluster name. Servers and data directories of other clusters are rejected. Default:"
+              + " ${DEFAULT-VALUE}.")
   String cluster = CLUSTER;
 
   @Option(
       names = "--auto-rejoin",
       description =
-          "If this server's data is lost or damaged, let it come back by itself, as with 'kv"
-              + " rejoin'. --id stays the same. It does so only while a majority of the servers runs"
-              + " and its former self is gone.")
+          "Rejoin the cluster automatically if the data directory is lost or corrupt (see 'kv"
+              + " rejoin'). --id stays the same. Requires a quorum, and the old member must be"
+              + " down.")
   boolean autoRejoin;
 
   @Option(
@@ -68,9 +67,10 @@ public final class ServerOptions {
       defaultValue = SNAPSHOT_LOG_BYTES,
       converter = SizeConverter.class,
       description =
-          "Take a snapshot after this much log, like 64MiB, or after half the size of the"
-              + " last snapshot if that is more. After two seconds without writes, an eighth of"
-              + " the last snapshot is enough. -1: not by size. Default: ${DEFAULT-VALUE}.")
+          "Take a snapshot and compact the log after this much log data, such as 64MiB, or after"
+              + " half the size of the last snapshot if that is larger. After two seconds without"
+              + " writes, an eighth of the last snapshot's size is enough. -1 disables the size"
+              + " trigger. Default: ${DEFAULT-VALUE}.")
   long snapshotLogBytes;
 
   @Option(
@@ -78,7 +78,7 @@ public final class ServerOptions {
       paramLabel = "NUMBER",
       defaultValue = SNAPSHOT_ENTRIES,
       description =
-          "Take a snapshot after this many log entries. -1: not by number. Default:"
+          "Take a snapshot after this many log entries. -1 disables this trigger. Default:"
               + " ${DEFAULT-VALUE}.")
   long snapshotEntries;
 
@@ -87,9 +87,9 @@ public final class ServerOptions {
       paramLabel = "SIZE",
       converter = SizeConverter.class,
       description =
-          "The most data that the cluster takes, like 4GiB: keys, values, and 100 bytes for each"
-              + " key. What would make it larger is refused while this server leads. The same on"
-              + " all servers. Default: what the heap (-Xmx) has room for.")
+          "Maximum data size, such as 4GiB, counting keys, values and 100 bytes per key. The"
+              + " leader rejects writes that would exceed its limit, so use the same value on all"
+              + " servers. Default: derived from the heap size (-Xmx).")
   @Nullable Long maxData;
 
   @Mixin FileOption file = new FileOption();
@@ -100,29 +100,28 @@ public final class ServerOptions {
       names = "--http",
       paramLabel = "HOST:PORT",
       description =
-          "Serve metrics, health and status at this address: /metrics, /livez, /readyz,"
-              + " /status, a page for browsers at /, and the data for curl below /kv/. Uses HTTPS"
-              + " if clients use TLS. Default: off.")
+          "Serve HTTP at this address: /metrics, /livez, /readyz, /status, the status page at /,"
+              + " and the HTTP API under /kv/. Uses HTTPS if clients use TLS. Default: off.")
   @Nullable String http;
 
   @Option(
       names = "--ratis-admin",
       paramLabel = "HOST:PORT",
       description =
-          "Let Ratis's own tools ('ratis sh') connect to this address. It has to be a loopback"
-              + " address, or the tools need TLS and a certificate with the role admin. All servers"
-              + " use the same port number. Default: off.")
+          "Address for the Ratis admin tools ('ratis sh'). Unless it is a loopback address, the"
+              + " tools need TLS and a certificate with the admin role. All servers must use the"
+              + " same port number. Default: off.")
   @Nullable String ratisAdmin;
 
   @Option(
       names = "--redis",
       paramLabel = "HOST:PORT",
       description =
-          "Let clients of Redis connect to this address. Not with TLS; see 'kv help redis'."
+          "Accept Redis clients at this address. Not available with TLS; see 'kv help redis'."
               + " Default: off.")
   @Nullable String redis;
 
-  @Option(names = "--log-json", description = "Log JSON, an object a line, instead of text.")
+  @Option(names = "--log-json", description = "Log one JSON object per line instead of text.")
   boolean logJson;
 
   /**
@@ -144,7 +143,7 @@ public final class ServerOptions {
           ExitCode.USAGE,
           "missing: "
               + missing
-              + "; each may also come from the file of --config or from the environment");
+              + "; specify each as an option, in the --config file, or as an environment variable");
     }
     List<Member> members = Members.parse(servers, "--servers");
     try {

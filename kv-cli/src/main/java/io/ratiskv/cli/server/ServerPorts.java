@@ -33,24 +33,24 @@ record ServerPorts(@Nullable DataPort http, @Nullable RedisServer redis) {
       gauge(
           server,
           "ratiskv_redis_connections",
-          "Clients at the port for Redis.",
+          "Open connections on the Redis port.",
           redis::connections);
       counter(
           server,
           "ratiskv_redis_commands_total",
-          "Commands that came to the port for Redis.",
+          "Commands received on the Redis port.",
           redis::commands);
     }
     if (http != null) {
       gauge(
           server,
           "ratiskv_http_streams",
-          "Open streams of changes at the HTTP port.",
+          "Open change streams on the HTTP port.",
           http::streams);
       counter(
           server,
           "ratiskv_http_data_requests_total",
-          "Requests for the data at the HTTP port.",
+          "HTTP API requests received.",
           http::requests);
       server.serve(http);
     }

@@ -302,7 +302,7 @@ class DataPortTest {
     HttpResponse<String> unknown = send(post.copy());
     others.forEach(cluster::restart);
     assertThat(unknown.statusCode()).isEqualTo(504);
-    assertThat(unknown.body()).contains("nobody knows", "Idempotency-Key");
+    assertThat(unknown.body()).contains("outcome unknown", "Idempotency-Key");
     String unused = cluster.leader();
     assertThat(send(post.copy().uri(to(1, "orders?append").build().uri())).statusCode())
         .isEqualTo(200);
@@ -326,7 +326,7 @@ class DataPortTest {
                 + kv.get("list/3").version()
                 + "}]}\n");
     assertThat(send(to(0, "?limit=1001")).statusCode()).isEqualTo(400);
-    assertThat(send(to(0, "?perfix=a")).body()).contains("no such parameter", "prefix");
+    assertThat(send(to(0, "?perfix=a")).body()).contains("unknown query parameter", "prefix");
   }
 
   @Test

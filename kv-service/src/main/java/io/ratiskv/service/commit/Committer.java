@@ -74,7 +74,8 @@ public final class Committer {
         failure.thenAccept(
             cause ->
                 fatal.halt(
-                    Fatal.Reason.SERVICE_FAILED, "can't submit requests to Raft: " + cause, cause));
+                    Fatal.Reason.SERVICE_FAILED,
+                        "cannot submit requests to Raft: " + cause, cause));
     thread.start();
   }
 
@@ -178,7 +179,7 @@ public final class Committer {
             }
           });
     } catch (RuntimeException e) {
-      LOG.warn("could not begin a leadership check; the reads take a log entry", e);
+      LOG.warn("could not start a leadership check; the reads will go through the log instead", e);
       queue.checkFailed(check);
     }
   }
@@ -275,14 +276,14 @@ public final class Committer {
           Metrics.seconds(
               metrics,
               "ratiskv_entry_seconds",
-              "Time from the submission of an entry until it is applied here or refused.");
+              "Time from submitting an entry until it is applied on this server or rejected.");
       checks =
           Metrics.counter(
               metrics,
               "ratiskv_leadership_checks_total",
-              "Leadership checks for reads without a log entry, by outcome. One check serves up to"
-                  + " 4096 reads; if it fails, they take a log entry. Checks that nobody answers are"
-                  + " not counted.",
+              "Leadership checks for reads that bypass the log, by outcome. One check serves up"
+                  + " to 4096 reads; if it fails, they go through the log. Checks without a"
+                  + " response are not counted.",
               "outcome");
       checks.initLabelValues("confirmed");
       checks.initLabelValues("failed");

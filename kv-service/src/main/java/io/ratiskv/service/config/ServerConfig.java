@@ -54,26 +54,26 @@ public record ServerConfig(
     members = List.copyOf(members);
     check(
         featureLevel >= FeatureLevel.BASIC && featureLevel <= FeatureLevel.NEWEST,
-        "the feature level " + featureLevel + " is not from 1 to " + FeatureLevel.NEWEST);
+        "feature level must be between 1 and " + FeatureLevel.NEWEST + ", got " + featureLevel);
     boolean hasTls = security.clients() != null || security.peers() != null;
     Set<String> ids = new HashSet<>();
     Set<Member.Endpoint> endpoints = new HashSet<>();
     for (Member member : members) {
-      check(ids.add(member.id()), "two servers have the id " + member.id());
+      check(ids.add(member.id()), "duplicate server ID " + member.id());
       for (Member.Endpoint endpoint : List.of(member.client(), member.raft())) {
-        check(endpoints.add(endpoint), "two ports have the endpoint " + endpoint);
+        check(endpoints.add(endpoint), "duplicate address " + endpoint);
         // Java accepts no certificate for such a name.
         check(
             !hasTls || !endpoint.host().contains("_"),
-            "with TLS, a host name can't have an underscore, as that of %s has: %s"
+            "with TLS, host names must not contain underscores, but server %s has: %s"
                 .formatted(member.id(), endpoint.host()));
       }
       check(
           ratisAdmin == null || ratisAdmin.port() != member.raft().port(),
-          "Ratis's admin port %s has the number of the port of %s for servers: take another"
+          "the Ratis admin port %s has the same number as the peer port of %s: choose another"
               .formatted(ratisAdmin, member));
     }
-    check(ids.contains(id), "the server id " + id + " is not one of " + ids);
+    check(ids.contains(id), "server ID " + id + " is not one of " + ids);
   }
 
   private static void check(boolean isRight, String otherwise) {
@@ -203,7 +203,7 @@ public record ServerConfig(
     public ServerConfig build() {
       check(
           !autoRejoin || id.length() <= MAX_REJOINING_ID,
-          "auto-rejoin needs an id of at most %d characters, because new ones are longer: %s"
+          "auto-rejoin extends the ID, so it requires an ID of at most %d characters, got %s"
               .formatted(MAX_REJOINING_ID, id));
       return new ServerConfig(
           cluster,

@@ -89,7 +89,7 @@ final class FastFailover {
       Thread.currentThread().interrupt();
     } catch (IOException | RuntimeException e) {
       // Perhaps this server is stopping. If not, an election follows after the usual timeout.
-      LOG.debug("{} does not stand for election in the place of {}", division.getId(), leader, e);
+      LOG.debug("{} is not starting an early election to replace {}", division.getId(), leader, e);
     }
   }
 
@@ -142,7 +142,7 @@ final class FastFailover {
           reached++;
         }
       } catch (IOException | RuntimeException e) {
-        LOG.debug("{}: {} did not say where its log ends", self, id, e);
+        LOG.debug("{}: {} did not report its last log index", self, id, e);
       }
     }
     return reached > members.getCurrentPeers().size() / 2;
@@ -179,7 +179,7 @@ final class FastFailover {
             .getServerReply()
             .getSuccess();
     LOG.info(
-        "{}: the leader {} has ended; {} for an election",
+        "{}: leader {} has exited; {} for election",
         division.getId(),
         leader,
         stands ? "standing" : "waiting");

@@ -122,7 +122,7 @@ public final class SilentPeers {
       throw e;
     }
     if (unreachable.remove(peer.getId())) {
-      LOG.info("{} can be reached again: making new connections", peer.getId());
+      LOG.info("{} is reachable again; reconnecting", peer.getId());
       division
           .getRaftServer()
           .getServerRpc()

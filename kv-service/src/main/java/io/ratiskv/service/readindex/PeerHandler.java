@@ -51,10 +51,11 @@ public final class PeerHandler extends PeerGrpc.PeerImplBase {
         end(
             Status.FAILED_PRECONDITION.withDescription(
                 String.format(
-                    "this is %s; %s of this or another cluster was asked",
+                    "this is server %s, but the request was for %s in this or another cluster",
                     raft.id(), question.getServer())));
       } else if (!reachable.test(question.getFrom()) || !out.isReady()) {
-        end(Status.UNAVAILABLE.withDescription("cut off, or it doesn't read the answers"));
+        end(Status.UNAVAILABLE.withDescription(
+            "the peer is partitioned or is not reading responses"));
       } else {
         out.onNext(TermAnswer.newBuilder().setTerm(raft.term()).build());
       }

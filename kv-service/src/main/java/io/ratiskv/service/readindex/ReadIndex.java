@@ -116,7 +116,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
         }
         stream.ask(answers);
       } catch (RuntimeException e) {
-        LOG.debug("{} can't be asked for its term", voter, e);
+        LOG.debug("cannot query the term of {}", voter, e);
       }
     }
     if (!voters.containsAll(streams.keySet())) {
@@ -208,7 +208,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
 
     @Override
     public void onError(Throwable cause) {
-      LOG.debug("{} can't be asked for its term", question.getServer(), cause);
+      LOG.debug("cannot query the term of {}", question.getServer(), cause);
       onCompleted();
     }
 

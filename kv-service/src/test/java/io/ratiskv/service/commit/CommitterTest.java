@@ -344,14 +344,14 @@ class CommitterTest {
   void theServerStopsIfTheCommittersThreadDies() throws Exception {
     raft.failWith(new OutOfMemoryError("too large"));
     offer(client.open(1));
-    assertThat(raft.nextFatal()).startsWith("SERVICE_FAILED: can't submit requests to Raft: ");
+    assertThat(raft.nextFatal()).startsWith("SERVICE_FAILED: cannot submit requests to Raft: ");
   }
 
   @Test
   void theServerStopsIfACallerDiesWhileItSubmits() throws Exception {
     raft.failWith(new OutOfMemoryError("too large"));
     assertThatThrownBy(() -> committer.offerAndSubmit(client.open(1))).hasMessage("too large");
-    assertThat(raft.nextFatal()).startsWith("SERVICE_FAILED: can't submit requests to Raft: ");
+    assertThat(raft.nextFatal()).startsWith("SERVICE_FAILED: cannot submit requests to Raft: ");
   }
 
   /** Submits as many entries as may be in flight. */

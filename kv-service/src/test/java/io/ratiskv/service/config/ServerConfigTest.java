@@ -25,9 +25,9 @@ class ServerConfigTest {
   @Test
   void aRepeatedIdOrEndpointIsRefused() {
     assertThatThrownBy(() -> config("c", "n1", N1, member("n1", 1, 2)))
-        .hasMessageContaining("two servers have the id n1");
+        .hasMessageContaining("duplicate server ID n1");
     assertThatThrownBy(() -> config("c", "n1", N1, member("n2", 7101, 2)))
-        .hasMessageContaining("two ports have the endpoint 127.0.0.1:7101");
+        .hasMessageContaining("duplicate address 127.0.0.1:7101");
   }
 
   @Test
@@ -46,7 +46,7 @@ class ServerConfigTest {
     String later = Incarnation.laterId(longest);
     assertThat(rejoining(longest).as(later).self().id()).isEqualTo(later);
     assertThatThrownBy(() -> rejoining(longest + "n"))
-        .hasMessageContaining("an id of at most 55 characters");
+        .hasMessageContaining("an ID of at most 55 characters");
   }
 
   private static ServerConfig rejoining(String id) {

@@ -115,13 +115,15 @@ class PeerStreamTest {
 
   @Test
   void aQuestionForAnotherServerOrGroupIsNotAnswered() {
-    assertThat(refusal("n3", GROUP, "n1")).contains("this is n2; n3 of this or another cluster");
-    assertThat(refusal("n2", RaftGroupId.randomId(), "n1")).contains("this is n2; n2 of this");
+    assertThat(refusal("n3", GROUP, "n1")).contains(
+        "this is server n2, but the request was for n3 in this or another cluster");
+    assertThat(refusal("n2", RaftGroupId.randomId(), "n1")).contains(
+        "the request was for n2 in this");
   }
 
   @Test
   void serversThatAreCutOffExchangeNoAnswers() {
-    assertThat(refusal("n2", GROUP, "n4")).contains("cut off");
+    assertThat(refusal("n2", GROUP, "n4")).contains("partitioned");
 
     List<String> cutOff = new CopyOnWriteArrayList<>();
     try (ReadIndex some = new ReadIndex(raft("n1", GROUP), null, id -> !cutOff.add(id))) {
