@@ -15,9 +15,7 @@ class TypedTextTest {
     assertThat(TypedText.strip("" + unseen)).isEmpty();
     assertThatThrownBy(() -> TypedText.check("a:1," + unseen + "b:2"))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage(
-            "invisible character U+%04X after [a:1,]: delete it",
-            (int) unseen);
+        .hasMessage("invisible character U+%04X after [a:1,]: delete it", (int) unseen);
   }
 
   @ParameterizedTest

@@ -134,7 +134,7 @@ class KvAutoConfigurationTest {
                   assertThat(context)
                       .getFailure()
                       .rootCause()
-                      .hasMessageContaining("U+200B, behind [kv]"));
+                      .hasMessageContaining("U+200B after [kv]"));
     }
   }
 

@@ -56,7 +56,7 @@ class TestClusterTest {
         cluster.servers().stream().filter(id -> !id.equals(leader)).findFirst().orElseThrow();
     cluster.kill(dead);
     try {
-      assertThat(refusalToTransfer(dead)).contains(dead + " doesn't answer");
+      assertThat(refusalToTransfer(dead)).contains(dead + " is not responding");
       kv.put("k", "after the refusal");
     } finally {
       cluster.restart(dead);

@@ -70,7 +70,7 @@ final class LineAppends {
       long before = failedLine - 1;
       shell.note(
           "earlier lines were appended; of the other %d sent: %d appended, %d failed, %d unknown"
-            .formatted(sent - before, appended - before, sent - appended - unknown, unknown));
+              .formatted(sent - before, appended - before, sent - appended - unknown, unknown));
       exitCode = unknown == 0 ? ExitCode.NOT_APPLIED : ExitCode.UNKNOWN;
     }
     return exitCode.number();

@@ -84,8 +84,8 @@ public final class DataPort implements HttpData, AutoCloseable {
         call.answer(request.isRead() ? get(request) : new HttpWrite(kv, request).execute());
       } else if (!request.isRead()) {
         call.answer(
-            request.withMethods(Answer.text(405,
-                "a write requires a key, as in PUT /kv/greeting")));
+            request.withMethods(
+                Answer.text(405, "a write requires a key, as in PUT /kv/greeting")));
       } else if (!request.has("watch")) {
         call.answer(list(request));
       } else if (call.method().equals("GET")) {
@@ -113,7 +113,7 @@ public final class DataPort implements HttpData, AutoCloseable {
   private static String sentence(KvException e) {
     return e.outcome() == Outcome.UNKNOWN
         ? "outcome unknown: the write may have been applied. If the request had an"
-                    + " Idempotency-Key, retry with the same key; it is applied at most once. "
+            + " Idempotency-Key, retry with the same key; it is applied at most once. "
             + e.getMessage()
         : "not applied: " + CommandException.reason(e);
   }

@@ -77,9 +77,11 @@ final class DataRequest {
   void require(Action action, byte[] prefix) {
     if (!call.may(action, prefix)) {
       throw new HttpError(
-          403, call.caller() + " is not permitted to " + (action == Action.READ ? "read" :
-              "write") +
-              " this");
+          403,
+          call.caller()
+              + " is not permitted to "
+              + (action == Action.READ ? "read" : "write")
+              + " this");
     }
   }
 

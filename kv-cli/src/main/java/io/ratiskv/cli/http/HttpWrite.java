@@ -92,7 +92,8 @@ final class HttpWrite {
     }
     GetResult earlier = result.value(0);
     if (!Arrays.equals(earlier.value(), content)) {
-      throw new HttpError(422,
+      throw new HttpError(
+          422,
           "this Idempotency-Key was already used for a different request; nothing was changed");
     }
     return answer(earlier.version(), "*".equals(call.header("If-None-Match")));
@@ -136,8 +137,8 @@ final class HttpWrite {
       }
       default ->
           throw new HttpError(
-              request.withMethods(Answer.text(405,
-                  "supported methods: GET, HEAD, PUT, POST, DELETE")));
+              request.withMethods(
+                  Answer.text(405, "supported methods: GET, HEAD, PUT, POST, DELETE")));
     }
   }
 
@@ -153,7 +154,9 @@ final class HttpWrite {
     String encoding = call.header("Content-Encoding");
     if (encoding != null && !encoding.equalsIgnoreCase("identity")) {
       throw new HttpError(
-          Answer.text(415, "values are stored as sent and are not decoded: send the value without"
+          Answer.text(
+                  415,
+                  "values are stored as sent and are not decoded: send the value without"
                       + " Content-Encoding")
               .with("Accept-Encoding", "identity"));
     }

@@ -34,8 +34,7 @@ public final class ServerOptions {
   @Option(
       names = "--servers",
       paramLabel = "ID=HOST:PORT/HOST:PORT,...",
-      description =
-          "All servers in the cluster, each with its client address and peer address.")
+      description = "All servers in the cluster, each with its client address and peer address.")
   String servers = "";
 
   @Option(

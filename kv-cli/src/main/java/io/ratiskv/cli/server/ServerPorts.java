@@ -42,11 +42,7 @@ record ServerPorts(@Nullable DataPort http, @Nullable RedisServer redis) {
           redis::commands);
     }
     if (http != null) {
-      gauge(
-          server,
-          "ratiskv_http_streams",
-          "Open change streams on the HTTP port.",
-          http::streams);
+      gauge(server, "ratiskv_http_streams", "Open change streams on the HTTP port.", http::streams);
       counter(
           server,
           "ratiskv_http_data_requests_total",

@@ -52,8 +52,10 @@ final class Authorizer {
   Refusal.@Nullable Builder toCall() {
     return use != null
         ? null
-        : Refusals.of(Code.OVERLOADED, principal +
-            " has too many open streams; close some or raise max-clients-per-principal")
+        : Refusals.of(
+                Code.OVERLOADED,
+                principal
+                    + " has too many open streams; close some or raise max-clients-per-principal")
             .setActual(quotas.limit())
             .setLimit(quotas.limit());
   }

@@ -168,8 +168,9 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
           hello.getProtocolVersion() < PROTOCOL_VERSION
               ? Refusals.of(
                   Code.UNSUPPORTED_VERSION,
-                  "protocol version " + hello.getProtocolVersion() +
-                      " is not supported; the minimum is 1")
+                  "protocol version "
+                      + hello.getProtocolVersion()
+                      + " is not supported; the minimum is 1")
               : Refusals.wrongCluster(hello.getCluster(), identity);
       if (refusal != null) {
         stream.answer(ServerMessage.newBuilder().setRefusal(refusal).build());

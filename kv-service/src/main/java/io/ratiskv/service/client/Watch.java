@@ -108,8 +108,10 @@ final class Watch extends RangeCalls.Call<WatchReply> {
       long now = state.version();
       later(() -> begin(state, end, now, found));
     } else {
-      refused(Refusals.of(Code.CHANGES_FORGOTTEN,
-          "the change history no longer reaches back to the requested position"));
+      refused(
+          Refusals.of(
+              Code.CHANGES_FORGOTTEN,
+              "the change history no longer reaches back to the requested position"));
     }
   }
 
@@ -266,8 +268,9 @@ final class Watch extends RangeCalls.Call<WatchReply> {
       sendProgress();
     } else if (pages != null && silentNanos >= 4 * progressNanos) {
       // The state keeps the values in memory that were replaced since.
-      end(Refusals.of(Code.UNAVAILABLE,
-          "the client stopped reading the initial state for too long"));
+      end(
+          Refusals.of(
+              Code.UNAVAILABLE, "the client stopped reading the initial state for too long"));
     }
   }
 

@@ -75,7 +75,8 @@ public final class Committer {
             cause ->
                 fatal.halt(
                     Fatal.Reason.SERVICE_FAILED,
-                        "cannot submit requests to Raft: " + cause, cause));
+                    "cannot submit requests to Raft: " + cause,
+                    cause));
     thread.start();
   }
 

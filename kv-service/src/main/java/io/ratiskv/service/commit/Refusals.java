@@ -42,8 +42,9 @@ public final class Refusals {
     Refusal.Builder refusal =
         of(
             Code.NOT_LEADER,
-            leader == null ? "no leader is currently known" : leader.getServer() +
-                " is the leader");
+            leader == null
+                ? "no leader is currently known"
+                : leader.getServer() + " is the leader");
     return leader == null ? refusal : refusal.setLeader(leader);
   }
 
@@ -52,12 +53,16 @@ public final class Refusals {
       case SESSION_EXPIRED -> "the session has expired or does not exist";
       case DENIED -> "the session belongs to another principal";
       case SEQUENCE_REUSED ->
-          "a different batch was already applied with sequence number " + actual + "; the next is "
+          "a different batch was already applied with sequence number "
+              + actual
+              + "; the next is "
               + limit;
       case FENCED -> "batch " + actual + " was fenced and will never be applied";
       case STALE ->
-          "the response to batch " + actual +
-              " is no longer retained; the oldest retained is " + limit;
+          "the response to batch "
+              + actual
+              + " is no longer retained; the oldest retained is "
+              + limit;
       case OUT_OF_ORDER -> "batch " + actual + " is out of order; expected batch " + limit;
       case WINDOW_EXCEEDED ->
           "too many unacknowledged batches in the session: " + actual + ", limit " + limit;

@@ -58,8 +58,9 @@ public final class Authentication implements ServerInterceptor {
     } else if (!mayCall(caller.get().role(), call.getMethodDescriptor())) {
       refusal =
           Status.PERMISSION_DENIED.withDescription(
-              caller.get() +
-                  " is not permitted to call " + call.getMethodDescriptor().getBareMethodName());
+              caller.get()
+                  + " is not permitted to call "
+                  + call.getMethodDescriptor().getBareMethodName());
     }
     if (refusal != null) {
       call.close(refusal, new Metadata());

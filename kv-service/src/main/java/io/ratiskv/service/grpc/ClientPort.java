@@ -82,8 +82,10 @@ public final class ClientPort {
       if (open.incrementAndGet() > limit) {
         open.decrementAndGet();
         throw new RuntimeException(
-            "this server has " + limit +
-                " connections, the limit set by max-connections", null, false, false) {};
+            "this server has " + limit + " connections, the limit set by max-connections",
+            null,
+            false,
+            false) {};
       }
       return transport.toBuilder().set(COUNTED, true).build();
     }

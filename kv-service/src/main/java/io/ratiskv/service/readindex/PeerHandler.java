@@ -54,8 +54,9 @@ public final class PeerHandler extends PeerGrpc.PeerImplBase {
                     "this is server %s, but the request was for %s in this or another cluster",
                     raft.id(), question.getServer())));
       } else if (!reachable.test(question.getFrom()) || !out.isReady()) {
-        end(Status.UNAVAILABLE.withDescription(
-            "the peer is partitioned or is not reading responses"));
+        end(
+            Status.UNAVAILABLE.withDescription(
+                "the peer is partitioned or is not reading responses"));
       } else {
         out.onNext(TermAnswer.newBuilder().setTerm(raft.term()).build());
       }

@@ -26,8 +26,14 @@ public record ClientLimits(int connections, int streams, int requestsPerSecond) 
   private static void check(String what, int value, int least) {
     if (value < least || value > MOST) {
       throw new IllegalArgumentException(
-          "the number of " + what + " must be between " + least + " and " + MOST +
-              ", got " + value);
+          "the number of "
+              + what
+              + " must be between "
+              + least
+              + " and "
+              + MOST
+              + ", got "
+              + value);
     }
   }
 }

@@ -167,8 +167,7 @@ public final class Credentials {
     if (Files.isRegularFile(key)
         && key.getFileSystem().supportedFileAttributeViews().contains("posix")
         && Files.getPosixFilePermissions(key).contains(PosixFilePermission.OTHERS_READ)) {
-      throw new IOException(
-          "the private key " + key + " is world-readable; run: chmod 600 " + key);
+      throw new IOException("the private key " + key + " is world-readable; run: chmod 600 " + key);
     }
     return Pem.identity(files.certificate(), key);
   }

@@ -63,8 +63,7 @@ final class FileWatch<T> {
       } catch (IOException | RuntimeException e) {
         failed = true;
         if (changed) {
-          LOG.warn(
-              "cannot reload {}: {}; keeping the previous version", name, e.getMessage());
+          LOG.warn("cannot reload {}: {}; keeping the previous version", name, e.getMessage());
         }
       }
     }

@@ -41,8 +41,10 @@ public final class TextFile {
     if (fails) {
       long line = 1 + text.chars().filter(c -> c == '\n').count();
       throw new IOException(
-          file + ", line " + line +
-              " is not valid UTF-8 (it may be ISO-8859-1): save the file as UTF-8");
+          file
+              + ", line "
+              + line
+              + " is not valid UTF-8 (it may be ISO-8859-1): save the file as UTF-8");
     }
     return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
   }

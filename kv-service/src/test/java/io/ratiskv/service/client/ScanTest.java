@@ -265,8 +265,8 @@ class ScanTest {
     Authorizer some = authorizer(ClientLimits.DEFAULT, "client/billing read b/");
     Refusal refusal = refusal(range("b/", "b1"), some);
     assertThat(refusal.getCode()).isEqualTo(Code.DENIED);
-    assertThat(refusal.getMessage()).isEqualTo(
-        "client/billing is not permitted to read the whole range");
+    assertThat(refusal.getMessage())
+        .isEqualTo("client/billing is not permitted to read the whole range");
     assertThat(some.toScan(range("b/", "b0").build())).isNull();
   }
 

@@ -115,10 +115,10 @@ class PeerStreamTest {
 
   @Test
   void aQuestionForAnotherServerOrGroupIsNotAnswered() {
-    assertThat(refusal("n3", GROUP, "n1")).contains(
-        "this is server n2, but the request was for n3 in this or another cluster");
-    assertThat(refusal("n2", RaftGroupId.randomId(), "n1")).contains(
-        "the request was for n2 in this");
+    assertThat(refusal("n3", GROUP, "n1"))
+        .contains("this is server n2, but the request was for n3 in this or another cluster");
+    assertThat(refusal("n2", RaftGroupId.randomId(), "n1"))
+        .contains("the request was for n2 in this");
   }
 
   @Test

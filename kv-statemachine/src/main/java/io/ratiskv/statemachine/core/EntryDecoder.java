@@ -88,8 +88,11 @@ public final class EntryDecoder {
   private static Request request(Command command, int level) throws MalformedException {
     int principal = command.getPrincipal().getBytes(StandardCharsets.UTF_8).length;
     if (principal > Limits.MAX_PRINCIPAL_BYTES) {
-      throw new MalformedException("the principal is too long: " + principal +
-          " bytes, limit " + Limits.MAX_PRINCIPAL_BYTES);
+      throw new MalformedException(
+          "the principal is too long: "
+              + principal
+              + " bytes, limit "
+              + Limits.MAX_PRINCIPAL_BYTES);
     }
     List<Operation> operations = List.of();
     switch (command.getKindCase()) {
@@ -125,8 +128,7 @@ public final class EntryDecoder {
     }
     for (Map.Entry<Integer, OperationRefusal> each : refused.entrySet()) {
       if (each.getKey() < 0 || each.getKey() >= operations) {
-        throw new MalformedException(
-            "the position of a rejected operation is outside the command");
+        throw new MalformedException("the position of a rejected operation is outside the command");
       }
       if (each.getValue().getCode() == Code.UNRECOGNIZED) {
         throw new MalformedException("a rejected operation has an unknown error code");
@@ -138,8 +140,8 @@ public final class EntryDecoder {
   /** Checks the length of a nonce in bytes. */
   public static void checkNonce(int length) throws MalformedException {
     if (length != Limits.NONCE_BYTES) {
-      throw new MalformedException("the nonce must be " + Limits.NONCE_BYTES +
-          " bytes, got " + length);
+      throw new MalformedException(
+          "the nonce must be " + Limits.NONCE_BYTES + " bytes, got " + length);
     }
   }
 
