@@ -117,10 +117,15 @@ final class Store {
     return deleted;
   }
 
+  /** Starts an ascending walk over a range. It is invalid once the store changes. */
+  RadixWalk walk(KeyRange range) {
+    return values.walk(range, false);
+  }
+
   /** The first keys of a range, at most {@code limit}. */
   List<Bytes> keys(KeyRange range, int limit) {
     List<Bytes> found = new ArrayList<>();
-    RadixWalk walk = values.walk(range, false);
+    RadixWalk walk = walk(range);
     while (found.size() < limit && walk.next()) {
       found.add(walk.key());
     }
