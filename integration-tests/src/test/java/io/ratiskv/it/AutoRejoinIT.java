@@ -3,50 +3,25 @@ package io.ratiskv.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ratiskv.client.ClusterMembers;
-import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
-import io.ratiskv.client.KvException;
 import io.ratiskv.it.process.KvProcesses;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.bootstrap.MemberDataLostException;
-import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
-import io.ratiskv.service.config.ServerConfig;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Servers that lost their data come back by themselves, but never in the place of one that runs.
  */
-class AutoRejoinIT {
-  private static final String CLUSTER = "rejoining";
-
-  @TempDir Path folder;
-
-  private final Map<String, KvServer> running = new ConcurrentHashMap<>();
-  private final Set<String> cutOff = ConcurrentHashMap.newKeySet();
-  private List<Member> members = List.of();
-
-  @AfterEach
-  void stop() throws IOException {
-    for (KvServer server : running.values()) {
-      server.close();
-    }
-  }
-
+class AutoRejoinIT extends RejoiningServers {
   @Test
   void eachServerComesBackAfterItsDiskWasLost() throws IOException {
     startCluster(3);
@@ -166,96 +141,51 @@ class AutoRejoinIT {
     assertThat(ids()).hasSize(3).contains("n2", "n3");
   }
 
-  /** Starts a new cluster of so many servers, n1 and so on. */
-  private void startCluster(int size) {
-    members =
-        IntStream.rangeClosed(1, size).mapToObj(i -> new Member("n" + i, port(), port())).toList();
-    startAll(members);
-  }
-
-  private static Member.Endpoint port() {
-    return new Member.Endpoint("127.0.0.1", FreePorts.next());
-  }
-
-  private void startAll(List<Member> servers) {
-    servers.stream()
-        .map(
-            server ->
-                inBackground(() -> running.put(server.id(), open(server, members, data(server)))))
-        .toList()
-        .forEach(CompletableFuture::join);
-  }
-
-  /** Returns when it counts in elections. */
-  private void start(Member server) {
-    startAll(List.of(server));
-  }
-
-  private interface Start<R> {
-    R run() throws IOException;
-  }
-
-  private static <R> CompletableFuture<R> inBackground(Start<R> start) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          try {
-            return start.run();
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        },
-        task -> new Thread(task, "start").start());
-  }
-
-  private KvServer open(Member server, List<Member> settings, Path data) throws IOException {
-    ServerConfig config =
-        ServerConfig.builder(CLUSTER, server.id(), settings, data).autoRejoin(true).build();
-    return KvServer.start(
-        config,
-        (reason, message, cause) -> {
-          throw new AssertionError(server.id() + ": " + message, cause);
-        },
-        other -> !cutOff.contains(server.id()) && !cutOff.contains(other));
-  }
-
-  private void kill(Member server) throws IOException {
-    running.remove(server.id()).kill();
-  }
-
-  private Path data(Member server) {
-    return folder.resolve(server.id());
-  }
-
-  private KvClient client() {
-    return KvClient.builder()
-        .endpoints(members.stream().map(member -> member.client().toString()).toList())
-        .cluster(CLUSTER)
-        .timeout(Eventually.TIMEOUT)
-        .build();
-  }
-
-  /** The members' ids, from the leader. */
-  private List<String> ids() {
-    List<String> ids = new ArrayList<>();
-    try (KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT)) {
-      Eventually.until(
-          "the leader lists the members",
-          () -> {
-            for (String id : running.keySet()) {
-              try {
-                Member server =
-                    members.stream().filter(each -> each.id().equals(id)).findAny().orElseThrow();
-                admin.members(server.client().toString()).members().stream()
-                    .map(ClusterMembers.Member::id)
-                    .forEach(ids::add);
-                return true;
-              } catch (KvException e) {
-                // It doesn't lead.
-              }
-            }
-            return false;
-          });
+  /** Each attempt gets twice as many messages as the one before, until one completes. */
+  @Test
+  void aRejoinThatIsInterruptedAtEveryStageCompletes() throws Exception {
+    startCluster(3);
+    try (KvClient client = client()) {
+      client.put("k", "v");
+      Member lost = members.get(0);
+      kill(lost);
+      KvProcesses.delete(data(lost));
+      int crashes = 0;
+      while (!rejoinsWithin(lost, 1 << crashes)) {
+        crashes++;
+      }
+      assertThat(crashes).isGreaterThan(2);
+      assertThat(ids()).hasSize(3).doesNotContain(lost.id());
+      kill(members.get(1));
+      assertThat(client.get("k").valueAsString()).isEqualTo("v");
     }
-    return ids;
+  }
+
+  /** Starts a server, and cuts it off and stops it after that many messages. */
+  private boolean rejoinsWithin(Member server, int limit) throws IOException {
+    CompletableFuture<Thread> starting = new CompletableFuture<>();
+    AtomicInteger left = new AtomicInteger(limit);
+    messages =
+        id -> {
+          if (id.equals(server.id()) && left.decrementAndGet() == 0) {
+            cutOff.add(id);
+            starting.join().interrupt();
+          }
+        };
+    KvServer started =
+        inBackground(
+                () -> {
+                  starting.complete(Thread.currentThread());
+                  return open(server, members, data(server));
+                })
+            .exceptionally(failure -> null)
+            .join();
+    messages = id -> {};
+    assertThat(started != null || left.get() <= 0).as("started or interrupted").isTrue();
+    cutOff.clear();
+    if (started != null) {
+      running.put(server.id(), started);
+    }
+    return started != null;
   }
 }

@@ -2,6 +2,7 @@ package io.ratiskv.service;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.service.bootstrap.FirstStart;
+import io.ratiskv.service.bootstrap.MembershipWatch;
 import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.PlainText;
@@ -31,12 +32,19 @@ public final class KvServer implements AutoCloseable {
   private final DataFolder folder;
   private final RatisServer raft;
   private final KvService service;
+  private final MembershipWatch membership;
 
-  private KvServer(Surroundings around, DataFolder folder, RatisServer raft, KvService service) {
+  private KvServer(
+      Surroundings around,
+      DataFolder folder,
+      RatisServer raft,
+      KvService service,
+      MembershipWatch membership) {
     this.around = around;
     this.folder = folder;
     this.raft = raft;
     this.service = service;
+    this.membership = membership;
   }
 
   /**
@@ -81,6 +89,7 @@ public final class KvServer implements AutoCloseable {
       while (!id.equals(config.id()) && !server.folder.wasMember()) {
         rejoin.join(config.as(id).self(), server.raft::isCutOff);
       }
+      server.membership.start();
       return server;
     } catch (IOException | RuntimeException e) {
       endAll(server == null ? around : server::close);
@@ -163,6 +172,7 @@ public final class KvServer implements AutoCloseable {
             configured.data(), new ServerIdentity(configured.cluster(), configured.id()));
     RatisServer raft = null;
     try {
+      MembershipWatch.checkFirstStart(configured, folder, around.security(), around.status());
       FirstStart.run(configured, folder, around.security(), around.status());
       ServerConfig config = configured.as(folder.incarnation().server().server());
       around.status().accept("reading data");
@@ -171,6 +181,7 @@ public final class KvServer implements AutoCloseable {
       raft = new RatisServer(config, folder, around.security(), around.hears(), around.fatal());
       raft.start();
       folder.update(folder.incarnation().asRunning());
+      MembershipWatch membership = new MembershipWatch(configured, folder, raft, around.security());
       KvService service =
           new KvService(
               raft.raft(),
@@ -185,7 +196,7 @@ public final class KvServer implements AutoCloseable {
       if (around.observation() != null) {
         around.observation().show(service.status());
       }
-      return new KvServer(around, folder, raft, service);
+      return new KvServer(around, folder, raft, service, membership);
     } catch (IOException | RuntimeException e) {
       endAll(raft == null ? () -> {} : raft, folder::close);
       throw e;
@@ -224,6 +235,7 @@ public final class KvServer implements AutoCloseable {
    */
   public void kill() throws IOException {
     endAll(
+        membership,
         around::closePort,
         raft::cutOff,
         service::abort,
@@ -235,7 +247,13 @@ public final class KvServer implements AutoCloseable {
   /** Gives pending requests a few seconds, then stops. */
   @Override
   public void close() throws IOException {
-    endAll(around::closePort, service::close, raft, folder::close, around.security()::close);
+    endAll(
+        membership,
+        around::closePort,
+        service::close,
+        raft,
+        folder::close,
+        around.security()::close);
   }
 
   /** Closes all parts, even if some fail; then throws the first failure. */

@@ -30,7 +30,9 @@ public interface Fatal {
     /** Requests can't be submitted to Raft any more, so no client would be answered. */
     SERVICE_FAILED(24),
     /** The heap is full. Any thread may have ended, so nothing is certain any more. */
-    OUT_OF_MEMORY(25);
+    OUT_OF_MEMORY(25),
+    /** The server was replaced while it was down, or is a member of two clusters. */
+    MEMBERSHIP_CONFLICT(26);
 
     private final int exitCode;
 

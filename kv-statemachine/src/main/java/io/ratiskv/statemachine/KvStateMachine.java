@@ -33,34 +33,31 @@ import org.slf4j.LoggerFactory;
  * The state machine that Ratis runs. It applies the committed entries to the {@link KvState} and
  * takes snapshots of it.
  *
- * <h2>Life cycle</h2>
- *
- * Ratis calls {@code initialize} once. Each time the leader sends a snapshot, Ratis calls {@code
+ * <p>Ratis calls {@code initialize} once. Each time the leader sends a snapshot, Ratis calls {@code
  * pause} and then, on the applying thread, {@code reinitialize}. At the end it calls {@code close}.
  * An object can't be used again after that.
  *
- * <h2>Threads</h2>
- *
- * One thread, the applying thread (Ratis's {@code StateMachineUpdater}), calls {@code
+ * <p>One thread, the applying thread (Ratis's {@code StateMachineUpdater}), calls {@code
  * applyTransaction}, {@code takeSnapshot} and {@code reinitialize}. The submitting thread calls
  * {@code startTransaction} and {@code preAppendTransaction}; a thread of Ratis's calls {@code
  * pause}. Any thread may call the methods that this class adds.
  *
- * <h2>Failures</h2>
- *
- * Expected outcomes are replies. An error after which this replica could not follow the others, or
- * would differ from them, goes to {@link Fatal}.
+ * <p>Expected outcomes are replies. An error after which this replica could not follow the others,
+ * or would differ from them, goes to {@link Fatal}.
  */
 public final class KvStateMachine extends BaseStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(KvStateMachine.class);
   private static final Message APPLIED = Message.EMPTY;
 
   private final SnapshotFiles files = new SnapshotFiles();
+  private final PendingTruncations truncations = new PendingTruncations();
+  private final LogRetention retention = new LogRetention();
   private final AtomicReference<@Nullable CompletableFuture<Long>> snapshotRequest =
       new AtomicReference<>();
   private final SnapshotPolicy policy;
   private final Fatal fatal;
   private final Consumer<LogEntryProto> members;
+  private final Runnable leaderChanged;
 
   /** Held while an entry is applied, and during {@link #readAt}. */
   private final ReentrantLock applying = new ReentrantLock();
@@ -82,37 +79,43 @@ public final class KvStateMachine extends BaseStateMachine {
 
   private long bytesSince;
 
+  /** Whether {@link #state} is a placeholder. Guarded by {@link #applying}. */
+  private boolean isLoading;
+
   /** The highest snapshot index that Ratis knows. A lower one must not be reported. */
   private long reported = RaftLog.INVALID_LOG_INDEX;
 
   /**
    * Counts the snapshots that this server has taken since its start.
    *
-   * @param taken snapshots that were written
-   * @param failed snapshots that could not be written
-   * @param nanos the time that writing them took in total
-   * @param lastMillis when the last one was finished, in milliseconds since the epoch; 0 if none
-   *     was
+   * @param nanos the total time that writing them took
+   * @param lastMillis when the last one was finished, in Unix milliseconds; 0 if none was
    */
   public record SnapshotCounts(long taken, long failed, long nanos, long lastMillis) {}
 
   public KvStateMachine(SnapshotPolicy policy, Fatal fatal) {
-    this(policy, fatal, entry -> {});
+    this(policy, fatal, entry -> {}, () -> {});
   }
 
   /**
-   * Creates a state machine that reports changes of the members.
+   * Creates a state machine that reports changes of the members and of the leader.
    *
    * @param members receives each committed entry that changes the members, after Ratis has written
    *     it to its file of members, or failed to; called by the thread that did so
+   * @param leaderChanged called before this server starts to lead or follow in a new term
    */
-  public KvStateMachine(SnapshotPolicy policy, Fatal fatal, Consumer<LogEntryProto> members) {
+  public KvStateMachine(
+      SnapshotPolicy policy, Fatal fatal, Consumer<LogEntryProto> members, Runnable leaderChanged) {
     this.policy = policy;
     this.fatal = fatal;
     this.members = members;
+    this.leaderChanged = leaderChanged;
   }
 
-  /** The applied state. Installing a snapshot replaces the object. */
+  /**
+   * Returns the applied state. Installing a snapshot replaces the object; while that snapshot is
+   * being loaded, the state is empty and {@link #readAt} returns false.
+   */
   public KvState state() {
     return state;
   }
@@ -136,7 +139,7 @@ public final class KvStateMachine extends BaseStateMachine {
   public boolean readAt(long index, Consumer<KvState> reader) {
     applying.lock();
     try {
-      if (getLastAppliedTermIndex().getIndex() < index) {
+      if (isLoading || getLastAppliedTermIndex().getIndex() < index) {
         return false;
       }
       reader.accept(state);
@@ -148,6 +151,15 @@ public final class KvStateMachine extends BaseStateMachine {
 
   public SnapshotCounts snapshotCounts() {
     return files.counts();
+  }
+
+  @Override
+  public DataApi data() {
+    return truncations;
+  }
+
+  public LogRetention retention() {
+    return retention;
   }
 
   @Override
@@ -176,6 +188,7 @@ public final class KvStateMachine extends BaseStateMachine {
     try {
       appliedNanos = System.nanoTime();
       state = loaded.state();
+      isLoading = false;
       setLastAppliedTermIndex(TermIndex.valueOf(loaded.term(), loaded.index()));
       entriesSince = 0;
       bytesSince = 0;
@@ -201,6 +214,8 @@ public final class KvStateMachine extends BaseStateMachine {
         .startAndTransition(
             () -> {
               try {
+                truncations.discard();
+                dropState();
                 become(files.loadInstalled());
                 files.prune();
               } catch (IOException e) {
@@ -212,6 +227,17 @@ public final class KvStateMachine extends BaseStateMachine {
               }
             },
             IOException.class);
+  }
+
+  /** Frees the old data, so that the heap need not hold it together with the new data. */
+  private void dropState() {
+    applying.lock();
+    try {
+      isLoading = true;
+      state = KvState.empty(state.clusterEpoch(), state.featureLevel());
+    } finally {
+      applying.unlock();
+    }
   }
 
   /**
@@ -311,7 +337,8 @@ public final class KvStateMachine extends BaseStateMachine {
    */
   @Override
   public long takeSnapshot() {
-    long purgeable = files.finished();
+    long finished = files.finished();
+    long purgeable = finished < 0 ? finished : retention.limit(finished);
     if (!files.isBeingWritten()
         && (policy.isDue(bytesSince, entriesSince, files.latestBytes()) || awaitsSnapshot())) {
       CompletableFuture<Long> request = snapshotRequest.getAndSet(null);
@@ -338,6 +365,7 @@ public final class KvStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId self, @Nullable RaftPeerId leader) {
+    leaderChanged.run();
     LOG.info("{}: {}", self.getPeerId(), leader == null ? "no leader" : "the leader is " + leader);
   }
 

@@ -147,7 +147,8 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
       throw new NoSuchFileException(folder().toString(), null, "no snapshot in it");
     }
     SnapshotFile installed = files.get(0);
-    try (FileChannel channel = FileChannel.open(installed.file(), StandardOpenOption.READ)) {
+    // Windows can only flush a file that is open for writing.
+    try (FileChannel channel = FileChannel.open(installed.file(), StandardOpenOption.WRITE)) {
       channel.force(true);
     }
     DurableFiles.forceFolder(folder());

@@ -148,12 +148,18 @@ public final class Rejoin {
     }
     List<String> members = ids(leader.members());
     if (members.stream().anyMatch(this::isOwn)) {
-      throw new MemberDataLostException(
-          "its data is old: " + self + " has come back without it, as one of " + members);
+      throw new MemberDataLostException(staleData(self, members));
     }
     if (leader.members().getRetiredList().contains(self)) {
       throw new MemberDataLostException(self + " was removed from its cluster");
     }
+  }
+
+  static String staleData(String self, List<String> members) {
+    return "the data directory is stale: it belongs to "
+        + self
+        + ", which has since rejoined without it as one of "
+        + members;
   }
 
   private boolean isOwn(String member) {

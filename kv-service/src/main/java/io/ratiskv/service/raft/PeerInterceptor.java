@@ -1,7 +1,10 @@
 package io.ratiskv.service.raft;
 
+import io.ratiskv.statemachine.PendingTruncations;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.NoSuchElementException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -25,7 +28,10 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Checks the requests of other servers, and the answers to them. Ratis 3.3.0 lacks these checks:
@@ -38,21 +44,24 @@ import org.jspecify.annotations.Nullable;
  *       old one, and could commit without a majority.
  *   <li>Only entries on disk are acknowledged. If an entry arrives again while its first copy still
  *       waits to be written, Ratis acknowledges it at once ({@code SegmentedRaftLog.appendImpl}).
- *       Here the call ends instead, and the leader sends the entry again. The check only compares
- *       indices: if entries on disk are being replaced by entries of a later term, and the disk
- *       stalls before the first of these, the old entries still count.
+ *       Here the call ends instead, and the leader sends the entry again. It also ends while a
+ *       truncation is pending, because the flush index then counts the replaced entries.
  *   <li>A snapshot that is installed ends the streams with unanswered entries. Ratis forgets the
  *       entries that wait for the disk then ({@code SegmentedRaftLogWorker.syncWithSnapshot}),
  *       never answers them, and holds back all later answers of the stream. The leader would count
  *       nothing that this server has.
+ *   <li>The files of an incomplete snapshot transfer are deleted when its stream ends.
+ *   <li>Votes pass through {@link VoteCall}.
  * </ul>
  */
 final class PeerInterceptor implements ServerInterceptor {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerInterceptor.class);
   private static final String SERVICE = RaftServerProtocolServiceGrpc.SERVICE_NAME;
 
   private final RaftServer server;
   private final Predicate<String> hears;
   private final FastFailover failover;
+  private final UnknownCandidates candidates = new UnknownCandidates();
 
   /** The streams on which entries arrive. */
   private final Set<PeerCall<?, ?>> appending = ConcurrentHashMap.newKeySet();
@@ -75,7 +84,7 @@ final class PeerInterceptor implements ServerInterceptor {
       return AdminInterceptor.refuse(call, "this port is for the other servers alone");
     }
     PeerCall<Q, A> checked = new PeerCall<>(call);
-    return new SimpleForwardingServerCallListener<>(next.startCall(checked, headers)) {
+    return new SimpleForwardingServerCallListener<>(start(checked, headers, next)) {
       @Override
       public void onMessage(Q message) {
         if (checked.accepts(message)) {
@@ -98,6 +107,20 @@ final class PeerInterceptor implements ServerInterceptor {
     };
   }
 
+  private <Q, A> ServerCall.Listener<Q> start(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (!call.getMethodDescriptor().equals(RaftServerProtocolServiceGrpc.getRequestVoteMethod())) {
+      return next.startCall(call, headers);
+    }
+    try {
+      RaftGroupId group = server.getGroupIds().iterator().next();
+      return VoteCall.start(call, headers, next, server.getDivision(group), candidates);
+    } catch (IOException | NoSuchElementException e) {
+      call.close(Status.UNAVAILABLE.withDescription("starting or stopping"), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
+  }
+
   /** Checks the requests, which come one after the other, and the answers from many threads. */
   private final class PeerCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     /** The id of the asking server; empty before its first request. */
@@ -110,6 +133,9 @@ final class PeerInterceptor implements ServerInterceptor {
 
     /** Answering means that a snapshot is installed. */
     private volatile boolean installs;
+
+    /** Where Ratis stores the snapshot that arrives on this stream; null if none does. */
+    private volatile @Nullable Path transfer;
 
     /** The call ids of the entries without an answer yet. Guarded by this object. */
     private final ArrayDeque<Long> unanswered = new ArrayDeque<>();
@@ -138,6 +164,7 @@ final class PeerInterceptor implements ServerInterceptor {
         }
       } else if (message instanceof InstallSnapshotRequestProto install) {
         installs = install.getSnapshotChunk().getDone();
+        transfer = transfer == null ? transferDirectory(install) : transfer;
       }
       return !closed;
     }
@@ -180,7 +207,9 @@ final class PeerInterceptor implements ServerInterceptor {
       RaftServer.Division division = led;
       return reply.getResult() == AppendResult.SUCCESS
           && !reply.getIsHearbeat()
-          && (division == null || reply.getMatchIndex() > division.getRaftLog().getFlushIndex());
+          && (division == null
+              || isTruncating(division)
+              || reply.getMatchIndex() > division.getRaftLog().getFlushIndex());
     }
 
     private synchronized void forgotten() {
@@ -209,8 +238,21 @@ final class PeerInterceptor implements ServerInterceptor {
       }
     }
 
+    /** After a complete transfer Ratis has renamed the directory, and nothing is deleted. */
+    private void deleteTransfer() {
+      Path directory = transfer;
+      try {
+        if (directory != null) {
+          FileUtils.deleteFully(directory);
+        }
+      } catch (IOException e) {
+        LOG.warn("Cannot delete the incomplete snapshot {}: {}", directory, e.toString());
+      }
+    }
+
     void ended() {
       appending.remove(this);
+      deleteTransfer();
       RaftServer.Division division = led;
       if (division != null) {
         failover.streamEnded(RaftPeerId.valueOf(from), division);
@@ -218,8 +260,24 @@ final class PeerInterceptor implements ServerInterceptor {
     }
   }
 
+  private static boolean isTruncating(RaftServer.Division division) {
+    return division.getStateMachine().data() instanceof PendingTruncations truncations
+        && truncations.isAnyPending();
+  }
+
+  /** Returns null if the request is not for this cluster, or its id is not a plain file name. */
+  private @Nullable Path transferDirectory(InstallSnapshotRequestProto request) {
+    RaftServer.Division division = division(request.getServerRequest().getRaftGroupId());
+    String id = request.getSnapshotChunk().getRequestId();
+    if (division == null || !id.matches("[\\w-]+")) {
+      return null;
+    }
+    Path temporary = division.getRaftStorage().getStorageDir().getTmpDir().toPath();
+    return temporary.resolve("snapshot-" + id);
+  }
+
   /** The part of a request that names the sender and the addressee. */
-  private static RaftRpcRequestProto parties(Object message) {
+  static RaftRpcRequestProto parties(Object message) {
     if (message instanceof AppendEntriesRequestProto append) {
       return append.getServerRequest();
     }

@@ -12,14 +12,20 @@ import io.ratiskv.statemachine.KvStateMachine;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.util.ExitUtils;
 
 /** Starts and ends the Ratis server of one data folder. */
@@ -36,6 +42,7 @@ public final class RatisServer implements Closeable {
   private final Predicate<String> hears;
   private final RaftMetaGuard guard;
   private final RaftServer server;
+  private final CompletableFuture<FormerCluster> formerCluster = new CompletableFuture<>();
   private volatile boolean isCutOff;
 
   /**
@@ -67,14 +74,24 @@ public final class RatisServer implements Closeable {
             this::hears,
             config.ratisAdmin(),
             security.config().knowsClients() ? security.clients() : null);
+    Parameters parameters = ports.configure(properties);
+    FormerCluster.Watch watch = new FormerCluster.Watch(config, group, formerCluster::complete);
+    GrpcConfigKeys.Server.setServicesCustomizer(
+        parameters,
+        (builder, types) -> {
+          NettyServerBuilder port = ports.customize(builder, types);
+          return types.contains(GrpcServices.Type.SERVER) ? port.intercept(watch) : port;
+        });
     this.server =
         RaftServer.newBuilder()
             .setServerId(RaftPeerId.valueOf(config.id()))
             .setGroup(RaftGroup.valueOf(group, firstMembers(config, folder)))
-            .setParameters(ports.configure(properties))
+            .setParameters(parameters)
             .setProperties(properties)
             .setStateMachineRegistry(
-                id -> new KvStateMachine(config.snapshots(), guard, guard::membersWritten))
+                id ->
+                    new KvStateMachine(
+                        config.snapshots(), guard, guard::membersWritten, guard::persistVote))
             // The default, FORMAT, fails on a folder that is there.
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
@@ -117,6 +134,11 @@ public final class RatisServer implements Closeable {
   /** The running server, as the service sees it. */
   public RatisRaft raft() throws IOException {
     return new RatisRaft(server.getDivision(group));
+  }
+
+  /** Returns another cluster whose leader has treated this server as a member, if any. */
+  public Optional<FormerCluster> formerCluster() {
+    return Optional.ofNullable(formerCluster.getNow(null));
   }
 
   /** Ends the server after a failure, with the files that its next start needs. */

@@ -1,5 +1,7 @@
 package io.ratiskv.service.storage;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServerIdentity;
 import io.ratiskv.statemachine.DurableFiles;
@@ -8,10 +10,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -28,6 +28,7 @@ import org.slf4j.LoggerFactory;
  * lock                  which process has it open
  * reserve-vote          disk space for a vote that doesn't fit on a full disk; see RaftMetaGuard
  * reserve-members
+ * replaced, split       why the server must not start with this data; see Block
  * raft/                 Ratis's raft.server.storage.dir
  * damaged-ID/           what the folder had before the server rejoined
  * </pre>
@@ -52,6 +53,14 @@ public final class DataFolder implements AutoCloseable {
   private final Path root;
   private final FolderLock lock;
   private volatile Incarnation incarnation;
+
+  /** Why a server must not start with data that is otherwise intact. */
+  public enum Block {
+    /** The server has rejoined without this data. It can rejoin again. */
+    REPLACED,
+    /** The server is a member of two clusters. An operator has to choose one. */
+    SPLIT
+  }
 
   private DataFolder(Path root, FolderLock lock, Incarnation incarnation) {
     this.root = root;
@@ -179,7 +188,7 @@ public final class DataFolder implements AutoCloseable {
    * Gives a folder to a server that rejoins under another id. Moves the former data into a folder
    * {@code damaged-ID} inside it, and deletes nothing. The data folder itself stays: it may be a
    * mount point or a link, or its parent may belong to somebody else. It may also be absent, and is
-   * created. If this fails, nothing has changed.
+   * created. If this fails, nothing has changed; after a crash, the next call continues.
    *
    * @param former the server that the folder belongs to; not checked if the folder doesn't say
    * @param next the server under its new id; data that is already its own stays
@@ -209,7 +218,7 @@ public final class DataFolder implements AutoCloseable {
         List<Path> data = isNew ? List.of() : data(folder);
         Path aside = folder.resolve(ASIDE + former.server());
         Optional<Path> moved =
-            data.isEmpty() ? Optional.empty() : Optional.of(move(data, aside, isFirst));
+            data.isEmpty() ? Optional.empty() : Optional.of(SetAside.move(data, aside, isFirst));
         Incarnation.create(next).asJoined(epoch).write(folder);
         return moved;
       }
@@ -225,38 +234,6 @@ public final class DataFolder implements AutoCloseable {
     } catch (DataFolderException e) {
       return null;
     }
-  }
-
-  /** Moves all files, or none, into a new folder, which it returns. */
-  private static Path move(List<Path> data, Path name, boolean isFirst) throws IOException {
-    Path aside = name;
-    for (int i = 2; Files.exists(aside); i++) {
-      if (isFirst) {
-        throw new DataFolderException(
-            "its data was damaged before. Look at the disk, and delete " + name, true);
-      }
-      aside = name.resolveSibling(name.getFileName() + "-" + i);
-    }
-    DurableFiles.createFolder(aside);
-    // The identity is the last: as long as it is there, no server starts with what is left.
-    List<Path> files = new ArrayList<>(data);
-    files.sort(Comparator.comparing(file -> file.endsWith(Incarnation.FILE_NAME)));
-    List<Path> moved = new ArrayList<>();
-    try {
-      for (Path file : files) {
-        Files.move(file, aside.resolve(file.getFileName()), StandardCopyOption.ATOMIC_MOVE);
-        moved.add(file);
-      }
-    } catch (IOException e) {
-      for (Path file : moved) {
-        Files.move(aside.resolve(file.getFileName()), file, StandardCopyOption.ATOMIC_MOVE);
-      }
-      Files.delete(aside);
-      throw e;
-    }
-    DurableFiles.forceFolder(aside);
-    DurableFiles.forceParent(aside);
-    return aside;
   }
 
   /** The server with this folder, as of the last {@link #update}. */
@@ -292,7 +269,25 @@ public final class DataFolder implements AutoCloseable {
    * @throws DataFolderException if the data is damaged, missing or from another epoch
    */
   public void prepareRaft(ServerConfig config) throws IOException {
+    for (Block block : Block.values()) {
+      if (Files.exists(file(block))) {
+        String reason = new String(Files.readAllBytes(file(block)), UTF_8).strip();
+        throw new DataFolderException(
+            block == Block.SPLIT ? reason + " and delete " + file(block) : reason,
+            block == Block.REPLACED);
+      }
+    }
     raftFolder().prepare(config);
+  }
+
+  /** Durably makes {@link #prepareRaft} fail with this message until the data is set aside. */
+  public void block(Block block, String message) throws IOException {
+    DurableFiles.write(file(block), out -> out.write((message + "\n").getBytes(UTF_8)));
+    DurableFiles.forceFolder(root);
+  }
+
+  private Path file(Block block) {
+    return root.resolve(block.name().toLowerCase(Locale.ROOT));
   }
 
   Path root() {

@@ -32,16 +32,19 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * current/           the log, and:
  *   raft-meta        properties: term, and votedFor, which is empty if the server hasn't voted
+ *   vote-TERM-CRC    see VoteChecksum
  *   raft-meta.conf   a LogEntryProto with the members; absent if they have never changed
  * sm/                the snapshots
  * </pre>
  *
  * {@link #prepare} checks all of it before Ratis opens it, and repairs what a crash can leave. If
  * {@code raft-meta} were missing, Ratis would start with term 0 and could vote twice in one term.
- * If it can't read the members, it starts without them. Neither file has a checksum, so a changed
- * digit or letter is only found if the result can't be right.
+ * If it can't read the members, it starts without them. The members have no checksum, so a changed
+ * address is not detected.
  */
 public record RaftFolder(Path path, Incarnation owner) {
+  static final String VOTE = "raft-meta";
+
   private static final Logger LOG = LoggerFactory.getLogger(RaftFolder.class);
 
   /**
@@ -70,7 +73,7 @@ public record RaftFolder(Path path, Incarnation owner) {
   }
 
   Path voteFile() {
-    return log().resolve("raft-meta");
+    return log().resolve(VOTE);
   }
 
   Path membersFile() {
@@ -83,8 +86,12 @@ public record RaftFolder(Path path, Incarnation owner) {
    * @throws DataFolderException if Ratis can't have written the file like this
    */
   @Nullable Vote vote() throws IOException {
+    return vote(voteFile());
+  }
+
+  static @Nullable Vote vote(Path file) throws IOException {
     Properties properties = new Properties();
-    try (Reader in = Files.newBufferedReader(voteFile(), UTF_8)) {
+    try (Reader in = Files.newBufferedReader(file, UTF_8)) {
       properties.load(in);
       long term = Long.parseLong(properties.getProperty("term", ""));
       String votedFor = properties.getProperty("votedFor");
@@ -97,7 +104,7 @@ public record RaftFolder(Path path, Incarnation owner) {
       // The same as lines that are missing.
     }
     throw DataFolderException.lost(
-        voteFile(), "the lines term=NUMBER and votedFor=SERVER", "others or none");
+        file, "the lines term=NUMBER and votedFor=SERVER", "others or none");
   }
 
   /**
@@ -182,6 +189,9 @@ public record RaftFolder(Path path, Incarnation owner) {
     if (vote != null && vote.term() < lastTerm) {
       throw DataFolderException.lost(
           voteFile(), "a term of " + lastTerm + " or more, as in the log", "term " + vote.term());
+    }
+    if (vote != null) {
+      VoteChecksum.check(voteFile(), vote, owner.server().server());
     }
     var unused = members();
     List<SnapshotFile> snapshots = SnapshotFile.list(snapshots());

@@ -4,6 +4,7 @@ import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.Fatal;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -143,6 +144,23 @@ public final class RaftMetaGuard implements Fatal {
       var unused = restoreMembers();
     } catch (IOException e) {
       warn(e);
+    }
+  }
+
+  /**
+   * Makes the term and vote durable before this server leads or follows in that term.
+   *
+   * @throws UncheckedIOException if that fails; the server is halted first
+   */
+  public void persistVote() {
+    try {
+      VoteChecksum.persist(raft.log());
+    } catch (IOException e) {
+      // An interrupt means that the server is stopping, not that its disk has failed.
+      if (!Thread.currentThread().isInterrupted()) {
+        halt(Reason.LOG_FAILED, "cannot write the vote: " + e.getMessage(), e);
+      }
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,7 +31,9 @@ import org.apache.ratis.proto.grpc.AdminProtocolServiceGrpc;
 import org.apache.ratis.proto.grpc.RaftClientProtocolServiceGrpc;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -121,16 +124,20 @@ class PeerPortTest {
 
   /** Sends the first entry of the log on a stream of its own. */
   private void append() {
+    append(1);
+  }
+
+  private void append(long term) {
     RaftServerProtocolServiceGrpc.newStub(channel)
         .appendEntries(observer(AppendEntriesReplyProto::getResult))
         .onNext(
             AppendEntriesRequestProto.newBuilder()
                 .setServerRequest(to("n1"))
-                .setLeaderTerm(1)
+                .setLeaderTerm(term)
                 .setLeaderCommit(-1)
                 .addEntries(
                     LogEntryProto.newBuilder()
-                        .setTerm(1)
+                        .setTerm(term)
                         .setIndex(0)
                         .setStateMachineLogEntry(
                             StateMachineLogEntryProto.newBuilder()
@@ -153,18 +160,24 @@ class PeerPortTest {
     RaftLog log = servers.division(servers.running().get(0)).getRaftLog();
     append();
     await().until(() -> log.getNextIndex() == 1);
-    RaftServerProtocolServiceGrpc.newStub(channel)
-        .installSnapshot(observer(InstallSnapshotReplyProto::getResult))
-        .onNext(
-            InstallSnapshotRequestProto.newBuilder()
-                .setServerRequest(to("n1"))
-                .setLeaderTerm(1)
-                .setSnapshotChunk(
-                    InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder()
-                        .setRequestId("some")
-                        .setTermIndex(RaftServers.snapshot())
-                        .setDone(true))
-                .build());
+    var unused = install(true);
+  }
+
+  private StreamObserver<InstallSnapshotRequestProto> install(boolean isLastChunk) {
+    var stream =
+        RaftServerProtocolServiceGrpc.newStub(channel)
+            .installSnapshot(observer(InstallSnapshotReplyProto::getResult));
+    stream.onNext(
+        InstallSnapshotRequestProto.newBuilder()
+            .setServerRequest(to("n1"))
+            .setLeaderTerm(1)
+            .setSnapshotChunk(
+                InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder()
+                    .setRequestId("some")
+                    .setTermIndex(RaftServers.snapshot())
+                    .setDone(isLastChunk))
+            .build());
+    return stream;
   }
 
   private Object answer() throws InterruptedException {
@@ -181,6 +194,82 @@ class PeerPortTest {
     assertThat(answer()).as("to the first one").isEqualTo(AppendResult.SUCCESS);
     append();
     assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+  }
+
+  /** The flush index covers the entry's index, but counts the entry that it replaces. */
+  @Test
+  void aFollowerDoesNotAcknowledgeAReplacedEntryBeforeItHasTruncatedItsLog() throws Exception {
+    start(true);
+    RaftServer.Division follower = servers.division(servers.running().get(0));
+    append(1);
+    assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+    RaftLog log = follower.getRaftLog();
+    RaftServers.stallTruncations(follower, disk);
+    append(2);
+    await().until(() -> TermIndex.valueOf(2, 0).equals(log.getLastEntryTermIndex()));
+
+    append(2);
+    assertThat(answer()).isEqualTo(Status.Code.ABORTED);
+    disk.countDown();
+    assertThat(answer()).as("to the first copy").isEqualTo(AppendResult.SUCCESS);
+    append(2);
+    assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+  }
+
+  private boolean votesFor(String candidate, long term, long lastIndex) {
+    return RaftServerProtocolServiceGrpc.newBlockingStub(channel)
+        .requestVote(
+            RequestVoteRequestProto.newBuilder()
+                .setServerRequest(
+                    to("n1").toBuilder().setRequestorId(ByteString.copyFromUtf8(candidate)))
+                .setCandidateTerm(term)
+                .setCandidateLastEntry(TermIndexProto.newBuilder().setTerm(1).setIndex(lastIndex))
+                .build())
+        .getServerReply()
+        .getSuccess();
+  }
+
+  @Test
+  void aServerVotesForAnUnknownCandidateWithALongerLogButOnlyOnceInATerm() throws Exception {
+    start(true);
+    append();
+    assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+
+    assertThat(votesFor("n4", 2, 0)).as("its log is not longer").isFalse();
+    assertThat(votesFor("n4", 2, 5)).isTrue();
+    assertThat(votesFor("n5", 2, 5)).as("another unknown candidate").isFalse();
+    assertThat(votesFor("n2", 2, 5)).as("a known candidate").isFalse();
+    assertThat(votesFor("n2", 3, 5)).isTrue();
+    assertThat(votesFor("n4", 3, 5)).as("after a known candidate").isFalse();
+    assertThat(
+            servers
+                .division(servers.running().get(0))
+                .getRaftStorage()
+                .getStorageDir()
+                .getCurrentDir())
+        .as("the vote was made durable")
+        .isDirectoryContaining("glob:**/vote-3-*");
+  }
+
+  /** When this test fails, {@link UnknownCandidates} can be removed. */
+  @Test
+  void ratisItselfRejectsAnUnknownCandidate() throws Exception {
+    start(false);
+    assertThat(votesFor("n4", 2, 5)).isFalse();
+  }
+
+  @Test
+  void anIncompleteSnapshotIsDeletedWhenItsStreamBreaks() throws Exception {
+    start(true);
+    File temporary =
+        servers.division(servers.running().get(0)).getRaftStorage().getStorageDir().getTmpDir();
+    var stream = install(false);
+    assertThat(answer()).isEqualTo(InstallSnapshotResult.SUCCESS);
+    assertThat(temporary).isNotEmptyDirectory();
+
+    stream.onError(new IOException("the leader has failed"));
+
+    await().untilAsserted(() -> assertThat(temporary).isEmptyDirectory());
   }
 
   /** When this test fails, Ratis waits for the disk itself, and our check can go. */

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
+import io.ratiskv.statemachine.PendingTruncations;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,6 +15,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.ratis.conf.RaftProperties;
@@ -45,6 +48,28 @@ final class RaftServers implements AutoCloseable {
   /** Has nothing, also after a snapshot is installed. */
   private static final class EmptyStateMachine extends BaseStateMachine {
     static final TermIndex INSTALLED = TermIndex.valueOf(1, 5);
+
+    volatile CountDownLatch disk = new CountDownLatch(0);
+
+    private final PendingTruncations truncations =
+        new PendingTruncations() {
+          @Override
+          public CompletableFuture<Void> truncate(long index) {
+            CompletableFuture<Void> counted = super.truncate(index);
+            return new CompletableFuture<>() {
+              @Override
+              public Void get() throws InterruptedException, ExecutionException {
+                disk.await();
+                return counted.get();
+              }
+            };
+          }
+        };
+
+    @Override
+    public DataApi data() {
+      return truncations;
+    }
 
     @Override
     public void pause() {
@@ -113,6 +138,11 @@ final class RaftServers implements AutoCloseable {
       server.start();
     }
     return started;
+  }
+
+  /** Stalls a server's log worker in each truncation until the latch is released. */
+  static void stallTruncations(RaftServer.Division server, CountDownLatch disk) {
+    ((EmptyStateMachine) server.getStateMachine()).disk = disk;
   }
 
   static TimeDuration millis(long count) {

@@ -1,5 +1,6 @@
 package io.ratiskv.service.storage;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -88,6 +90,33 @@ class RaftFolderTest {
     Files.write(raft.membersFile(), Arrays.copyOf(whole, whole.length - 1));
 
     refuses(7, "raft-meta.conf", "found other bytes");
+  }
+
+  @Test
+  void aTermOrVoteThatChangedOnDiskIsRefused() throws IOException {
+    write("term=16\nvotedFor=\n");
+    VoteChecksum.persist(raft.log());
+    write("term=17\nvotedFor=n2\n");
+    VoteChecksum.persist(raft.log());
+    assertThat(raft.log().toFile().list()).as("raft-meta and one record").hasSize(2);
+
+    write("term=16\nvotedFor=n2\n");
+    refuses(1, "raft-meta", "found term 16");
+    write("term=17\nvotedFor=n3\n");
+    refuses(1, "raft-meta", "a vote for 'n3'");
+    write("term=17\nvotedFor=\n");
+    refuses(1, "raft-meta", "a vote for ''");
+  }
+
+  @Test
+  void aVoteThatIsNewerThanItsChecksumOrWasRestoredIsAccepted() throws IOException {
+    write("term=17\nvotedFor=n2\n");
+    VoteChecksum.persist(raft.log());
+
+    for (String vote : List.of("17\nvotedFor=n2", "18\nvotedFor=n3", "17\nvotedFor=n1")) {
+      write("term=" + vote);
+      assertThatCode(() -> raft.check(1)).doesNotThrowAnyException();
+    }
   }
 
   private void write(String meta) throws IOException {

@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How the data of a server that rejoins is moved aside. */
 class SetAsideTest {
@@ -66,11 +68,34 @@ class SetAsideTest {
 
     assertThatThrownBy(() -> DataFolder.setAside(root, FORMER, third, 7, true))
         .isInstanceOf(DataFolderException.class)
-        .hasMessageContaining("Look at the disk, and delete " + root.resolve("damaged-n1"));
+        .hasMessageContaining("Check the disk, then delete " + root.resolve("damaged-n1"));
     assertThat(names(root)).containsExactly("damaged-n1", "identity.properties", "lock");
 
     assertThat(DataFolder.setAside(root, FORMER, third, 7, false))
         .contains(root.resolve("damaged-n1-2"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3})
+  void aMoveThatWasInterruptedAfterAnyFileIsCompleted(int moved) throws IOException {
+    Path root = temporary.resolve("data");
+    fill(root);
+    try (DataFolder folder = DataFolder.open(root, FORMER)) {
+      folder.update(folder.incarnation().asJoined(7));
+    }
+    Files.writeString(root.resolve("reserve-vote"), "");
+    List<String> files = List.of("raft", "reserve-vote", "identity.properties");
+    Path aside = Files.createDirectory(root.resolve("damaged-n1"));
+    for (String file : files.subList(0, moved)) {
+      Files.move(root.resolve(file), aside.resolve(file));
+    }
+    DataFolder.open(root, FORMER).close();
+
+    var unused = DataFolder.setAside(root, FORMER, NEXT, 7, true);
+
+    assertThat(names(aside)).containsExactlyInAnyOrderElementsOf(files);
+    assertThat(aside.resolve("raft").resolve("log")).hasContent("entries");
+    DataFolder.open(root, NEXT).close();
   }
 
   @Test

@@ -195,6 +195,11 @@ public final class KvState {
     return clusterEpoch;
   }
 
+  /** Returns whether the cluster was created from a backup or by a fork, not bootstrapped empty. */
+  public boolean isRestored() {
+    return version >= SnapshotView.EPOCH_VERSIONS;
+  }
+
   /** The highest feature level of all entries so far. */
   public int featureLevel() {
     return featureLevel;

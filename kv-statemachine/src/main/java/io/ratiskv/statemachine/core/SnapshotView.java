@@ -23,7 +23,7 @@ public record SnapshotView(
     List<Session> sessions,
     RadixNode values) {
   /** More operations than a cluster executes between a backup and its restore. */
-  private static final long EPOCH_VERSIONS = 1L << 40;
+  static final long EPOCH_VERSIONS = 1L << 40;
 
   public long term() {
     return summary.term();

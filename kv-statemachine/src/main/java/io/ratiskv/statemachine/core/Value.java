@@ -164,6 +164,12 @@ public class Value extends RadixTree.Branch {
     return expiry() != null;
   }
 
+  /** Returns whether the key is attached to a lease. */
+  public boolean isLeased() {
+    Expiry expiry = expiry();
+    return expiry != null && expiry.lease() != 0;
+  }
+
   /** Returns the total size of the arrays that hold the bytes, including unused capacity. */
   int capacity() {
     return last.length + length() - chunks().lastUsed;

@@ -1,0 +1,106 @@
+package io.ratiskv.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.client.KvClient;
+import io.ratiskv.it.process.KvProcesses;
+import io.ratiskv.service.KvServer;
+import io.ratiskv.service.bootstrap.MemberDataLostException;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.statemachine.Fatal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Membership changes neither split a cluster nor leave a live majority without a leader. */
+class MembershipIT extends RejoiningServers {
+  @Test
+  void theFirstServerOfAGrownClusterNeverServesASecondClusterAfterLosingItsDisk()
+      throws IOException {
+    startCluster(1);
+    Member first = members.get(0);
+    add("n2");
+    add("n3");
+    try (KvClient client = client()) {
+      client.put("k", "v");
+      kill(first);
+      KvProcesses.delete(data(first));
+      client.put("k", "the others have a leader");
+    }
+    Start<KvServer> withStaleSettings = () -> open(first, List.of(first), data(first));
+
+    // The cluster reaches it while it starts. On an overloaded machine that can happen too late.
+    try {
+      running.put(first.id(), withStaleSettings.run());
+      assertThat(awaitHalt(first)).isEqualTo(Fatal.Reason.MEMBERSHIP_CONFLICT);
+    } catch (MemberDataLostException e) {
+      assertThat(e).hasMessageContaining("is a member of an existing cluster");
+    }
+
+    // The cluster reaches it only after it has started.
+    KvProcesses.delete(data(first));
+    List<Member> others = members.subList(1, 3);
+    for (Member other : others) {
+      kill(other);
+    }
+    running.put(first.id(), withStaleSettings.run());
+    startAll(others);
+    assertThat(awaitHalt(first)).isEqualTo(Fatal.Reason.MEMBERSHIP_CONFLICT);
+    assertThatThrownBy(withStaleSettings::run)
+        .hasMessageContaining("set servers to " + members.get(0) + "," + members.get(1));
+  }
+
+  @Test
+  void aMajorityElectsALeaderAlthoughOneOfThemMissedTheAdditionOfTheOther() throws IOException {
+    startCluster(3);
+    Member absent = members.get(2);
+    kill(absent);
+    add("n4");
+    askLeader((admin, leader) -> admin.removeMember(leader, "n2"));
+    kill(members.get(1));
+    halted.remove("n2");
+    try (KvClient client = client()) {
+      client.put("k", "v");
+      kill(members.get(0));
+
+      start(absent);
+
+      assertThat(client.get("k").valueAsString()).isEqualTo("v");
+    }
+  }
+
+  @Test
+  void aServerThatStartsWithItsFormerDiskBeforeTheOthersRejoins() throws IOException {
+    startCluster(3);
+    Member replaced = members.get(0);
+    kill(replaced);
+    Path formerDisk = Files.move(data(replaced), folder.resolve("former"));
+    start(replaced);
+    for (Member member : members) {
+      kill(member);
+    }
+    KvProcesses.delete(data(replaced));
+    Files.move(formerDisk, data(replaced));
+
+    // As if the others had new ids too, so that Ratis's own shutdown request cannot arrive.
+    cutOff.add(replaced.id());
+    start(replaced);
+    startAll(members.subList(1, 3));
+    assertThat(awaitHalt(replaced)).isEqualTo(Fatal.Reason.MEMBERSHIP_CONFLICT);
+
+    cutOff.clear();
+    start(replaced);
+    assertThat(data(replaced).resolve("damaged-n1")).isDirectory();
+    assertThat(ids()).hasSize(3).doesNotContain("n1");
+  }
+
+  /** Stops a server once it has halted, as its process would. */
+  private Fatal.Reason awaitHalt(Member server) throws IOException {
+    Eventually.until(server.id() + " halts", () -> halted.containsKey(server.id()));
+    kill(server);
+    return halted.remove(server.id());
+  }
+}

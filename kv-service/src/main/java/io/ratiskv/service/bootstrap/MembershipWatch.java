@@ -1,0 +1,192 @@
+package io.ratiskv.service.bootstrap;
+
+import io.ratiskv.protocol.v1.ClusterMember;
+import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.service.raft.FormerCluster;
+import io.ratiskv.service.raft.RatisRaft;
+import io.ratiskv.service.raft.RatisServer;
+import io.ratiskv.service.security.Security;
+import io.ratiskv.service.storage.DataFolder;
+import io.ratiskv.service.storage.Incarnation;
+import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.Fatal;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks, on a dedicated thread, that a running server still belongs where it serves. It halts a
+ * server that was replaced or removed while it was down, or that a {@link FormerCluster} counts as
+ * a member, and warns if the {@code servers} setting is stale.
+ */
+public final class MembershipWatch implements Closeable {
+  private static final Logger LOG = LoggerFactory.getLogger(MembershipWatch.class);
+  private static final Duration PERIOD = Duration.ofMillis(250);
+
+  /** How many checks without a leader pass between two requests to the other servers. */
+  private static final int LEADERLESS_CHECKS = 12;
+
+  private final ServerConfig config;
+  private final DataFolder folder;
+  private final RatisServer server;
+  private final RatisRaft raft;
+  private final PeerAdminClient peers;
+  private final ScheduledExecutorService thread =
+      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-membership"));
+
+  // Used only by the thread.
+  private int leaderlessChecks;
+  private List<Member> lastMembers = List.of();
+
+  /**
+   * Creates a watch that waits for {@link #start}.
+   *
+   * @param config the settings, with the configured server id
+   */
+  public MembershipWatch(
+      ServerConfig config, DataFolder folder, RatisServer server, Security security)
+      throws IOException {
+    this.config = config;
+    this.folder = folder;
+    this.server = server;
+    this.raft = server.raft();
+    this.peers = new PeerAdminClient(security.asking());
+  }
+
+  /**
+   * Keeps a server with an empty data directory from bootstrapping a single-server cluster while
+   * its former cluster contacts it. Takes a few seconds in that situation; otherwise returns
+   * immediately. Servers of a larger cluster ask each other instead ({@link FirstStart}).
+   *
+   * @throws MemberDataLostException if a cluster counts this server as a member
+   */
+  public static void checkFirstStart(
+      ServerConfig config, DataFolder folder, Security security, Consumer<String> status)
+      throws IOException {
+    // No cluster can know a port that this process has just chosen, as tests do.
+    if (FreePorts.Unused.take(config.self().raft().port())
+        || folder.incarnation().isMember()
+        || config.joins()
+        || config.members().size() > 1) {
+      return;
+    }
+    status.accept("checking that no existing cluster has this server as a member");
+    FormerCluster former = FormerCluster.listen(config, security).orElse(null);
+    if (former != null) {
+      throw new MemberDataLostException(
+          String.format(
+              "the data directory %s is empty, but %s is a member of an existing cluster (%s"
+                  + " contacted it), so it must not start a new one. %s",
+              config.data(), config.id(), former.sender(), former.remedy()));
+    }
+  }
+
+  public void start() {
+    var unused =
+        thread.scheduleWithFixedDelay(this::check, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  private void check() {
+    try {
+      checkFormerCluster();
+      checkSettings();
+      leaderlessChecks = raft.leader() == null && raft.isMember() ? leaderlessChecks + 1 : 0;
+      if (leaderlessChecks == LEADERLESS_CHECKS) {
+        leaderlessChecks = 0;
+        checkStillMember();
+      }
+    } catch (IOException | RuntimeException e) {
+      if (!thread.isShutdown() && raft.end().isEmpty()) {
+        LOG.warn("Cannot check the membership of {}", raft.id(), e);
+      }
+    }
+  }
+
+  /** A restore replaces the former cluster on purpose, and so does a server that joins another. */
+  private void checkFormerCluster() {
+    FormerCluster former = server.formerCluster().orElse(null);
+    if (former != null
+        && folder.incarnation().status() == Incarnation.Status.INITIAL
+        && !raft.state().isRestored()) {
+      halt(
+          DataFolder.Block.SPLIT,
+          String.format(
+              "%s has bootstrapped a new cluster, but is also a member of an earlier one, whose"
+                  + " leader is %s. Writes to the new cluster are not in the earlier one. %s",
+              raft.id(), former.sender(), former.remedy()));
+    }
+  }
+
+  private void checkSettings() {
+    List<Member> members = raft.members();
+    if (members.equals(lastMembers)) {
+      return;
+    }
+    lastMembers = members;
+    if (!members.stream().allMatch(this::isConfigured)) {
+      LOG.warn(
+          "The servers setting of {} does not list all members. Update it to {}: if this server"
+              + " loses its data, it finds its cluster only through that setting",
+          config.id(),
+          members.stream().map(Member::toString).collect(Collectors.joining(",")));
+    }
+  }
+
+  private boolean isConfigured(Member member) {
+    return config.members().stream()
+        .anyMatch(
+            each ->
+                Incarnation.isOf(member.id(), each.id()) || member.client().equals(each.client()));
+  }
+
+  /** Ratis tells a former member only if it reaches the leader under an id that it knows. */
+  private void checkStillMember() throws IOException {
+    MemberList list =
+        peers
+            .awaitLeader(config, Duration.ZERO, status -> {})
+            .map(PeerAdminClient.Leader::members)
+            .orElse(null);
+    if (list == null || list.getEpoch() != folder.incarnation().epoch() || thread.isShutdown()) {
+      return;
+    }
+    List<String> ids = list.getMembersList().stream().map(ClusterMember::getServer).toList();
+    if (ids.contains(raft.id())) {
+      return;
+    }
+    if (ids.stream().anyMatch(id -> Incarnation.isOf(id, config.id()))) {
+      halt(DataFolder.Block.REPLACED, Rejoin.staleData(raft.id(), ids));
+    } else if (list.getRetiredList().stream().anyMatch(id -> Incarnation.isOf(raft.id(), id))) {
+      halt(Fatal.Reason.REMOVED, "it is no longer a member of its cluster");
+    }
+  }
+
+  private void halt(DataFolder.Block block, String message) {
+    try {
+      folder.block(block, message);
+    } catch (IOException e) {
+      LOG.warn("Cannot record the membership conflict in {}: {}", config.data(), e.toString());
+    }
+    halt(Fatal.Reason.MEMBERSHIP_CONFLICT, message);
+  }
+
+  private void halt(Fatal.Reason reason, String message) {
+    thread.shutdown();
+    server.fatal().halt(reason, message, new IllegalStateException(message));
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+}

@@ -1,0 +1,157 @@
+package io.ratiskv.service.raft;
+
+import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.service.security.Credentials;
+import io.ratiskv.service.security.Security;
+import io.ratiskv.service.storage.Incarnation;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+
+/**
+ * A cluster that counts this server as a member, although the server's data directory does not
+ * belong to it. This happens when a cluster has grown and its first servers lose their disks while
+ * their {@code servers} setting lists only themselves: they would bootstrap a second, empty
+ * cluster. The only evidence is the Raft traffic that the former cluster still sends.
+ *
+ * @param sender the member that contacted this server
+ * @param members all members if the request listed them, as a leader's heartbeats do; else empty
+ */
+public record FormerCluster(String sender, List<Member> members) {
+  /** Covers several connection attempts of a leader or a candidate. */
+  private static final Duration LISTENING_TIME = Duration.ofSeconds(3);
+
+  /** Returns the sender's cluster if a Raft request is addressed to this server. */
+  private static Optional<FormerCluster> of(Object request, ServerConfig config) {
+    RaftRpcRequestProto parties = PeerInterceptor.parties(request);
+    if (!Incarnation.isOf(parties.getReplyId().toStringUtf8(), config.id())) {
+      return Optional.empty();
+    }
+    List<CommitInfoProto> listed =
+        request instanceof AppendEntriesRequestProto append
+            ? append.getCommitInfosList()
+            : List.of();
+    List<Member> members =
+        listed.stream()
+            .map(CommitInfoProto::getServer)
+            .map(p -> Member.of(p.getId().toStringUtf8(), p.getClientAddress(), p.getAddress()))
+            .sorted(Comparator.comparing(Member::id))
+            .toList();
+    return Optional.of(new FormerCluster(parties.getRequestorId().toStringUtf8(), members));
+  }
+
+  /** Returns the remedy, for error messages. */
+  public String remedy() {
+    String list = members.stream().map(Member::toString).collect(Collectors.joining(","));
+    return "To return to that cluster, set servers to "
+        + (members.isEmpty() ? "its current members" : list)
+        + " and run 'kv rejoin'. To abandon that cluster, stop all its servers";
+  }
+
+  /**
+   * Listens on the peer port for a few seconds, before the server bootstraps a cluster. Rejects all
+   * requests.
+   *
+   * @return the cluster that contacted this server, if any
+   * @throws IOException if the port is in use, or the thread is interrupted
+   */
+  public static Optional<FormerCluster> listen(ServerConfig config, Security security)
+      throws IOException {
+    BlockingQueue<FormerCluster> found = new ArrayBlockingQueue<>(1);
+    NettyServerBuilder builder =
+        NettyServerBuilder.forAddress(config.self().raft().address())
+            .maxInboundMessageSize(2 * RaftSettings.MAX_LOG_ENTRY_BYTES)
+            .addService(new RaftServerProtocolServiceGrpc.RaftServerProtocolServiceImplBase() {})
+            .intercept(new Rejection(request -> of(request, config).ifPresent(found::offer)));
+    Credentials credentials = security.peers();
+    if (credentials != null) {
+      builder.sslContext(credentials.listening());
+    }
+    Server server = builder.build();
+    try {
+      server.start();
+    } catch (IOException e) {
+      throw new IOException("can't listen: " + e.getMessage(), e);
+    }
+    try {
+      try {
+        return Optional.ofNullable(found.poll(LISTENING_TIME.toMillis(), TimeUnit.MILLISECONDS));
+      } finally {
+        server.shutdownNow().awaitTermination();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while listening for an existing cluster");
+    }
+  }
+
+  /** Reads the first request of each call, and fails the call. */
+  private record Rejection(Consumer<Object> requests) implements ServerInterceptor {
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      call.request(1);
+      return new ServerCall.Listener<>() {
+        @Override
+        public void onMessage(Q request) {
+          requests.accept(request);
+          call.close(Status.UNAVAILABLE.withDescription("this server has no data"), new Metadata());
+        }
+      };
+    }
+  }
+
+  /**
+   * Reports a former cluster that reaches a running server. Only a leader counts, which has a
+   * quorum, and only if it lists this server's address: a stray server, or a cluster that reaches a
+   * reused IP address, must not stop a healthy one.
+   *
+   * @param group the Raft group that the server runs
+   */
+  record Watch(ServerConfig config, RaftGroupId group, Consumer<FormerCluster> listener)
+      implements ServerInterceptor {
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+        @Override
+        public void onMessage(Q request) {
+          ByteString addressed = PeerInterceptor.parties(request).getRaftGroupId().getId();
+          if (!addressed.equals(group.toByteString())) {
+            of(request, config).filter(former -> former.lists(config.self())).ifPresent(listener);
+          }
+          super.onMessage(request);
+        }
+      };
+    }
+  }
+
+  private boolean lists(Member self) {
+    return members.stream()
+        .anyMatch(
+            each -> Incarnation.isOf(each.id(), self.id()) && each.raft().equals(self.raft()));
+  }
+}

@@ -1,0 +1,54 @@
+package io.ratiskv.statemachine;
+
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/**
+ * Delays log compaction for followers that receive a snapshot. Under sustained writes the leader
+ * would otherwise purge the entries after that snapshot before the follower has installed it, and
+ * would send one snapshot after another.
+ *
+ * <p>Thread-safe.
+ */
+public final class LogRetention {
+  /** How many compactions one transfer may delay. This bounds the additional disk usage. */
+  static final int MAX_DELAYED_COMPACTIONS = 4;
+
+  private final Map<String, Hold> holds = new HashMap<>();
+
+  private static final class Hold {
+    private final LongSupplier neededIndex;
+    private int delayed;
+
+    Hold(LongSupplier neededIndex) {
+      this.neededIndex = neededIndex;
+    }
+  }
+
+  /**
+   * Retains the log for a follower until it has caught up, replacing an earlier hold for it.
+   *
+   * @param neededIndex returns the first log index that the follower still needs, or {@link
+   *     Long#MAX_VALUE} if it needs none from this server; must not block
+   */
+  public synchronized void hold(String follower, LongSupplier neededIndex) {
+    holds.put(follower, new Hold(neededIndex));
+  }
+
+  /** Returns the index up to which the log may be purged, given what the snapshots allow. */
+  synchronized long limit(long purgeable) {
+    long limit = purgeable;
+    for (Iterator<Hold> each = holds.values().iterator(); each.hasNext(); ) {
+      Hold hold = each.next();
+      long needed = hold.neededIndex.getAsLong();
+      if (needed == Long.MAX_VALUE || ++hold.delayed > MAX_DELAYED_COMPACTIONS) {
+        each.remove();
+      } else {
+        limit = Math.min(limit, needed - 1);
+      }
+    }
+    return limit;
+  }
+}
