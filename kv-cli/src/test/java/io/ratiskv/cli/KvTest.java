@@ -215,7 +215,7 @@ class KvTest {
         "scan p --from a | a prefix cannot be combined with --from or --to",
         "watch p --from a | a prefix cannot be combined with --from or --to",
         "scan --count --limit 1 | --count counts all keys",
-        "scan --limit 0 | the limit of a scan is 0, at least 1",
+        "scan --limit 0 | scan limit must be at least 1, got 0",
         "txn add k 1 | 'add' is not when, then, else, put, append, increment, delete, expire or"
             + " get",
         "txn put k | missing argument after 'k'",

@@ -3,7 +3,7 @@ package io.ratiskv.client;
 import io.ratiskv.protocol.v1.ScanRequest;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** What a scan lists, and how. Immutable. */
+/** The range and the options of a scan. Immutable. */
 public final class Scan {
   private final KeyRange range;
 
@@ -22,19 +22,19 @@ public final class Scan {
     return new Scan(range, after, changed);
   }
 
-  /** All entries of a range, in the order of their keys. */
+  /** Returns a scan of all entries of a range, in key order. */
   public static Scan of(KeyRange range) {
     return new Scan(range, ByteString.EMPTY, ScanRequest.newBuilder());
   }
 
-  /** The same from the last key to the first. */
+  /** Returns this scan in descending key order. */
   public Scan descending() {
     return with(options.toBuilder().setDescending(true));
   }
 
   /**
-   * The same without everything up to a key, and without the key: the next page behind the last key
-   * of the page before. There need not be such a key any more.
+   * Returns this scan starting after a key, for pagination: pass the last key of the previous page.
+   * The key does not need to exist.
    *
    * @param key empty for the first page
    */
@@ -45,24 +45,24 @@ public final class Scan {
     return new Scan(range, ByteString.copyFrom(key), options.toBuilder());
   }
 
-  /** As {@link #after(byte[])}, with the key in UTF-8. */
+  /** Returns this scan starting after a UTF-8 key; see {@link #after(byte[])}. */
   public Scan after(String key) {
     return after(Calls.utf8(key, "key"));
   }
 
   /**
-   * The same with a limit.
+   * Returns this scan limited to a number of entries.
    *
    * @param entries at least 1
    */
   public Scan limit(long entries) {
     if (entries < 1) {
-      throw new IllegalArgumentException("the limit of a scan is " + entries + ", at least 1");
+      throw new IllegalArgumentException("scan limit must be at least 1, got " + entries);
     }
     return with(options.toBuilder().setLimit(entries));
   }
 
-  /** The same without values, which saves their transfer. */
+  /** Returns this scan without values, which are then not transferred. */
   public Scan keysOnly() {
     return with(options.toBuilder().setKeysOnly(true));
   }

@@ -42,7 +42,9 @@ final class ScanSubscription implements Flow.Subscription {
   @Override
   public void request(long entries) {
     if (entries < 1) {
-      mistake = new IllegalArgumentException("request(" + entries + "), at least 1");
+      mistake =
+          new IllegalArgumentException(
+              "request(n) needs n >= 1 (Reactive Streams rule 3.9), got " + entries);
     } else {
       demand.accumulateAndGet(entries, (a, b) -> a + b < 0 ? Long.MAX_VALUE : a + b);
     }

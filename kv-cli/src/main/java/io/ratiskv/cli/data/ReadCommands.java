@@ -17,7 +17,9 @@ import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
 import io.ratiskv.service.monitor.Json;
 import java.io.PrintStream;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
@@ -35,13 +37,17 @@ public final class ReadCommands {
 
   private ReadCommands() {}
 
+  static void putExpiry(Json object, Optional<Duration> ttl) {
+    ttl.ifPresent(left -> object.put("expiresAfterMillis", left.toMillis()));
+  }
+
   /** A command that prints keys and values. */
   abstract static class PrintingCommand extends DataCommand {
     @Option(
         names = "--json",
         description =
-            "Print a JSON object a line: key, version and value. If one is not UTF-8, keyBase64 or"
-                + " valueBase64 has it.")
+            "Print one JSON object per line, with key, version and value. A key or value that is not"
+                + " UTF-8 is in keyBase64 or valueBase64.")
     boolean json;
 
     private int printed;
@@ -84,17 +90,17 @@ public final class ReadCommands {
       name = "get",
       header = "Prints the values of keys.",
       description = {
-        "For one key, prints its value unchanged; on a terminal with a line end.",
-        "For several, prints a line for each: key, tab, value. All are read at one moment.",
-        "If there is no such key, the exit code is 1. An empty value is a value.",
-        "With --json, expiresAfterMillis says how long a key still has."
+        "For one key, prints its value unchanged; on a terminal, adds a newline.",
+        "For several keys, reads them atomically and prints one line each: key, tab, value.",
+        "The exit code is 1 if a key does not exist. An empty value counts as existing.",
+        "With --json, expiresAfterMillis is the remaining TTL."
       },
       footer = {
         "",
         "Examples:",
         "  kv get greeting",
         "  kv get photo > photo.jpg",
-        "  kv get lock || echo \"nobody has it\"",
+        "  kv get lock || echo \"the lock is free\"",
         "  kv get --json greeting visits"
       })
   public static final class GetCommand extends PrintingCommand {
@@ -128,10 +134,7 @@ public final class ReadCommands {
             key.getBytes(UTF_8),
             value,
             result.version(),
-            object ->
-                result
-                    .expiresAfter()
-                    .ifPresent(left -> object.put("expiresAfterMillis", left.toMillis())));
+            object -> putExpiry(object, result.expiresAfter()));
       } else {
         shell.out().writeBytes(value);
         if (shell.writesToPerson() && (value.length == 0 || value[value.length - 1] != '\n')) {
@@ -149,8 +152,8 @@ public final class ReadCommands {
       name = "scan",
       header = "Lists keys and their values.",
       description =
-          "Prints a line for each key, in the order of the keys: the key, a tab, and the value. All"
-              + " are as they were at one moment, however many they are.",
+          "Prints one line per key, in key order: key, tab, value. The result is a consistent"
+              + " snapshot, whatever its size. With --json, expiresAfterMillis is the remaining TTL.",
       footer = {
         "",
         "Examples:",
@@ -165,13 +168,13 @@ public final class ReadCommands {
     @Option(names = "--keys", description = "Print only the keys.")
     private boolean keysOnly;
 
-    @Option(names = "--count", description = "Print only how many keys there are.")
+    @Option(names = "--count", description = "Print only the number of keys.")
     private boolean count;
 
-    @Option(names = "--limit", paramLabel = "NUMBER", description = "Print at most so many.")
+    @Option(names = "--limit", paramLabel = "NUMBER", description = "Print at most this many keys.")
     private @Nullable Long limit;
 
-    @Option(names = "--descending", description = "Begin with the last key.")
+    @Option(names = "--descending", description = "Start with the last key.")
     private boolean descending;
 
     @Parameters(arity = "0..1", paramLabel = "PREFIX", description = PREFIX)
@@ -181,7 +184,7 @@ public final class ReadCommands {
     protected int run(KvClient kv) {
       KeyRange keys = range.with(prefix);
       if (count && limit != null) {
-        throw usage("--count counts all keys: leave --limit out");
+        throw usage("--count cannot be combined with --limit");
       }
       if (count) {
         shell.say(Long.toString(kv.count(keys)));
@@ -191,7 +194,13 @@ public final class ReadCommands {
       scan = descending ? scan.descending() : scan;
       scan = keysOnly ? scan.keysOnly() : scan;
       try (Stream<Entry> entries = kv.scan(scan)) {
-        entries.forEach(one -> print(one.key(), keysOnly ? null : one.value(), one.version()));
+        entries.forEach(
+            entry ->
+                print(
+                    entry.key(),
+                    keysOnly ? null : entry.value(),
+                    entry.version(),
+                    object -> putExpiry(object, entry.expiresAfter())));
       }
       shell.flush();
       return ExitCode.DONE.number();
@@ -202,9 +211,9 @@ public final class ReadCommands {
       name = "watch",
       header = "Prints changes as they happen.",
       description =
-          "Prints a line for each key, as 'kv scan' does, and then one for each change: the key, a"
-              + " tab, and the new value. A line without a tab, or an object without a value, means"
-              + " a deleted key. Goes on until it is interrupted, also when servers fail.",
+          "Prints the current keys as 'kv scan' does, then one line per change: key, tab, new"
+              + " value. A line without a tab, or an object without a value, is a deletion. Runs"
+              + " until it is interrupted, even across failovers.",
       footer = {"", "Examples:", "  kv watch config/", "  kv watch --json --from a --to b"})
   public static final class WatchCommand extends PrintingCommand implements WatchListener {
     /** The watch ends only by a failure. */
@@ -239,7 +248,7 @@ public final class ReadCommands {
     @Override
     public void state(List<Entry> entries) {
       if (hasState) {
-        shell.note("changes were missed; all keys follow as they are now");
+        shell.note("changes were missed; the current state of all keys follows");
       }
       hasState = true;
       tell(entries, one -> print(one.key(), one.value(), one.version()));

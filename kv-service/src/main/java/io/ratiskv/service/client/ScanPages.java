@@ -9,6 +9,8 @@ import io.ratiskv.statemachine.core.KeyRange;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.RadixWalk;
 import io.ratiskv.statemachine.core.Value;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replies to a scan: the entries of a range as they were when this object was created. Each
@@ -24,10 +26,24 @@ final class ScanPages {
   private final KvState state;
   private final long initialBytes;
   private final long initiallyReplacedBytes;
+
+  /** Returns the remaining TTL of a value in milliseconds, or 0; null if TTLs are not reported. */
+  private final @Nullable ToLongFunction<Value> ttlMillis;
+
   private long count;
 
   /** Called by the applying thread. Any thread may make the replies. */
   ScanPages(ScanRequest request, KvState state) {
+    this(request, state, null);
+  }
+
+  /** Creates pages that also report each key's TTL as of {@code clusterMillis}. */
+  ScanPages(ScanRequest request, KvState state, long clusterMillis) {
+    this(request, state, value -> ttlMillis(state.expiryMillis(value), clusterMillis));
+  }
+
+  private ScanPages(ScanRequest request, KvState state, @Nullable ToLongFunction<Value> ttlMillis) {
+    this.ttlMillis = ttlMillis;
     KeyRange range = new KeyRange(Bytes.copyOf(request.getFrom()), Bytes.copyOf(request.getEnd()));
     this.request = request;
     this.walk = state.walk(range, request.getDescending());
@@ -47,6 +63,11 @@ final class ScanPages {
   long retainedBytes(KvState current, int views) {
     long replaced = state.replacedBytes() - initiallyReplacedBytes;
     return Math.min(replaced, views * initialBytes) + (current == state ? 0 : state.dataBytes());
+  }
+
+  /** A key that is due but not yet deleted has 1 ms left. */
+  private static long ttlMillis(long expiryMillis, long nowMillis) {
+    return expiryMillis == Long.MAX_VALUE ? 0 : Math.max(1, expiryMillis - nowMillis);
   }
 
   /**
@@ -69,6 +90,9 @@ final class ScanPages {
         if (!request.getKeysOnly()) {
           entry.setValue(value.toByteString());
           bytes += value.length();
+        }
+        if (ttlMillis != null) {
+          entry.setExpiresAfterMillis(ttlMillis.applyAsLong(value));
         }
         page.addEntries(entry);
       }

@@ -84,7 +84,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
 
     @Override
     public void answered(KvState state) {
-      ScanPages found = new ScanPages(range, state);
+      ScanPages found = new ScanPages(range, state, committer.clock().millis());
       later(
           () -> {
             pages = found;
@@ -127,7 +127,9 @@ public final class Scans extends RangeCalls<Scans.Scan> {
         timeouts.incrementAndGet();
         fail(
             Status.ABORTED.withDescription(
-                "the client read nothing of the scan for " + timeout.toSeconds() + " s"));
+                "the scan was closed because the client read nothing for "
+                    + timeout.toSeconds()
+                    + " s"));
       } else if (pages != null && retainsTooMuch(pages)) {
         fail(
             Status.ABORTED.withDescription(

@@ -1,0 +1,228 @@
+package io.ratiskv.client;
+
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.client.MapStore.Update;
+import java.time.Duration;
+import java.util.AbstractMap;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link ConcurrentMap} whose entries are the keys of the cluster that have a given prefix. It
+ * holds no data and needs no closing. Thread-safe. Keys and values are never null.
+ *
+ * <pre>{@code
+ * KvMap<String, Long> stock = KvMap.of(kv, "stock/", Codec.strings(), Codec.longs());
+ * stock.merge("pears", 5L, Long::sum);
+ * }</pre>
+ *
+ * <p><b>Atomicity.</b> Every operation on one key is linearizable and takes effect exactly once,
+ * even across a failover. A method that depends on the current value reads it and then writes only
+ * if it is unchanged. Under contention it retries, so a function may be called more than once and
+ * must not have side effects. Operations on several keys are not atomic.
+ *
+ * <p><b>Errors.</b> The client's timeout bounds each operation on one key, including its retries. A
+ * failed call throws a {@link KvException}, whose {@link KvException#outcome outcome} reports
+ * whether the write may have taken effect. A method that reads a key or value that its codec cannot
+ * decode throws a {@link DecodingException} and changes nothing; {@link #set} and {@link #delete}
+ * do not read the old value.
+ *
+ * <p><b>Iteration</b> is in the order of the encoded keys and weakly consistent: it reads one page
+ * at a time, and may or may not show concurrent changes.
+ *
+ * @param <K> the type of the keys; with the prefix, an encoded key has at most 4,096 bytes
+ * @param <V> the type of the values; an encoded value has at most 1 MiB
+ */
+public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
+  private final MapStore<K, V> store;
+  private final Expiry expiry;
+
+  private KvMap(MapStore<K, V> store, Expiry expiry) {
+    this.store = store;
+    this.expiry = requireNonNull(expiry, "expiry");
+  }
+
+  /**
+   * Creates a map without contacting the cluster.
+   *
+   * @param prefix not empty; every key in the store that starts with it is an entry of the map
+   */
+  public static <K, V> KvMap<K, V> of(KvClient kv, String prefix, Codec<K> keys, Codec<V> values) {
+    return new KvMap<>(new MapStore<>(kv, prefix, keys, values), Expiry.never());
+  }
+
+  /**
+   * Returns a view of the same entries whose writes set this TTL or lease. Every write replaces the
+   * expiry of its entry; by default, entries never expire.
+   */
+  public KvMap<K, V> withExpiry(Expiry newExpiry) {
+    return new KvMap<>(store, newExpiry);
+  }
+
+  /** Returns the remaining TTL of an entry; empty if it never expires or does not exist. */
+  public Optional<Duration> expiresAfter(K key) {
+    return store.read(key).expiresAfter();
+  }
+
+  /** Sets a value in one round trip. Unlike {@link #put}, it does not read the previous value. */
+  public void set(K key, V value) {
+    store.write(key, value, expiry);
+  }
+
+  /**
+   * Deletes an entry in one round trip. Unlike {@link #remove}, it does not read the value.
+   *
+   * @return whether the entry existed
+   */
+  public boolean delete(K key) {
+    return store.delete(key);
+  }
+
+  /** Reports the current entries and then every change, until the returned watch is closed. */
+  public Watch watch(MapListener<K, V> listener) {
+    return store.watch(requireNonNull(listener, "listener"));
+  }
+
+  @Override
+  public @Nullable V get(Object key) {
+    return store.get(cast(key));
+  }
+
+  @Override
+  public boolean containsKey(Object key) {
+    return store.read(cast(key)).found();
+  }
+
+  @Override
+  public boolean containsValue(Object value) {
+    requireNonNull(value, "value");
+    return values().stream().anyMatch(equalTo(value));
+  }
+
+  @Override
+  public int size() {
+    return (int) Math.min(Integer.MAX_VALUE, store.count());
+  }
+
+  @Override
+  public boolean isEmpty() {
+    return store.isEmpty();
+  }
+
+  @Override
+  public @Nullable V put(K key, V value) {
+    return setIf(key, old -> true, requireNonNull(value, "value")).before();
+  }
+
+  @Override
+  public void putAll(Map<? extends K, ? extends V> entries) {
+    entries.forEach(this::set);
+  }
+
+  @Override
+  public @Nullable V putIfAbsent(K key, V value) {
+    return setIf(key, Objects::isNull, requireNonNull(value, "value")).before();
+  }
+
+  @Override
+  public @Nullable V replace(K key, V value) {
+    return setIf(key, Objects::nonNull, requireNonNull(value, "value")).before();
+  }
+
+  @Override
+  public boolean replace(K key, V oldValue, V newValue) {
+    requireNonNull(oldValue, "oldValue");
+    return setIf(key, equalTo(oldValue), requireNonNull(newValue, "newValue")).matched();
+  }
+
+  @Override
+  public @Nullable V remove(Object key) {
+    return setIf(cast(key), Objects::nonNull, null).before();
+  }
+
+  @Override
+  public boolean remove(Object key, @Nullable Object value) {
+    return value != null && setIf(cast(key), equalTo(value), null).matched();
+  }
+
+  @Override
+  public @Nullable V compute(
+      K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
+    requireNonNull(function, "function");
+    return store.update(key, old -> true, old -> function.apply(key, old), expiry).after();
+  }
+
+  @Override
+  public @Nullable V computeIfAbsent(K key, Function<? super K, ? extends @Nullable V> function) {
+    requireNonNull(function, "function");
+    return store.update(key, Objects::isNull, old -> function.apply(key), expiry).after();
+  }
+
+  @Override
+  public @Nullable V computeIfPresent(
+      K key, BiFunction<? super K, ? super V, ? extends @Nullable V> function) {
+    requireNonNull(function, "function");
+    return store.update(key, Objects::nonNull, old -> function.apply(key, old), expiry).after();
+  }
+
+  @Override
+  public @Nullable V merge(
+      K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
+    requireNonNull(value, "value");
+    requireNonNull(function, "function");
+    return compute(key, (same, old) -> old == null ? value : function.apply(old, value));
+  }
+
+  @Override
+  public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
+    requireNonNull(function, "function");
+    for (K key : keySet()) {
+      computeIfPresent(key, (same, old) -> requireNonNull(function.apply(key, old), "value"));
+    }
+  }
+
+  @Override
+  public void clear() {
+    store.clear();
+  }
+
+  @Override
+  public Set<K> keySet() {
+    return new MapViews.Keys<>(this, store);
+  }
+
+  @Override
+  public Collection<V> values() {
+    return new MapViews.Values<>(this, store);
+  }
+
+  @Override
+  public Set<Map.Entry<K, V>> entrySet() {
+    return new MapViews.Entries<>(this, store);
+  }
+
+  /** Writes a value, or deletes the entry if it is null, provided that the old value matches. */
+  private Update<V> setIf(K key, Predicate<@Nullable V> condition, @Nullable V value) {
+    return store.update(key, condition, old -> value, expiry);
+  }
+
+  /** Compares arrays by content, because each read decodes a new one. */
+  private Predicate<@Nullable V> equalTo(Object expected) {
+    return value -> Objects.deepEquals(expected, value);
+  }
+
+  /** The codec throws a {@link ClassCastException} for a key of another type, as Map permits. */
+  @SuppressWarnings("unchecked")
+  private K cast(Object key) {
+    return (K) key;
+  }
+}

@@ -1,0 +1,38 @@
+package io.ratiskv.client;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Receives the changes to a {@link KvMap}. As with a {@link WatchListener}, its methods run one at
+ * a time on the client's callback executor, and the watch ends if one of them throws.
+ *
+ * @param <K> the type of the keys
+ * @param <V> the type of the values
+ */
+public interface MapListener<K, V> {
+  /**
+   * Receives all entries at one point in time: at the start, and again if changes were missed
+   * because the client was too slow or disconnected for too long. They replace all earlier ones.
+   */
+  void state(Map<K, V> entries);
+
+  /**
+   * Receives each change once, in the order in which the changes took effect.
+   *
+   * @param previous null if the entry was created
+   * @param current null if the entry was deleted or has expired
+   */
+  void changed(K key, @Nullable V previous, @Nullable V current);
+
+  /**
+   * Is called instead of reporting an entry or a change that cannot be decoded. The default throws
+   * the exception, which ends the watch.
+   */
+  default void undecodable(DecodingException failure) {
+    throw failure;
+  }
+
+  /** Is called last, when the watch has ended; see {@link WatchListener#ended}. */
+  default void ended(KvException reason) {}
+}

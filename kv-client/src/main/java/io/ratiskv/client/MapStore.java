@@ -1,0 +1,203 @@
+package io.ratiskv.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Encodes the operations of a {@link KvMap} as calls of the client. Thread-safe. */
+final class MapStore<K, V> {
+  /** A page of an iteration ends at either limit. */
+  private static final int PAGE_ENTRIES = 1_000;
+
+  private static final int PAGE_BYTES = 4 << 20;
+
+  private final KvClient kv;
+  private final byte[] prefix;
+  private final KeyRange range;
+  private final Codec<K> keys;
+  private final Codec<V> values;
+  private final Contention contention;
+
+  MapStore(KvClient kv, String prefix, Codec<K> keys, Codec<V> values) {
+    this.kv = requireNonNull(kv, "kv");
+    this.prefix = Calls.utf8(prefix, "prefix");
+    this.range = KeyRange.prefix(prefix);
+    this.keys = requireNonNull(keys, "keys");
+    this.values = requireNonNull(values, "values");
+    this.contention = new Contention(kv);
+  }
+
+  /**
+   * The result of an update.
+   *
+   * @param matched whether the condition held
+   */
+  record Update<V>(boolean matched, @Nullable V before, @Nullable V after) {}
+
+  /** Consecutive entries of an iteration. */
+  record Page(List<Entry> entries, boolean isLast) {}
+
+  GetResult read(K key) {
+    return kv.get(encodeKey(key));
+  }
+
+  @Nullable V get(K key) {
+    byte[] name = encodeKey(key);
+    return decodeValue(name, kv.get(name));
+  }
+
+  void write(K key, V value, Expiry expiry) {
+    var unused = put(kv, encodeKey(key), value, expiry);
+  }
+
+  boolean delete(K key) {
+    return kv.delete(encodeKey(key)).applied();
+  }
+
+  /**
+   * Atomically replaces a value that meets a condition. Null stands for no entry.
+   *
+   * <p>Only a write whose version check failed is retried. The client deduplicates resent writes,
+   * so that check never fails because of the write itself.
+   */
+  Update<V> update(
+      K key,
+      Predicate<@Nullable V> condition,
+      Function<@Nullable V, ? extends @Nullable V> function,
+      Expiry expiry) {
+    byte[] name = encodeKey(key);
+    return contention.retry(
+        name,
+        client -> {
+          GetResult found = client.get().get(name);
+          V before = decodeValue(name, found);
+          if (!condition.test(before)) {
+            return new Update<>(false, before, before);
+          }
+          V after = function.apply(before);
+          If unchanged = If.version(found.version());
+          boolean done =
+              after == null
+                  ? before == null || client.get().delete(name, unchanged).applied()
+                  : put(client.get(), name, after, expiry, unchanged).applied();
+          return done ? new Update<>(true, before, after) : null;
+        });
+  }
+
+  private PutResult put(KvClient client, byte[] name, V value, Expiry expiry, If... conditions) {
+    byte[] bytes = values.encode(requireNonNull(value, "value"));
+    return expiry.equals(Expiry.never())
+        ? client.put(name, bytes, conditions)
+        : client.put(name, bytes, expiry, conditions);
+  }
+
+  long count() {
+    return kv.count(range);
+  }
+
+  boolean isEmpty() {
+    try (Stream<Entry> first = kv.scan(Scan.of(range).keysOnly().limit(1))) {
+      return first.findAny().isEmpty();
+    }
+  }
+
+  void clear() {
+    long unused = kv.deleteRange(range);
+  }
+
+  /** Reads the entries after a key. No scan stays open, because iterators cannot be closed. */
+  Page page(byte[] after, boolean keysOnly) {
+    Scan scan = Scan.of(range).after(after).limit(PAGE_ENTRIES);
+    try (Stream<Entry> stream = kv.scan(keysOnly ? scan.keysOnly() : scan)) {
+      List<Entry> entries = new ArrayList<>();
+      Iterator<Entry> source = stream.iterator();
+      int bytes = 0;
+      while (bytes < PAGE_BYTES && source.hasNext()) {
+        Entry entry = source.next();
+        entries.add(entry);
+        bytes += entry.valueBytes().size();
+      }
+      return new Page(entries, bytes < PAGE_BYTES && entries.size() < PAGE_ENTRIES);
+    }
+  }
+
+  Watch watch(MapListener<K, V> listener) {
+    return kv.watchWithPrevious(range, new Decoder(listener));
+  }
+
+  private byte[] encodeKey(K key) {
+    byte[] suffix = keys.encode(requireNonNull(key, "key"));
+    byte[] name = Arrays.copyOf(prefix, prefix.length + suffix.length);
+    System.arraycopy(suffix, 0, name, prefix.length, suffix.length);
+    return name;
+  }
+
+  K decodeKey(byte[] name) {
+    byte[] suffix = Arrays.copyOfRange(name, prefix.length, name.length);
+    return keys.decode(suffix, new String(name, UTF_8));
+  }
+
+  V decodeValue(Entry entry) {
+    return values.decode(entry.value(), entry.keyAsString());
+  }
+
+  private @Nullable V decodeValue(byte[] name, GetResult result) {
+    return result.found() ? values.decode(result.value(), new String(name, UTF_8)) : null;
+  }
+
+  private final class Decoder implements WatchListener {
+    private final MapListener<K, V> listener;
+
+    Decoder(MapListener<K, V> listener) {
+      this.listener = listener;
+    }
+
+    @Override
+    public void state(List<Entry> entries) {
+      Map<K, V> decoded = new LinkedHashMap<>();
+      for (Entry entry : entries) {
+        try {
+          decoded.put(decodeKey(entry.key()), decodeValue(entry));
+        } catch (DecodingException e) {
+          listener.undecodable(e);
+        }
+      }
+      listener.state(decoded);
+    }
+
+    @Override
+    public void changed(List<Change> changes) {
+      changes.forEach(this::report);
+    }
+
+    private void report(Change change) {
+      K key;
+      V previous;
+      V current;
+      try {
+        key = decodeKey(change.key());
+        previous = decodeValue(change.key(), change.previous());
+        current = change.deleted() ? null : decodeValue(change.entry());
+      } catch (DecodingException e) {
+        listener.undecodable(e);
+        return;
+      }
+      listener.changed(key, previous, current);
+    }
+
+    @Override
+    public void ended(KvException reason) {
+      listener.ended(reason);
+    }
+  }
+}

@@ -1,0 +1,229 @@
+package io.ratiskv.client;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.AbstractCollection;
+import java.util.AbstractMap;
+import java.util.AbstractSet;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Objects;
+import java.util.Spliterator;
+import java.util.Spliterators;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The collection views of a {@link KvMap}. */
+final class MapViews {
+  /** Not {@code SIZED}: the size may change during a traversal. */
+  private static final int TRAITS =
+      Spliterator.CONCURRENT | Spliterator.NONNULL | Spliterator.ORDERED;
+
+  private MapViews() {}
+
+  private abstract static class SetView<K, V, T> extends AbstractSet<T> {
+    final KvMap<K, V> map;
+    final MapStore<K, V> store;
+
+    SetView(KvMap<K, V> map, MapStore<K, V> store) {
+      this.map = map;
+      this.store = store;
+    }
+
+    @Override
+    public int size() {
+      return map.size();
+    }
+
+    @Override
+    public boolean isEmpty() {
+      return map.isEmpty();
+    }
+
+    @Override
+    public void clear() {
+      map.clear();
+    }
+
+    @Override
+    public Spliterator<T> spliterator() {
+      return Spliterators.spliteratorUnknownSize(iterator(), TRAITS | Spliterator.DISTINCT);
+    }
+  }
+
+  static final class Keys<K, V> extends SetView<K, V, K> {
+    Keys(KvMap<K, V> map, MapStore<K, V> store) {
+      super(map, store);
+    }
+
+    @Override
+    public Iterator<K> iterator() {
+      return new Pages<>(store, true, entry -> store.decodeKey(entry.key()));
+    }
+
+    @Override
+    public boolean contains(Object key) {
+      return map.containsKey(key);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // The codec rejects a key of another type.
+    public boolean remove(Object key) {
+      return map.delete((K) key);
+    }
+  }
+
+  static final class Entries<K, V> extends SetView<K, V, Map.Entry<K, V>> {
+    Entries(KvMap<K, V> map, MapStore<K, V> store) {
+      super(map, store);
+    }
+
+    @Override
+    public Iterator<Map.Entry<K, V>> iterator() {
+      return new Pages<>(
+          store,
+          false,
+          entry -> new WriteThrough<>(map, store.decodeKey(entry.key()), store.decodeValue(entry)));
+    }
+
+    @Override
+    public boolean contains(Object object) {
+      return object instanceof Map.Entry<?, ?> entry
+          && entry.getKey() != null
+          && entry.getValue() != null
+          && Objects.deepEquals(entry.getValue(), map.get(entry.getKey()));
+    }
+
+    @Override
+    public boolean remove(Object object) {
+      return object instanceof Map.Entry<?, ?> entry
+          && entry.getKey() != null
+          && map.remove(entry.getKey(), entry.getValue());
+    }
+
+    /** Keeps an entry whose value has changed since the filter saw it. */
+    @Override
+    public boolean removeIf(Predicate<? super Map.Entry<K, V>> filter) {
+      requireNonNull(filter, "filter");
+      boolean removed = false;
+      for (Map.Entry<K, V> entry : this) {
+        if (filter.test(entry)) {
+          Predicate<@Nullable V> still =
+              value ->
+                  value != null
+                      && (Objects.deepEquals(value, entry.getValue())
+                          || filter.test(Map.entry(entry.getKey(), value)));
+          removed |= store.update(entry.getKey(), still, old -> null, Expiry.never()).matched();
+        }
+      }
+      return removed;
+    }
+  }
+
+  static final class Values<K, V> extends AbstractCollection<V> {
+    private final KvMap<K, V> map;
+    private final MapStore<K, V> store;
+
+    Values(KvMap<K, V> map, MapStore<K, V> store) {
+      this.map = map;
+      this.store = store;
+    }
+
+    @Override
+    public Iterator<V> iterator() {
+      return new Pages<>(store, false, store::decodeValue);
+    }
+
+    @Override
+    public int size() {
+      return map.size();
+    }
+
+    @Override
+    public boolean isEmpty() {
+      return map.isEmpty();
+    }
+
+    @Override
+    public void clear() {
+      map.clear();
+    }
+
+    @Override
+    public boolean removeIf(Predicate<? super V> filter) {
+      requireNonNull(filter, "filter");
+      return map.entrySet().removeIf(entry -> filter.test(entry.getValue()));
+    }
+
+    @Override
+    public Spliterator<V> spliterator() {
+      return Spliterators.spliteratorUnknownSize(iterator(), TRAITS);
+    }
+  }
+
+  @SuppressWarnings("serial") // Serializable only by inheritance.
+  private static final class WriteThrough<K, V> extends AbstractMap.SimpleEntry<K, V> {
+    private final KvMap<K, V> map;
+
+    WriteThrough(KvMap<K, V> map, K key, V value) {
+      super(key, value);
+      this.map = map;
+    }
+
+    @Override
+    public V setValue(V value) {
+      map.set(getKey(), value);
+      return super.setValue(value);
+    }
+  }
+
+  /** Iterates page by page. Not thread-safe. */
+  private static final class Pages<K, T> implements Iterator<T> {
+    private final MapStore<K, ?> store;
+    private final boolean keysOnly;
+    private final Function<Entry, T> decoder;
+    private Iterator<Entry> page = Collections.emptyIterator();
+    private boolean isLastPage;
+    private byte[] lastKey = new byte[0];
+    private boolean canRemove;
+
+    Pages(MapStore<K, ?> store, boolean keysOnly, Function<Entry, T> decoder) {
+      this.store = store;
+      this.keysOnly = keysOnly;
+      this.decoder = decoder;
+    }
+
+    @Override
+    public boolean hasNext() {
+      if (!page.hasNext() && !isLastPage) {
+        MapStore.Page next = store.page(lastKey, keysOnly);
+        page = next.entries().iterator();
+        isLastPage = next.isLast();
+      }
+      return page.hasNext();
+    }
+
+    @Override
+    public T next() {
+      if (!hasNext()) {
+        throw new NoSuchElementException();
+      }
+      Entry entry = page.next();
+      lastKey = entry.key();
+      canRemove = true;
+      return decoder.apply(entry);
+    }
+
+    @Override
+    public void remove() {
+      if (!canRemove) {
+        throw new IllegalStateException("remove() must follow a call of next()");
+      }
+      boolean unused = store.delete(store.decodeKey(lastKey));
+      canRemove = false;
+    }
+  }
+}
