@@ -4,31 +4,16 @@ import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.raft.RaftPorts;
 import io.ratiskv.service.storage.NewCluster;
-import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.impl.MiniRaftCluster;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerCallExecutorSupplier;
-import org.jspecify.annotations.Nullable;
 
 /** Ratis's MiniRaftCluster, with the ports that our servers have for each other. */
 final class MiniRaft extends MiniRaftCluster.RpcBase {
   private static final String[] NO_LISTENERS = {};
-
-  /** {@link Links} holds back a message in the thread that handles it: never an event loop. */
-  private static final ServerCallExecutorSupplier THREADS =
-      new ServerCallExecutorSupplier() {
-        @Override
-        public <Q, A> @Nullable Executor getExecutor(ServerCall<Q, A> call, Metadata headers) {
-          return null;
-        }
-      };
 
   private MiniRaft(String[] ids, RaftProperties properties) {
     super(ids, NO_LISTENERS, properties, null);
@@ -56,10 +41,7 @@ final class MiniRaft extends MiniRaftCluster.RpcBase {
     // Links cuts the servers off from each other inside of Ratis.
     Member.Endpoint own = new Member.Endpoint("127.0.0.1", getPort(id, group));
     RaftPorts ports = new RaftPorts(own, null, other -> true, null, null);
-    Parameters parameters = ports.configure(properties);
-    GrpcConfigKeys.Server.setServicesCustomizer(
-        parameters, (builder, types) -> ports.customize(builder, types).callExecutor(THREADS));
-    return parameters;
+    return ports.configure(properties);
   }
 
   /** Only Ratis's own tests use this. */

@@ -103,9 +103,13 @@ public final class KvServer implements AutoCloseable {
    * @throws IOException if a port is taken, or a certificate can't be used
    */
   public static void check(ServerConfig config) throws IOException {
-    Member self = config.self();
     Stream<Member.Endpoint> ports =
-        Stream.of(self.client(), config.http(), config.redis(), self.raft(), config.ratisAdmin());
+        Stream.of(
+            config.clientListener(),
+            config.http(),
+            config.redis(),
+            config.peerListener(),
+            config.ratisAdmin());
     for (Member.Endpoint port : ports.filter(Objects::nonNull).toList()) {
       checkFree(port);
     }
@@ -186,7 +190,7 @@ public final class KvServer implements AutoCloseable {
           new KvService(
               raft.raft(),
               FirstStart.state(folder.incarnation(), config.featureLevel()),
-              config.self().client().address(),
+              config.clientListener().address(),
               config.limits(),
               around.security(),
               raft::hears,

@@ -25,6 +25,7 @@ import io.ratiskv.service.monitor.RecentLoad;
 import io.ratiskv.service.monitor.ServerGauges;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.raft.LeadershipTransfer;
+import io.ratiskv.service.raft.RaftHealth;
 import io.ratiskv.service.raft.RatisRaft;
 import io.ratiskv.service.raft.SilentPeers;
 import io.ratiskv.service.raft.Snapshots;
@@ -113,6 +114,9 @@ public final class KvService implements AutoCloseable {
     Credentials asking = security == null ? null : security.asking();
     PrometheusRegistry metrics = Metrics.registry();
 
+    leadershipTransfer = new LeadershipTransfer(raft);
+    RaftHealth health = new RaftHealth(raft, leadershipTransfer);
+
     // Writes and reads
     readIndex = new ReadIndex(raft, asking, reachable);
     committer = new Committer(limits, raft, readIndex, metrics, System::nanoTime);
@@ -131,14 +135,16 @@ public final class KvService implements AutoCloseable {
     SilentPeers silent = new SilentPeers(raft);
     RecentLoad recent =
         new RecentLoad(() -> raft.state().operations().all(), requests::writes, System::nanoTime);
-    status = new StatusReport(identity, metrics, raft, committer, requests, disk, recent, silent);
+    status =
+        new StatusReport(
+            identity, metrics, raft, committer, requests, disk, recent, silent, health);
     metrics.register(new ServerGauges(status, limits, sessions, scans, watches, security));
     metrics.register(RatisRegistries.of(raft.nameInGroup()));
 
     // Administration
     Snapshots snapshots = new Snapshots(raft);
     ReplicatedParameters parameters = new ReplicatedParameters(committer);
-    leadershipTransfer = new LeadershipTransfer(raft);
+
     AdminHandler admin =
         new AdminHandler(
             status,
@@ -157,6 +163,7 @@ public final class KvService implements AutoCloseable {
 
     checks =
         List.of(
+            health::check,
             sessions::check,
             snapshots::check,
             new StalledCommit(raft, committer)::check,
@@ -222,7 +229,10 @@ public final class KvService implements AutoCloseable {
     } else {
       fatal.halt(
           Fatal.Reason.DIVISION_CLOSED,
-          "Ratis shut down this server's Raft group; see the preceding log entries for the cause",
+          "Ratis has shut down ("
+              + cause.getMessage()
+              + "), for example after a process pause of"
+              + " over a minute. The logger org.apache.ratis reports the cause",
           cause);
     }
   }

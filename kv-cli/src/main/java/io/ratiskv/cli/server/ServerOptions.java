@@ -3,6 +3,7 @@ package io.ratiskv.cli.server;
 import io.ratiskv.cli.config.FileOption;
 import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.console.CommandException;
+import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.SizeConverter;
 import io.ratiskv.service.config.Member;
@@ -10,6 +11,7 @@ import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -91,6 +93,33 @@ public final class ServerOptions {
               + " servers. Default: derived from the heap size (-Xmx).")
   @Nullable Long maxData;
 
+  @Option(
+      names = "--election-timeout",
+      paramLabel = "DURATION",
+      defaultValue = "1s",
+      converter = DurationConverter.class,
+      description =
+          "How long a follower waits for the leader before it starts an election, from 200ms"
+              + " to 30s. A longer timeout tolerates longer pauses, but delays failover after a"
+              + " machine or network failure. Default: ${DEFAULT-VALUE}.")
+  Duration electionTimeout = ServerConfig.DEFAULT_ELECTION_TIMEOUT;
+
+  @Option(
+      names = "--listen-client",
+      paramLabel = "HOST:PORT",
+      description =
+          "Bind the client port to this address, for example behind NAT or in a container."
+              + " Default: this server's client address in --servers.")
+  @Nullable String listenClient;
+
+  @Option(
+      names = "--listen-peer",
+      paramLabel = "HOST:PORT",
+      description =
+          "Bind the peer port to this address. Default: this server's peer address in"
+              + " --servers.")
+  @Nullable String listenPeer;
+
   @Mixin FileOption file = new FileOption();
 
   @Mixin SecurityOptions security = new SecurityOptions();
@@ -102,6 +131,14 @@ public final class ServerOptions {
           "Serve HTTP at this address: /metrics, /livez, /readyz, /status, the status page at /,"
               + " and the HTTP API under /kv/. Uses HTTPS if clients use TLS. Default: off.")
   @Nullable String http;
+
+  @Option(
+      names = "--http-hosts",
+      paramLabel = "NAME,...",
+      description =
+          "Host names under which the HTTP port serves data without TLS, for example behind a"
+              + " proxy. IP addresses and names without a dot are always accepted.")
+  String httpHosts = "";
 
   @Option(
       names = "--ratis-admin",
@@ -158,6 +195,11 @@ public final class ServerOptions {
           .security(security.config())
           .ratisAdmin(endpoint(ratisAdmin))
           .redis(endpoint(redis))
+          .electionTimeout(electionTimeout)
+          .listenClient(endpoint(listenClient))
+          .listenPeer(endpoint(listenPeer))
+          .httpHosts(
+              Stream.of(httpHosts.split("[,;\\s]+", -1)).filter(name -> !name.isEmpty()).toList())
           .build();
     } catch (IllegalArgumentException e) {
       throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()), e);
@@ -182,7 +224,15 @@ public final class ServerOptions {
     add(words, "--snapshot-log-bytes", snapshots.logBytes(), SnapshotPolicy.DEFAULT.logBytes());
     add(words, "--snapshot-entries", snapshots.logEntries(), SnapshotPolicy.DEFAULT.logEntries());
     add(words, "--max-data", config.limits().dataBytes(), ServiceLimits.DEFAULT.dataBytes());
+    add(
+        words,
+        "--election-timeout",
+        config.electionTimeout().toMillis() + "ms",
+        ServerConfig.DEFAULT_ELECTION_TIMEOUT.toMillis() + "ms");
+    add(words, "--listen-client", config.listenClient(), "");
+    add(words, "--listen-peer", config.listenPeer(), "");
     add(words, "--http", config.http(), "");
+    add(words, "--http-hosts", String.join(",", config.httpHosts()), "");
     add(words, "--ratis-admin", config.ratisAdmin(), "");
     add(words, "--redis", config.redis(), "");
     return words;

@@ -259,7 +259,7 @@ public final class FirstStart {
             out.onCompleted();
           }
         };
-    InetSocketAddress address = config.self().client().address();
+    InetSocketAddress address = config.clientListener().address();
     ServerInterceptor onlyBootstrap = new OnlyBootstrap();
     Server server =
         ClientPort.open(address, security)

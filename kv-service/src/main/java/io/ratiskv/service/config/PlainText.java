@@ -41,10 +41,10 @@ public final class PlainText {
               + " with a certificate that has the required permissions");
     }
     List<Member.Endpoint> clients =
-        onNetwork(config.self().client(), config.redis(), config.http());
+        onNetwork(config.clientListener(), config.redis(), config.http());
     List<Member.Endpoint> open = new ArrayList<>(security.clients() == null ? clients : List.of());
     if (security.peers() == null) {
-      open.addAll(onNetwork(config.self().raft()));
+      open.addAll(onNetwork(config.peerListener()));
     }
     if (!open.isEmpty()) {
       refuseOrWarn(

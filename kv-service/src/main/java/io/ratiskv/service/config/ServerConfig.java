@@ -4,6 +4,7 @@ import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -25,6 +26,11 @@ import org.jspecify.annotations.Nullable;
  * @param redis the port for clients of Redis, which the process opens beside the server; null: none
  * @param featureLevel the highest that the server knows. Tests set a lower one, so that it behaves
  *     like an older version
+ * @param electionTimeout how long a follower waits for the leader before it starts an election,
+ *     from 200 ms to 30 s. The other timeouts derive from it
+ * @param listenClient where the client port listens; null: at this member's advertised address
+ * @param listenPeer where the peer port listens; null: at this member's advertised address
+ * @param httpHosts further host names under which the HTTP port accepts requests without TLS
  */
 public record ServerConfig(
     String cluster,
@@ -39,7 +45,19 @@ public record ServerConfig(
     SecurityConfig security,
     Member.@Nullable Endpoint ratisAdmin,
     Member.@Nullable Endpoint redis,
-    int featureLevel) {
+    int featureLevel,
+    Duration electionTimeout,
+    Member.@Nullable Endpoint listenClient,
+    Member.@Nullable Endpoint listenPeer,
+    List<String> httpHosts) {
+  /** Survives a pause of the leader of up to 0.9 s. */
+  public static final Duration DEFAULT_ELECTION_TIMEOUT = Duration.ofSeconds(1);
+
+  private static final Duration MIN_ELECTION_TIMEOUT = Duration.ofMillis(200);
+
+  /** Ratis shuts down after a pause of a minute, so a longer timeout would gain little. */
+  private static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(30);
+
   private static final long MIN_SEGMENT_BYTES = 64L << 10;
   private static final long MAX_SEGMENT_BYTES = 32L << 20;
 
@@ -52,6 +70,11 @@ public record ServerConfig(
 
   public ServerConfig {
     members = List.copyOf(members);
+    httpHosts = List.copyOf(httpHosts);
+    check(
+        electionTimeout.compareTo(MIN_ELECTION_TIMEOUT) >= 0
+            && electionTimeout.compareTo(MAX_ELECTION_TIMEOUT) <= 0,
+        "election-timeout must be from 200ms to 30s, got " + electionTimeout.toMillis() + "ms");
     check(
         featureLevel >= FeatureLevel.BASIC && featureLevel <= FeatureLevel.NEWEST,
         "feature level must be between 1 and " + FeatureLevel.NEWEST + ", got " + featureLevel);
@@ -76,6 +99,71 @@ public record ServerConfig(
     check(ids.contains(id), "server ID " + id + " is not one of " + ids);
   }
 
+  /** The constructor of release 0.2.0. Prefer {@link #builder}. */
+  public ServerConfig(
+      String cluster,
+      String id,
+      List<Member> members,
+      boolean joins,
+      boolean autoRejoin,
+      Path data,
+      SnapshotPolicy snapshots,
+      ServiceLimits limits,
+      Member.@Nullable Endpoint http,
+      SecurityConfig security,
+      Member.@Nullable Endpoint ratisAdmin,
+      Member.@Nullable Endpoint redis,
+      int featureLevel) {
+    this(
+        cluster,
+        id,
+        members,
+        joins,
+        autoRejoin,
+        data,
+        snapshots,
+        limits,
+        http,
+        security,
+        ratisAdmin,
+        redis,
+        featureLevel,
+        DEFAULT_ELECTION_TIMEOUT,
+        null,
+        null,
+        List.of());
+  }
+
+  /** The constructor of release 0.1.0. Prefer {@link #builder}. */
+  public ServerConfig(
+      String cluster,
+      String id,
+      List<Member> members,
+      boolean joins,
+      Path data,
+      SnapshotPolicy snapshots,
+      ServiceLimits limits,
+      Member.@Nullable Endpoint http,
+      SecurityConfig security,
+      Member.@Nullable Endpoint ratisAdmin,
+      Member.@Nullable Endpoint redis,
+      int featureLevel) {
+    this(
+        cluster,
+        id,
+        members,
+        joins,
+        false,
+        data,
+        snapshots,
+        limits,
+        http,
+        security,
+        ratisAdmin,
+        redis,
+        featureLevel);
+  }
+
   private static void check(boolean isRight, String otherwise) {
     if (!isRight) {
       throw new IllegalArgumentException(otherwise);
@@ -94,6 +182,16 @@ public record ServerConfig(
   /** This server. */
   public Member self() {
     return members.stream().filter(member -> member.id().equals(id)).findAny().orElseThrow();
+  }
+
+  /** Returns the address that the client port binds to. */
+  public Member.Endpoint clientListener() {
+    return listenClient == null ? self().client() : listenClient;
+  }
+
+  /** Returns the address that the peer port binds to. */
+  public Member.Endpoint peerListener() {
+    return listenPeer == null ? self().raft() : listenPeer;
   }
 
   /** The same server under another id, with everything else as it is. */
@@ -116,7 +214,11 @@ public record ServerConfig(
         security,
         ratisAdmin,
         redis,
-        featureLevel);
+        featureLevel,
+        electionTimeout,
+        listenClient,
+        listenPeer,
+        httpHosts);
   }
 
   /** A quarter of the log between two snapshots, because the log is purged by whole segments. */
@@ -142,6 +244,10 @@ public record ServerConfig(
     private Member.@Nullable Endpoint ratisAdmin;
     private Member.@Nullable Endpoint redis;
     private int featureLevel = FEATURE_LEVEL;
+    private Duration electionTimeout = DEFAULT_ELECTION_TIMEOUT;
+    private Member.@Nullable Endpoint listenClient;
+    private Member.@Nullable Endpoint listenPeer;
+    private List<String> httpHosts = List.of();
 
     private Builder(String cluster, String id, List<Member> members, Path data) {
       this.cluster = cluster;
@@ -190,6 +296,26 @@ public record ServerConfig(
       return this;
     }
 
+    public Builder electionTimeout(Duration value) {
+      electionTimeout = value;
+      return this;
+    }
+
+    public Builder listenClient(Member.@Nullable Endpoint value) {
+      listenClient = value;
+      return this;
+    }
+
+    public Builder listenPeer(Member.@Nullable Endpoint value) {
+      listenPeer = value;
+      return this;
+    }
+
+    public Builder httpHosts(List<String> value) {
+      httpHosts = value;
+      return this;
+    }
+
     public Builder featureLevel(int value) {
       featureLevel = value;
       return this;
@@ -218,7 +344,11 @@ public record ServerConfig(
           security,
           ratisAdmin,
           redis,
-          featureLevel);
+          featureLevel,
+          electionTimeout,
+          listenClient,
+          listenPeer,
+          httpHosts);
     }
   }
 }

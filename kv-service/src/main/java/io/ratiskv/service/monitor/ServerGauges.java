@@ -18,6 +18,7 @@ import io.ratiskv.service.client.Scans;
 import io.ratiskv.service.client.Watches;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.raft.RaftHealth;
 import io.ratiskv.service.raft.RaftStatus;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
@@ -74,6 +75,7 @@ public record ServerGauges(
   }
 
   private void raft(Values out, RaftStatus raft) {
+    RaftHealth.Progress progress = server.health().progress();
     Map<Labels, Number> roles = new LinkedHashMap<>();
     for (ServerStatus.Role role : ROLES) {
       roles.put(Labels.of("role", label(role)), role == raft.role() ? 1 : 0);
@@ -83,7 +85,15 @@ public record ServerGauges(
     out.add(
         "ratiskv_ready",
         "1 if /readyz answers 200.",
-        StatusReport.Readiness.of(raft, "").isReady() ? 1 : 0);
+        StatusReport.Readiness.of(raft, progress, "").isReady() ? 1 : 0);
+    out.add(
+        "ratiskv_apply_delay_seconds",
+        "How long a log entry that this server knows of has been waiting to be applied here.",
+        progress.delay().toMillis() / 1e3);
+    out.add(
+        "ratiskv_quorum_round_trip_seconds",
+        "The network round-trip time from the leader to a quorum; 0 on other servers.",
+        server.health().roundTripNanos() / 1e9);
     out.add(
         "ratiskv_member",
         "1 if the server counts in elections; 0 while it is being added.",

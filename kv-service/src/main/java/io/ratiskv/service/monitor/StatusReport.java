@@ -6,6 +6,7 @@ import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.service.client.RequestMetrics;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.config.ServerIdentity;
+import io.ratiskv.service.raft.RaftHealth;
 import io.ratiskv.service.raft.RaftStatus;
 import io.ratiskv.service.raft.RatisRaft;
 import io.ratiskv.service.raft.SilentPeers;
@@ -24,12 +25,13 @@ public record StatusReport(
     RequestMetrics requests,
     DiskUse disk,
     RecentLoad recent,
-    SilentPeers silent) {
+    SilentPeers silent,
+    RaftHealth health) {
   public ServerStatus now() {
     RaftStatus standing = raft.status();
     KvState state = raft.state();
     KvState.DigestAt digest = state.digest();
-    Readiness readiness = Readiness.of(standing, silent.list());
+    Readiness readiness = Readiness.of(standing, health.progress(), silent.list());
     ServerStatus.Builder status =
         ServerStatus.newBuilder()
             .setCluster(identity.cluster())
@@ -73,8 +75,8 @@ public record StatusReport(
   }
 
   /**
-   * A server is ready if it leads and takes writes, or follows a leader closely. Then the next
-   * server may be stopped.
+   * A server is ready if it is the leader and commits entries, or a follower that keeps up. Then
+   * the next server may be stopped.
    *
    * @param words the reason, in a line for a person
    */
@@ -87,11 +89,15 @@ public record StatusReport(
      *
      * @param silent the servers that don't answer while there is no leader; empty if all do
      */
-    static Readiness of(RaftStatus raft, String silent) {
+    static Readiness of(RaftStatus raft, RaftHealth.Progress progress, String silent) {
       if (!raft.end().isEmpty()) {
         return new Readiness(false, "Raft is " + raft.end());
       }
+      String stalled = "a log entry has been waiting for " + progress.delay().toSeconds() + " s";
       if (raft.role() == ServerStatus.Role.LEADER) {
+        if (progress.isStalled()) {
+          return new Readiness(false, "leads, but commits are stalled: " + stalled);
+        }
         return raft.leads()
             ? new Readiness(true, "leads")
             : new Readiness(false, "leads, but does not take writes yet");
@@ -105,6 +111,12 @@ public record StatusReport(
       if (!raft.votes()) {
         return new Readiness(
             false, follows + ", but doesn't vote: it is being added, or was removed");
+      }
+      if (!progress.hasCaughtUp()) {
+        return new Readiness(false, follows + ", but has not caught up with its log yet");
+      }
+      if (progress.isStalled()) {
+        return new Readiness(false, follows + ", but replication is stalled: " + stalled);
       }
       return raft.lag() > MAX_LAG_ENTRIES
           ? new Readiness(false, follows + ", and is " + raft.lag() + " log entries behind")

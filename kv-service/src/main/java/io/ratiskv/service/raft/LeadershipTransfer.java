@@ -33,7 +33,7 @@ public final class LeadershipTransfer {
   /** An election takes a hundredth of this if the servers are connected. */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** A follower that answered within this time can lead; an idle one answers every 250 ms. */
+  /** A follower that answered within this time can lead; heartbeats are at most 250 ms apart. */
   private static final Duration PRESENT = Duration.ofSeconds(1);
 
   private final ClientId clientId = ClientId.randomId();
@@ -81,17 +81,25 @@ public final class LeadershipTransfer {
     if (!raft.isHere()) {
       return Optional.empty();
     }
-    Set<String> present = raft.present(PRESENT);
-    Optional<RaftPeerId> next =
-        division.getCommitInfos().stream()
-            .sorted(Comparator.comparing(CommitInfoProto::getCommitIndex).reversed())
-            .map(info -> RaftPeerId.valueOf(info.getServer().getId()))
-            .filter(id -> !id.equals(division.getId()) && present.contains(id.toString()))
-            .filter(id -> division.getRaftConf().getPeer(id) != null)
-            .findFirst();
+    Optional<RaftPeerId> next = bestFollower();
     return next.isPresent() && transfer(next.get()).join()
         ? next.map(RaftPeerId::toString)
         : Optional.empty();
+  }
+
+  /** Starts a transfer to the most advanced follower, without waiting for the result. */
+  void toBestFollower() {
+    var unused = bestFollower().map(this::transfer);
+  }
+
+  private Optional<RaftPeerId> bestFollower() {
+    Set<String> present = raft.present(PRESENT);
+    return division.getCommitInfos().stream()
+        .sorted(Comparator.comparing(CommitInfoProto::getCommitIndex).reversed())
+        .map(info -> RaftPeerId.valueOf(info.getServer().getId()))
+        .filter(id -> !id.equals(division.getId()) && present.contains(id.toString()))
+        .filter(id -> division.getRaftConf().getPeer(id) != null)
+        .findFirst();
   }
 
   /** Completes with whether the transfer succeeded, after four seconds at most. */

@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.NoSuchElementException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -62,6 +63,7 @@ final class PeerInterceptor implements ServerInterceptor {
   private final Predicate<String> hears;
   private final FastFailover failover;
   private final UnknownCandidates candidates = new UnknownCandidates();
+  private final AtomicLong leaderProgress;
 
   /** The streams on which entries arrive. */
   private final Set<PeerCall<?, ?>> appending = ConcurrentHashMap.newKeySet();
@@ -70,8 +72,10 @@ final class PeerInterceptor implements ServerInterceptor {
    * Creates the interceptor of one server.
    *
    * @param hears as for {@link RaftPorts}
+   * @param leaderProgress raised to the highest log index that a leader reports as committed
    */
-  PeerInterceptor(RaftServer server, Predicate<String> hears) {
+  PeerInterceptor(RaftServer server, Predicate<String> hears, AtomicLong leaderProgress) {
+    this.leaderProgress = leaderProgress;
     this.server = server;
     this.hears = hears;
     this.failover = new FastFailover(hears);
@@ -158,6 +162,9 @@ final class PeerInterceptor implements ServerInterceptor {
         close(Status.UNAVAILABLE.withDescription("cut off"), new Metadata());
       } else if (!closed && message instanceof AppendEntriesRequestProto append) {
         led = led == null ? division(request.getRaftGroupId()) : led;
+        if (led != null) {
+          leaderProgress.accumulateAndGet(append.getLeaderCommit(), Math::max);
+        }
         if (append.getEntriesCount() > 0) {
           appending.add(this);
           awaitsAnswer(request.getCallId());
@@ -165,6 +172,10 @@ final class PeerInterceptor implements ServerInterceptor {
       } else if (message instanceof InstallSnapshotRequestProto install) {
         installs = install.getSnapshotChunk().getDone();
         transfer = transfer == null ? transferDirectory(install) : transfer;
+        if (division(request.getRaftGroupId()) != null) {
+          leaderProgress.accumulateAndGet(
+              install.getSnapshotChunk().getTermIndex().getIndex(), Math::max);
+        }
       }
       return !closed;
     }

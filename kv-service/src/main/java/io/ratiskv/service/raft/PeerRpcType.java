@@ -1,23 +1,27 @@
 package io.ratiskv.service.raft;
 
+import java.io.IOException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.util.AwaitForSignal;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis's gRPC, but a leader's log appender wakes up only if there is something to send. In Ratis
- * 3.3.0 it also wakes up for each acknowledgement and each commit: four times instead of once for a
- * single write.
+ * Ratis's gRPC transport with a customized log appender, which sends heartbeats more often, bounds
+ * the bytes in flight, and wakes up only if there is something to send.
  */
 public final class PeerRpcType implements RpcType {
   /** Ratis creates one object for each server, by this name. */
@@ -28,26 +32,94 @@ public final class PeerRpcType implements RpcType {
 
   @Override
   public RpcFactory newFactory(Parameters parameters) {
-    return new GrpcFactory(parameters) {
-      @Override
-      public GrpcServices newRaftServerRpc(RaftServer server) {
-        RaftPorts.of(parameters).open(server);
-        return super.newRaftServerRpc(server);
-      }
+    return new Factory(parameters);
+  }
 
-      @Override
-      public LogAppender newLogAppender(
-          RaftServer.Division division, LeaderState state, FollowerInfo follower) {
-        return new Appender(division, state, follower);
-      }
-    };
+  /** Returns the ports that a server was configured with. */
+  static RaftPorts ports(RaftServer server) {
+    return ((Factory) server.getFactory()).ports;
+  }
+
+  private static final class Factory extends GrpcFactory {
+    private final RaftPorts ports;
+
+    Factory(Parameters parameters) {
+      super(parameters);
+      this.ports = RaftPorts.of(parameters);
+    }
+
+    @Override
+    public GrpcServices newRaftServerRpc(RaftServer server) {
+      ports.open(server);
+      return super.newRaftServerRpc(server);
+    }
+
+    @Override
+    public LogAppender newLogAppender(
+        RaftServer.Division division, LeaderState state, FollowerInfo follower) {
+      return new Appender(division, state, follower, ports.links.to(follower.getId()));
+    }
   }
 
   private static final class Appender extends GrpcLogAppender {
     private final AwaitForSignal signal = new KeptSignal(this);
+    private final PeerLink link;
+    private final long heartbeatMillis;
 
-    Appender(RaftServer.Division division, LeaderState state, FollowerInfo follower) {
+    Appender(
+        RaftServer.Division division, LeaderState state, FollowerInfo follower, PeerLink link) {
       super(division, state, follower);
+      this.link = link;
+      this.heartbeatMillis = Timeouts.of(division).heartbeat().toMillis();
+    }
+
+    @Override
+    public void run() throws IOException {
+      Context linked = Context.current().withValue(ReplicationCalls.LINK, link);
+      Context previous = linked.attach();
+      try {
+        super.run();
+      } finally {
+        linked.detach(previous);
+        link.replicationStopped();
+      }
+    }
+
+    /** Ratis's own interval is half the election timeout, which leaves no margin for a pause. */
+    @Override
+    public long getHeartbeatWaitTimeMs() {
+      long sinceResponse = getFollower().getLastRpcResponseTime().elapsedTimeMs();
+      long sinceHeartbeat = getFollower().getLastHeartbeatSendTime().elapsedTimeMs();
+      return Math.min(
+          super.getHeartbeatWaitTimeMs(),
+          heartbeatMillis - Math.min(sinceResponse, sinceHeartbeat));
+    }
+
+    /**
+     * Ratis forgets a request after its timeout, even if it is still in transit on a slow link. The
+     * next heartbeat would overtake it, find the follower's log too short, and have everything sent
+     * again.
+     */
+    @Override
+    public boolean hasPendingDataRequests() {
+      return link.unacknowledgedBytes() > 0;
+    }
+
+    @Override
+    public boolean hasAppendEntries() {
+      return super.hasAppendEntries() && !isWindowFull();
+    }
+
+    @Override
+    public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long id, boolean heartbeat)
+        throws RaftLogIOException {
+      return !heartbeat && isWindowFull() && getHeartbeatWaitTimeMs() > 0
+          ? null
+          : super.newAppendEntriesRequest(id, heartbeat);
+    }
+
+    private boolean isWindowFull() {
+      return link.unacknowledgedBytes() >= RaftSettings.WINDOW_BYTES;
     }
 
     @Override
@@ -55,6 +127,7 @@ public final class PeerRpcType implements RpcType {
       return signal;
     }
 
+    /** Ratis 3.3.0 wakes up for each acknowledgement and commit: four times for a single write. */
     @Override
     public void notifyLogAppender() {
       if (shouldSendAppendEntries()) {

@@ -7,6 +7,7 @@ import io.ratiskv.service.config.Member;
 import io.ratiskv.service.security.Credentials;
 import java.util.EnumSet;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
@@ -26,6 +27,8 @@ public final class RaftPorts implements GrpcServices.Customizer {
   private static final String NAME = RaftPorts.class.getName();
 
   private static final long HANDSHAKE_SECONDS = 5;
+  private static final long KEEP_ALIVE_SECONDS = 10;
+  private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 20;
 
   /**
    * After each error Ratis 3.3.0 leaves a call open that it doesn't use any more ({@code
@@ -37,8 +40,13 @@ public final class RaftPorts implements GrpcServices.Customizer {
   private static final long LAST_CALLS_SECONDS = 1;
 
   static {
-    ServerNames.findThoseOfRatis(new DirectEntries.Answers());
+    ServerNames.findThoseOfRatis(new ReplicationCalls());
   }
+
+  final PeerLinks links = new PeerLinks();
+
+  /** The highest log index that a leader has reported as committed; -1 before its first message. */
+  final AtomicLong leaderProgress = new AtomicLong(-1);
 
   private final Member.Endpoint own;
   private final @Nullable Credentials credentials;
@@ -114,12 +122,15 @@ public final class RaftPorts implements GrpcServices.Customizer {
     }
     builder
         .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+        // Closes what a vanished peer has left open. gRPC clients accept any number of pings.
+        .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .maxConnectionAge(CONNECTION_DAYS, TimeUnit.DAYS)
         .maxConnectionAgeGrace(LAST_CALLS_SECONDS, TimeUnit.SECONDS);
     return isForServers
         ? builder
-            .callExecutor(new DirectEntries.Requests(raft))
-            .intercept(new PeerInterceptor(raft, hears))
+            .intercept(new PeerInterceptor(raft, hears, leaderProgress))
+            .intercept(new PeerPing(raft))
         : builder.intercept(new AdminInterceptor(requireNonNull(admin), shown != null, raft));
   }
 }

@@ -1,6 +1,7 @@
 package io.ratiskv.service.raft;
 
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.service.config.ServerConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -17,12 +18,10 @@ import org.apache.ratis.util.TimeDuration;
  */
 public final class RaftSettings {
   /**
-   * A follower stands for election when it hasn't heard from the leader for a time between these
-   * two.
+   * The most unacknowledged bytes for one follower, plus one message. 16 MiB fill a link of 1
+   * Gbit/s at a round-trip time of 130 ms.
    */
-  private static final Duration ELECTION_MIN = Duration.ofMillis(500);
-
-  private static final Duration ELECTION_MAX = Duration.ofSeconds(1);
+  static final long WINDOW_BYTES = Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 32);
 
   /**
    * Ratis's limit for a log entry, including what Ratis adds: twice our largest entry. A larger
@@ -33,13 +32,13 @@ public final class RaftSettings {
   private RaftSettings() {}
 
   /**
-   * Applies all settings but {@link #storage}.
+   * Applies all settings but {@link #storage}, with the default election timeout.
    *
    * @param segmentBytes size of a log segment; at most the size of the log between two snapshots,
    *     because Ratis purges whole segments
    */
   public static void apply(RaftProperties properties, long segmentBytes) {
-    timing(properties);
+    electionTimeout(properties, ServerConfig.DEFAULT_ELECTION_TIMEOUT);
     log(properties, segmentBytes);
     snapshots(properties);
     bounds(properties);
@@ -50,23 +49,22 @@ public final class RaftSettings {
     RaftServerConfigKeys.setStorageDir(properties, List.of(folder.toFile()));
   }
 
-  private static void timing(RaftProperties properties) {
-    // With the default, 150 to 300 ms, each garbage collection would cause an election. With
-    // several seconds, each failure of a leader would be an outage.
-    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, time(ELECTION_MIN));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, time(ELECTION_MAX));
+  /** Sets the election timeout, and the timeouts that derive from it; see {@link Timeouts}. */
+  public static void electionTimeout(RaftProperties properties, Duration electionTimeout) {
+    Timeouts timeouts = new Timeouts(electionTimeout);
+    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, time(timeouts.election()));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, time(timeouts.maxElection()));
     // The first election can start sooner, because there is no leader to disturb.
-    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, time(Duration.ofMillis(100)));
-    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, time(Duration.ofMillis(300)));
-    // How long a leader that lost its majority doesn't stand for election again. The default, 10 s,
-    // is too long: once the network heals, it may be the only server that is up to date. A leader
-    // whose JVM was paused for longer than this steps down. So it has to be longer than an election
-    // timeout.
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
+        properties, time(electionTimeout.dividedBy(10)));
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+        properties, time(electionTimeout.dividedBy(3)));
+    RaftServerConfigKeys.Rpc.setRequestTimeout(properties, time(timeouts.request()));
+    // The default, 10 s, is too long: once the network heals, the former leader may be the only
+    // server that is up to date.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
-        properties, time(Duration.ofSeconds(2)));
-    // How long a server that is being added may be silent before it counts as absent. The default
-    // is three election timeouts, and the start of Java alone may take that long.
-    RaftServerConfigKeys.setStagingTimeout(properties, time(Duration.ofSeconds(10)));
+        properties, time(timeouts.stepDown()));
+    RaftServerConfigKeys.setStagingTimeout(properties, time(timeouts.staging()));
   }
 
   private static void log(RaftProperties properties, long segmentBytes) {
@@ -106,6 +104,9 @@ public final class RaftSettings {
   }
 
   private static void bounds(RaftProperties properties) {
+    // The defaults, 8 messages and 1 MiB, limit the throughput between distant servers.
+    GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, 64);
+    GrpcConfigKeys.setFlowControlWindow(properties, SizeInBytes.valueOf(WINDOW_BYTES));
     // More entries than we ever have in flight, so Ratis never refuses one. Its refusal would close
     // streams.
     RaftServerConfigKeys.Write.setElementLimit(properties, 64);

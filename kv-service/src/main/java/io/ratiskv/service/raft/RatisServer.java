@@ -66,10 +66,11 @@ public final class RatisServer implements Closeable {
     guard.reserve();
     RaftProperties properties = new RaftProperties();
     RaftSettings.apply(properties, config.segmentBytes());
+    RaftSettings.electionTimeout(properties, config.electionTimeout());
     RaftSettings.storage(properties, folder.raft());
     RaftPorts ports =
         new RaftPorts(
-            config.self().raft(),
+            config.peerListener(),
             security.peers(),
             this::hears,
             config.ratisAdmin(),

@@ -17,13 +17,6 @@ public final class StalledCommit {
   /** A commit takes some milliseconds, and as long as an fsync on a slow disk. */
   private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
-  /**
-   * Before the next empty entry for the same index. A leader that is cut off steps down after an
-   * election timeout without any event in its log ({@code LeaderStateImpl.EventProcessor}), so
-   * there has to be a longer pause.
-   */
-  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
-
   private final RaftServer.Division division;
   private final Committer committer;
 
@@ -47,7 +40,9 @@ public final class StalledCommit {
       committed = index;
       dueNanos = now + STALLED_NANOS;
     } else if (now - dueNanos > 0) {
-      dueNanos = now + PAUSE_NANOS;
+      // A partitioned leader steps down only after an election timeout without any event in its log
+      // (LeaderStateImpl.EventProcessor), so the next empty entry has to wait longer.
+      dueNanos = now + Timeouts.of(division).request().toNanos();
       var unused = committer.submitEmpty(FeatureLevel.BASIC);
     }
   }

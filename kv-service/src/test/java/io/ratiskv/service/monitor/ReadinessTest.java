@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.ServerStatus.Role;
 import io.ratiskv.service.monitor.StatusReport.Readiness;
+import io.ratiskv.service.raft.RaftHealth.Progress;
 import io.ratiskv.service.raft.RaftStatus;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ReadinessTest {
   private static final Leader N1 = Leader.newBuilder().setServer("n1").build();
+
+  private static final Progress CURRENT = new Progress(true, Duration.ZERO, false);
 
   @Test
   void aServerIsReadyIfItTakesWritesOrFollowsClosely() {
@@ -29,9 +33,26 @@ class ReadinessTest {
         .isEqualTo(new Readiness(false, "follows n1, and is 1001 log entries behind"));
   }
 
+  @Test
+  void aServerWithHeartbeatsButNoProgressIsNotReady() {
+    RaftStatus leader = new RaftStatus("", Role.LEADER, true, N1, true, 7, 42, 42, 0, -1);
+    RaftStatus follower = new RaftStatus("", Role.FOLLOWER, false, N1, true, 7, 42, 42, 0, -1);
+    Progress stalled = new Progress(true, Duration.ofSeconds(6), true);
+
+    assertThat(Readiness.of(leader, stalled, ""))
+        .isEqualTo(
+            new Readiness(
+                false, "leads, but commits are stalled: a log entry has been waiting for 6 s"));
+    assertThat(Readiness.of(follower, stalled, "").isReady()).isFalse();
+    assertThat(Readiness.of(follower, new Progress(false, Duration.ZERO, false), ""))
+        .isEqualTo(new Readiness(false, "follows n1, but has not caught up with its log yet"));
+  }
+
   private static Readiness of(
       Role role, boolean leads, @Nullable Leader leader, boolean votes, long lag) {
     return Readiness.of(
-        new RaftStatus("", role, leads, leader, votes, 7, 42, 42 - lag, lag, -1), "n2 (why)");
+        new RaftStatus("", role, leads, leader, votes, 7, 42, 42 - lag, lag, -1),
+        CURRENT,
+        "n2 (why)");
   }
 }
