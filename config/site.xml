@@ -15,6 +15,7 @@
       <item name="Overview" href="index.html"/>
       <item name="Quickstart" href="docs/quickstart.html"/>
       <item name="Java client" href="docs/client.html"/>
+      <item name="Typed values" href="docs/typed-values.html"/>
       <item name="API reference" href="apidocs/index.html"/>
       <item name="Embedded members" href="docs/embedded.html"/>
       <item name="Spring Boot" href="docs/spring.html"/>
