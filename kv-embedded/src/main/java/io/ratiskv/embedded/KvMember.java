@@ -4,8 +4,11 @@ import static java.util.Objects.requireNonNull;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import io.ratiskv.client.ClusterMembers;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
+import io.ratiskv.client.KvException;
 import io.ratiskv.client.Tls;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
@@ -25,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member of a cluster in the process of an application: a server with its data, and a client.
+ * A cluster member inside an application's process: a server with its data, and a client.
  *
  * <pre>{@code
  * String members = "n1=h1:7001,n2=h2:7001,n3=h3:7001";
@@ -34,43 +37,45 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>A new cluster starts once all its members run. Afterwards a majority is enough. A member that
- * stops because of a failure starts again by itself every few seconds, and tells the application.
+ * <p>A new cluster starts once all its members are running. After that, a majority is enough. A
+ * member with a new id and an empty data directory joins the running cluster automatically. A
+ * member that stops because of a failure notifies the application and restarts every few seconds.
  *
- * <p>It never ends the JVM, and none of its threads keeps the JVM alive. Thread-safe.
+ * <p>A member never exits the JVM, and none of its threads keeps the JVM alive. Thread-safe.
  */
 public final class KvMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KvMember.class);
 
   private final String id;
   private final KvClient client;
+  private final Membership membership;
   private final Supervisor supervisor;
 
-  private KvMember(String id, KvClient client, Supervisor supervisor) {
+  private KvMember(String id, KvClient client, Membership membership, Supervisor supervisor) {
     this.id = id;
     this.client = client;
+    this.membership = membership;
     this.supervisor = supervisor;
   }
 
   /**
-   * Begins the settings of a member.
+   * Creates a builder for a member.
    *
-   * @param id its name in the cluster, one of those in {@code members}; always the same
-   * @param members all members, the same text for each: {@code ID=HOST:PORT,ID=HOST:PORT,...}.
-   *     Members use a second port between each other, with the number {@code PORT + 100}. Another
-   *     one is named as in {@code ID=HOST:PORT/HOST:PORT}
-   * @param data the folder for its data, which only this member uses; created if it doesn't exist
-   * @throws IllegalArgumentException if {@code members} can't be read; names the wrong part
+   * @param id the member's name, one of those in {@code members}; it must never change
+   * @param members all members, as {@code ID=HOST:PORT,ID=HOST:PORT,...}. Each also listens on a
+   *     peer port, {@code PORT + 100} unless it is given as in {@code ID=HOST:PORT/HOST:PORT}
+   * @param data the data directory, for this member alone; created if it does not exist
+   * @throws IllegalArgumentException if {@code members} is malformed
    */
   public static Builder builder(String id, String members, Path data) {
     return new Builder(requireNonNull(id, "id"), parse(members), requireNonNull(data, "data"));
   }
 
   /**
-   * The addresses in such a list, for the client of an application that is no member: {@code
+   * Returns the client addresses in a member list, for an application that is not a member: {@code
    * KvClient.builder().endpoints(KvMember.endpoints(members))}.
    *
-   * @throws IllegalArgumentException if {@code members} can't be read; names the wrong part
+   * @throws IllegalArgumentException if {@code members} is malformed
    */
   public static List<String> endpoints(String members) {
     return endpoints(parse(members));
@@ -84,54 +89,102 @@ public final class KvMember implements AutoCloseable {
     return Arrays.stream(members.split(",", -1)).map(part -> Member.parse(part.strip())).toList();
   }
 
-  /** The member's id. */
+  /** Returns the member's id. */
   public String id() {
     return id;
   }
 
   /**
-   * A client of the cluster, which ends with this member. It can be used at once, and while the
-   * member itself doesn't run: its calls wait for a leader until their timeout.
+   * Returns a client of the cluster, which is closed with this member. It is usable immediately,
+   * and also while this member is stopped: calls wait for a leader until their timeout.
    */
   public KvClient client() {
     return client;
   }
 
-  /** Whether the member serves the cluster now. */
+  /**
+   * Returns whether the member is ready, by the rule of a server's {@code /readyz}: it is the
+   * leader, or a voting follower that has caught up. In a rolling restart, wait for this before you
+   * stop the next member. Does not block.
+   */
   public boolean isRunning() {
     return supervisor.isRunning();
   }
 
-  /** In a line, for people: that it runs, what it waits for, or why it doesn't run. */
+  /**
+   * Returns one line for an operator: {@code running}, or why the member is not ready. If
+   * configured members are missing from the cluster, the line names them.
+   */
   public String status() {
-    return supervisor.status();
+    String status = supervisor.status();
+    List<Member> actual =
+        supervisor.report().map(server -> server.raft().members()).orElse(List.of());
+    return status + membership.describeMissing(actual).map(text -> "; " + text).orElse("");
   }
 
   /**
-   * Waits until the member runs. Nobody has to: the client waits by itself, for as long as each
-   * call may take.
+   * Waits until the member is {@linkplain #isRunning ready}. Using the client does not require it.
    *
-   * @return false if it doesn't run in time, or has ended; {@link #status} says why
+   * @return false if it is not ready in time or has stopped permanently; see {@link #status}
    */
   public boolean awaitRunning(Duration timeout) throws InterruptedException {
     return supervisor.awaitRunning(timeout);
   }
 
   /**
-   * Closes the client, lets another member lead if this one does, and stops. The last member of an
-   * application waits some two seconds more, until gRPC has ended its threads. Afterwards nothing
-   * is left, and the class loader of the application may be closed.
+   * Returns the current members, as reported by the leader.
+   *
+   * @throws KvException if there is no leader for 30 seconds
+   */
+  public ClusterMembers members() throws InterruptedException {
+    return membership.list();
+  }
+
+  /**
+   * Permanently removes a member, which may be this one, and returns the remaining members. The
+   * removed member stops, and its id cannot be used again. The call can be repeated safely.
+   *
+   * @throws KvException if there is no such member, if the remaining running members would not be a
+   *     majority, or if there is no leader for 30 seconds
+   */
+  public ClusterMembers removeMember(String memberId) throws InterruptedException {
+    return membership.remove(requireNonNull(memberId, "memberId"));
+  }
+
+  /**
+   * Returns the server's metrics for the application's Prometheus registry: {@code
+   * registry.register(member.metrics())}. They have the names that the shipped alerts and dashboard
+   * use, and do not include JVM metrics. A stopped member reports only {@code ratiskv_ready 0}.
+   */
+  public MultiCollector metrics() {
+    return new MemberMetrics(supervisor);
+  }
+
+  /**
+   * Closes the client, transfers leadership if this member has it, and stops the server, even on an
+   * interrupted thread. The last member of an application waits about two more seconds for gRPC's
+   * threads to exit. After that, the application's class loader can be closed.
    */
   @Override
   public void close() {
-    client.close();
-    supervisor.close();
+    boolean interrupted = Thread.interrupted();
+    try {
+      client.close();
+    } finally {
+      supervisor.close();
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 
   /** The settings of a member. Not thread-safe. */
   public static final class Builder {
     /** The application needs most of the heap for itself. */
     private static final int SHARES_OF_HEAP = 4;
+
+    /** A server needs three times its data: for garbage collection and for snapshots. */
+    private static final int HEAP_PER_DATA = 3 * SHARES_OF_HEAP;
 
     private final String id;
     private final List<Member> members;
@@ -140,7 +193,8 @@ public final class KvMember implements AutoCloseable {
     private @Nullable Tls tls;
     private boolean plainText;
     private boolean autoRejoin = true;
-    private ServiceLimits limits = ServiceLimits.forEachOf(SHARES_OF_HEAP);
+    private Member.@Nullable Endpoint http;
+    private ServiceLimits limits = defaultLimits();
     private KvClientBuilder client = KvClient.builder();
     private Consumer<MemberFailure> listener = failure -> LOG.error("{}", failure, failure.cause());
 
@@ -150,18 +204,24 @@ public final class KvMember implements AutoCloseable {
       this.data = data;
     }
 
-    /** The cluster's name; members and clients of another one are refused. Default: kv. */
+    private static ServiceLimits defaultLimits() {
+      ServiceLimits share = ServiceLimits.forEachOf(SHARES_OF_HEAP);
+      long twelfth = Runtime.getRuntime().maxMemory() / HEAP_PER_DATA;
+      return share.withDataBytes(Math.max(share.dataBytes(), twelfth));
+    }
+
+    /** Sets the cluster name. Members and clients of another cluster are rejected. Default: kv. */
     public Builder cluster(String name) {
       cluster = requireNonNull(name, "name");
       return this;
     }
 
     /**
-     * Uses TLS between the members and with all clients. Default: plain text, which only members on
-     * the same machine may use.
+     * Enables TLS between the members and for all clients. Default: plaintext, which is allowed
+     * only on the loopback interface.
      *
-     * @param files one file of authorities, and the member's own certificate with the role peer and
-     *     the name of its host
+     * @param files one file of CA certificates, and the member's certificate, which must have the
+     *     role {@code peer} and the member's host name
      */
     public Builder tls(Tls files) {
       tls = requireNonNull(files, "files");
@@ -169,8 +229,8 @@ public final class KvMember implements AutoCloseable {
     }
 
     /**
-     * Allows plain text on the network, where everybody could then read and change everything.
-     * Default: no.
+     * Allows plaintext on the network, where anyone could then read and change all data. Default:
+     * false.
      */
     public Builder insecurePlainText(boolean allowed) {
       plainText = allowed;
@@ -178,8 +238,8 @@ public final class KvMember implements AutoCloseable {
     }
 
     /**
-     * The most data that the cluster takes, the same for all members: keys, values, and 100 bytes
-     * for each key. Default: a twelfth of the heap, or more if the heap is large.
+     * Sets {@code max-data}, the size limit of the store: keys, values, and 100 bytes per key. Use
+     * the same value on all members. Default: a twelfth of the heap, or more if the heap is large.
      */
     public Builder maxData(long bytes) {
       limits = limits.withDataBytes(bytes);
@@ -187,23 +247,35 @@ public final class KvMember implements AutoCloseable {
     }
 
     /**
-     * Whether a member that lost its data, or finds it damaged, takes the place of its former self.
-     * Default: yes.
+     * Sets whether the member rejoins automatically if its data directory is lost or corrupt.
+     * Default: true.
      */
     public Builder autoRejoin(boolean allowed) {
       autoRejoin = allowed;
       return this;
     }
 
-    /** Other settings for the client, such as its timeout. The member sets whom it connects to. */
+    /**
+     * Serves the status page, {@code /metrics}, {@code /readyz} and {@code /livez} on an HTTP port.
+     * It does not serve keys. Default: no HTTP port.
+     *
+     * @param address {@code HOST:PORT}
+     * @throws IllegalArgumentException if the address is malformed
+     */
+    public Builder http(String address) {
+      http = Member.Endpoint.parse(address.strip());
+      return this;
+    }
+
+    /** Sets other options of the client, such as its timeout. The member sets the endpoints. */
     public Builder client(KvClientBuilder settings) {
       client = requireNonNull(settings, "settings");
       return this;
     }
 
     /**
-     * Is told each time that the member stops because of a failure, or can't start. Called by the
-     * member's own thread, which waits for it. Default: logs an error.
+     * Sets the listener that is called when the member stops because of a failure or cannot start.
+     * It runs on the member's thread, which waits for it. Default: logs an error.
      */
     public Builder onFailure(Consumer<MemberFailure> told) {
       listener = requireNonNull(told, "told");
@@ -211,35 +283,38 @@ public final class KvMember implements AutoCloseable {
     }
 
     /**
-     * Checks the settings and starts the member, which goes on in the background: this doesn't wait
-     * for other members.
+     * Validates the settings and starts the member in the background, without waiting for the other
+     * members.
      *
-     * @throws IllegalArgumentException if a setting is wrong; names it
-     * @throws IOException if a port is taken, or a certificate can't be used
+     * @throws IllegalArgumentException if a setting is invalid
+     * @throws IOException if a port is in use or a certificate is unusable
      */
     public KvMember start() throws IOException {
       if (LoggerFactory.getILoggerFactory().getClass().getName().startsWith("ch.qos.logback.")) {
         Logback.silenceRatis();
       }
-      ServerConfig config =
+      ServerConfig.Builder server =
           ServerConfig.builder(cluster, id, members, data.toAbsolutePath().normalize())
               .autoRejoin(autoRejoin)
               .limits(limits)
-              .security(security())
-              .build();
+              .http(http)
+              .security(security());
+      ServerConfig config = server.build();
       KvServer.check(config);
       client.endpoints(endpoints(members)).cluster(cluster);
       if (tls != null) {
         client.tls(tls);
       }
       KvClient own = client.build();
-      return new KvMember(
+      LOG.info(
+          "Starting member {} of cluster {} in {}; the store's limit (max-data) is {} MiB",
           id,
-          own,
-          Supervisor.start(
-              id,
-              (fatal, status) -> KvServer.start(config, fatal, other -> true, status),
-              listener));
+          cluster,
+          config.data(),
+          Math.round(limits.dataBytes() * 10.0 / (1 << 20)) / 10.0);
+      Membership membership = new Membership(cluster, members, tls);
+      JoiningStarter starter = new JoiningStarter(config, server.joins(true).build(), membership);
+      return new KvMember(id, own, membership, Supervisor.start(id, starter, listener));
     }
 
     private SecurityConfig security() {
@@ -247,7 +322,7 @@ public final class KvMember implements AutoCloseable {
       if (tls != null) {
         if (tls.authorities().size() != 1 || tls.certificate() == null || tls.key() == null) {
           throw new IllegalArgumentException(
-              "a member needs one file of authorities, a certificate and its key, not " + tls);
+              "TLS for a member needs exactly one CA file, a certificate and its key, got " + tls);
         }
         files = new TlsFiles(tls.certificate(), tls.key(), tls.authorities().get(0));
       }
@@ -256,22 +331,29 @@ public final class KvMember implements AutoCloseable {
   }
 
   /**
-   * Keeps Ratis quiet, which logs hundreds of lines at each start, unless the application's own
-   * configuration names a level for it. Our own classes say what matters, as warnings.
+   * Silences Ratis, which logs hundreds of lines at each start, and limits the server to warnings,
+   * unless the application configures levels for them.
    *
-   * <p>Loaded only where the application logs with Logback: SLF4J has no levels to set.
+   * <p>Loaded only if the application logs with Logback: SLF4J cannot set levels.
    */
   private static final class Logback {
     static void silenceRatis() {
       setDefault("org.apache.ratis", Level.OFF);
-      setDefault("io.ratiskv", Level.WARN);
+      if (logger("io.ratiskv").getLevel() == null) {
+        setDefault("io.ratiskv.client", Level.WARN);
+        setDefault("io.ratiskv.service", Level.WARN);
+        setDefault("io.ratiskv.statemachine", Level.WARN);
+      }
     }
 
     private static void setDefault(String name, Level level) {
-      var logger = ((LoggerContext) LoggerFactory.getILoggerFactory()).getLogger(name);
-      if (logger.getLevel() == null) {
-        logger.setLevel(level);
+      if (logger(name).getLevel() == null) {
+        logger(name).setLevel(level);
       }
+    }
+
+    private static ch.qos.logback.classic.Logger logger(String name) {
+      return ((LoggerContext) LoggerFactory.getILoggerFactory()).getLogger(name);
     }
   }
 }

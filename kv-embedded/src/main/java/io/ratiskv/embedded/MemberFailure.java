@@ -1,20 +1,22 @@
 package io.ratiskv.embedded;
 
 /**
- * A member stopped, or could not start, though nobody closed it. Its client goes on as a client of
- * the other members.
+ * A member stopped or could not start, although it was not closed. Its client continues to work
+ * with the other members.
  *
- * @param member its id
- * @param message what happened, and often what to do
- * @param isFinal whether it stays away, as after it was removed from the cluster. Otherwise it
- *     starts again by itself, and needs help only if that goes on: a full disk, for example
+ * @param member the member's id
+ * @param message what happened, and often the remedy
+ * @param cause the underlying exception
+ * @param isFinal whether the member stays stopped, for example after its removal from the cluster.
+ *     Otherwise it restarts automatically, and needs help only if the cause persists, such as a
+ *     full disk
  */
 public record MemberFailure(String member, String message, Throwable cause, boolean isFinal) {
   @Override
   public String toString() {
     return "member "
         + member
-        + (isFinal ? " has ended: " : " stopped, and starts again soon: ")
+        + (isFinal ? " stopped permanently: " : " stopped and will restart: ")
         + message;
   }
 }

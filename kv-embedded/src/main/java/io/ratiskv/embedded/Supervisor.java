@@ -1,15 +1,19 @@
 package io.ratiskv.embedded;
 
+import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.bootstrap.Rejoin;
+import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.statemachine.Fatal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +29,9 @@ final class Supervisor implements AutoCloseable {
 
   /** How long a close waits; a disk may hang. */
   private static final Duration STOP = Duration.ofSeconds(30);
+
+  /** A server does not announce changes of its readiness. */
+  private static final Duration READINESS_POLL = Duration.ofMillis(20);
 
   /** Starts a server, as {@link KvServer} does. */
   interface Starter {
@@ -50,6 +57,10 @@ final class Supervisor implements AutoCloseable {
   private State state = State.STOPPED;
 
   private String status = "starting";
+
+  /** Of the running server; null while there is none. */
+  private @Nullable StatusReport report;
+
   private boolean closed;
 
   private Supervisor(String id, Starter starter, Consumer<MemberFailure> listener) {
@@ -69,6 +80,7 @@ final class Supervisor implements AutoCloseable {
     try {
       MemberFailure failure = runServer();
       while (!failure.isFinal()) {
+        become(State.STOPPED, failure.message());
         tell(failure);
         Thread.sleep(PAUSE.toMillis());
         failure = runServer();
@@ -89,7 +101,7 @@ final class Supervisor implements AutoCloseable {
     try {
       listener.accept(failure);
     } catch (RuntimeException e) {
-      LOG.error("a listener failed when it was told: {}", failure, e);
+      LOG.error("The onFailure listener threw an exception while handling: {}", failure, e);
     }
   }
 
@@ -118,13 +130,15 @@ final class Supervisor implements AutoCloseable {
     }
     try {
       checkOpen();
-      become(State.RUNNING, "running");
+      becomeRunning(server.status());
       told = "";
       MemberFailure failure = failures.take();
       become(State.STOPPED, failure.message());
       stop(server::kill);
       return failure;
     } catch (InterruptedException e) {
+      become(State.STOPPED, "closing");
+      boolean unusedInterrupt = Thread.interrupted();
       var unused = server.transferLeadership();
       stop(server::close);
       throw e;
@@ -142,7 +156,7 @@ final class Supervisor implements AutoCloseable {
     try {
       server.close();
     } catch (IOException | RuntimeException e) {
-      LOG.warn("member {} did not stop cleanly", id, e);
+      LOG.warn("Member {} did not stop cleanly", id, e);
     }
   }
 
@@ -156,25 +170,40 @@ final class Supervisor implements AutoCloseable {
   private synchronized void become(State next, String words) {
     state = next;
     status = words;
+    report = null;
     notifyAll();
   }
 
-  synchronized boolean isRunning() {
-    return state == State.RUNNING;
+  private synchronized void becomeRunning(StatusReport running) {
+    become(State.RUNNING, "running");
+    report = running;
+  }
+
+  /** Returns the status source of the server; empty unless one runs. */
+  synchronized Optional<StatusReport> report() {
+    return Optional.ofNullable(report);
+  }
+
+  /** Returns whether a server runs and is ready, by the rule of {@code /readyz}. */
+  boolean isRunning() {
+    return report().filter(server -> server.now().getReady()).isPresent();
   }
 
   synchronized String status() {
-    return status;
+    ServerStatus server = report == null ? null : report.now();
+    return server == null || server.getReady() ? status : "not ready: " + server.getReadiness();
   }
 
   synchronized boolean awaitRunning(Duration timeout) throws InterruptedException {
-    long end = System.nanoTime() + timeout.toNanos();
-    long left = timeout.toNanos();
-    while (state == State.STOPPED && left > 0) {
-      TimeUnit.NANOSECONDS.timedWait(this, left);
-      left = end - System.nanoTime();
+    long start = System.nanoTime();
+    while (!isRunning()) {
+      long left = TimeUnit.NANOSECONDS.convert(timeout) - (System.nanoTime() - start);
+      if (state == State.ENDED || left <= 0 || timeout.isNegative()) {
+        return false;
+      }
+      TimeUnit.NANOSECONDS.timedWait(this, Math.min(left, READINESS_POLL.toNanos()));
     }
-    return state == State.RUNNING;
+    return true;
   }
 
   /** Stops the server and waits for that, unless a listener calls this on the member's thread. */
@@ -188,14 +217,27 @@ final class Supervisor implements AutoCloseable {
       thread.interrupt();
     }
     boolean isLast = MemberThreads.leave();
-    try {
-      if (Thread.currentThread() != thread) {
-        thread.join(STOP.toMillis());
+    if (Thread.currentThread() != thread) {
+      awaitStop(isLast);
+    }
+  }
+
+  /** Waits even if the calling thread is interrupted, and keeps its interrupt status. */
+  private void awaitStop(boolean isLast) {
+    long end = System.nanoTime() + STOP.toNanos();
+    boolean interrupted = false;
+    while (true) {
+      try {
+        TimeUnit.NANOSECONDS.timedJoin(thread, end - System.nanoTime());
+        if (isLast) {
+          MemberThreads.awaitEnd();
+        }
+        break;
+      } catch (InterruptedException e) {
+        interrupted = true;
       }
-      if (isLast) {
-        MemberThreads.awaitEnd();
-      }
-    } catch (InterruptedException e) {
+    }
+    if (interrupted) {
       Thread.currentThread().interrupt();
     }
   }

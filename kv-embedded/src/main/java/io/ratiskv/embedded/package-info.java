@@ -1,6 +1,6 @@
 /**
- * A member of a cluster in the process of an application, so that there are no servers to run: see
- * {@link io.ratiskv.embedded.KvMember}.
+ * Runs a member of a cluster inside an application. Start with {@link
+ * io.ratiskv.embedded.KvMember}.
  */
 @NullMarked
 package io.ratiskv.embedded;

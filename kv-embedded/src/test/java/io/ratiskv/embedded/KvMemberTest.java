@@ -1,17 +1,23 @@
 package io.ratiskv.embedded;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.cli.x509.Authority;
+import io.ratiskv.client.ClusterMembers;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Tls;
 import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.service.metrics.Metrics;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,6 +62,79 @@ class KvMemberTest {
     assertThat(start("n3", members).awaitRunning(AMPLE)).isTrue();
     second.close();
     assertThat(first.client().get("greeting").valueAsString()).isEqualTo("hello again");
+  }
+
+  @Test
+  void aClusterGrowsFromOneToThreeToFiveAndShrinksAgain() throws Exception {
+    List<String> all = List.of(members("n1", "n2", "n3", "n4", "n5").split(","));
+    String three = String.join(",", all.subList(0, 3));
+    try (KvMember alone = start("n1", all.get(0))) {
+      alone.client().put("k", "v");
+    }
+
+    // This one starts before there is a leader to ask.
+    KvMember second = start("n2", three);
+    await().atMost(AMPLE).until(() -> second.status().contains("n1"));
+    KvMember first = start("n1", three);
+    assertThat(second.awaitRunning(AMPLE)).isTrue();
+    await()
+        .atMost(AMPLE)
+        .until(first::status, status -> status.contains("n3 (copies of the data: 2)"));
+
+    KvMember third = start("n3", three);
+    KvMember fourth = start("n4", String.join(",", all));
+    KvMember fifth = start("n5", String.join(",", all));
+    for (KvMember member : List.of(third, fourth, fifth)) {
+      assertThat(member.awaitRunning(AMPLE)).as(member::status).isTrue();
+    }
+    assertThat(fifth.members().members()).hasSize(5);
+
+    first.removeMember("n1");
+    assertThat(fifth.removeMember("n2").members())
+        .extracting(ClusterMembers.Member::id)
+        .containsExactly("n3", "n4", "n5");
+    await().atMost(AMPLE).until(() -> !first.isRunning() && !second.isRunning());
+    third.close();
+    assertThat(fifth.client().get("k").valueAsString()).isEqualTo("v");
+  }
+
+  @Test
+  void aMemberWithoutAQuorumIsNotReadyInTheApiAndInItsMetrics() throws Exception {
+    String members = members("n1", "n2");
+    KvMember first = start("n1", members);
+    KvMember second = start("n2", members);
+    PrometheusRegistry registry = new PrometheusRegistry();
+    registry.register(first.metrics());
+    await()
+        .atMost(AMPLE)
+        .untilAsserted(() -> assertThat(Metrics.text(registry)).contains("\nratiskv_ready 1"));
+    assertThat(Metrics.text(registry))
+        .contains("ratiskv_data_bytes_limit", "ratis_log_worker_sync_seconds_bucket")
+        .doesNotContain("jvm_");
+
+    second.close();
+    await().atMost(AMPLE).until(() -> !first.isRunning() && first.status().startsWith("not ready"));
+    first.close();
+    assertThat(Metrics.text(registry)).contains("ratiskv_ready 0");
+  }
+
+  @Test
+  void closingOnAnInterruptedThreadFreesThePortsAndTheDefaultLimitIsATwelfthOfTheHeap()
+      throws Exception {
+    String http = "127.0.0.1:" + FreePorts.next();
+    KvMember.Builder settings = KvMember.builder("n1", members("n1"), folder).http(http);
+    KvMember member = start(settings);
+    assertThat(member.awaitRunning(AMPLE)).isTrue();
+    Thread.currentThread().interrupt();
+    member.close();
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(member.status()).isEqualTo("closed");
+
+    assertThat(start(settings).awaitRunning(AMPLE)).isTrue();
+    try (InputStream status = URI.create("http://" + http + "/status").toURL().openStream()) {
+      assertThat(new String(status.readAllBytes(), UTF_8))
+          .contains("\"dataBytesLimit\":" + Runtime.getRuntime().maxMemory() / 12);
+    }
   }
 
   @Test
@@ -130,10 +209,15 @@ class KvMemberTest {
       assertThat(end).isNotNull();
     } while (!end.isFinal());
     assertThat(end.toString())
-        .startsWith("member n3 has ended: ")
+        .startsWith("member n3 stopped permanently: ")
         .containsAnyOf("it is no longer a member of its cluster", "the cluster has no member n3");
     assertThat(third.isRunning()).isFalse();
     assertThat(third.client().get("k").valueAsString()).isEqualTo("v");
+
+    third.close();
+    KvMember restarted = start("n3", members);
+    assertThat(restarted.awaitRunning(AMPLE)).isFalse();
+    assertThat(restarted.status()).doesNotContain("joining", "not ready");
   }
 
   @Test

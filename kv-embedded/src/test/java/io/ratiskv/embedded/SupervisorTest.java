@@ -33,7 +33,7 @@ class SupervisorTest {
       assertThat(member.awaitRunning(AMPLE)).isTrue();
       fail(Fatal.Reason.LOG_FAILED, "the disk is full", new IOException());
       assertThat(failures.poll(AMPLE.toSeconds(), TimeUnit.SECONDS))
-          .hasToString("member n1 stopped, and starts again soon: the disk is full");
+          .hasToString("member n1 stopped and will restart: the disk is full");
       assertThat(member.status()).isEqualTo("the disk is full");
       assertThat(member.awaitRunning(AMPLE)).isTrue();
       assertThat(member.status()).isEqualTo("running");
@@ -49,7 +49,7 @@ class SupervisorTest {
       assertThat(member.awaitRunning(AMPLE)).isTrue();
       fail(Fatal.Reason.APPLY_FAILED, "no heap", new OutOfMemoryError());
       assertThat(failures.poll(AMPLE.toSeconds(), TimeUnit.SECONDS))
-          .hasToString("member n1 has ended: no heap");
+          .hasToString("member n1 stopped permanently: no heap");
       assertThat(member.awaitRunning(AMPLE)).isFalse();
     }
   }
@@ -64,8 +64,9 @@ class SupervisorTest {
         };
     try (Supervisor member = Supervisor.start("n1", full, failures::add)) {
       assertThat(failures.poll(AMPLE.toSeconds(), TimeUnit.SECONDS))
-          .hasToString("member n1 stopped, and starts again soon: the disk is full");
+          .hasToString("member n1 stopped and will restart: the disk is full");
       assertThat(member.isRunning()).isFalse();
+      assertThat(member.status()).isEqualTo("the disk is full");
     }
   }
 

@@ -1,0 +1,112 @@
+package io.ratiskv.embedded;
+
+import io.ratiskv.client.KvException;
+import io.ratiskv.service.KvServer;
+import io.ratiskv.service.bootstrap.Rejoin;
+import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.statemachine.Fatal;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts the server of a member. If the member is new to a running cluster, this does what an
+ * operator does for a standalone server: {@code kv server --join}, then {@code kv member add}.
+ *
+ * @param config for a member that bootstraps a cluster or already belongs to one
+ * @param joining the same for a member that joins
+ */
+record JoiningStarter(ServerConfig config, ServerConfig joining, Membership membership)
+    implements Supervisor.Starter {
+  private static final Logger LOG = LoggerFactory.getLogger(JoiningStarter.class);
+  private static final Duration PAUSE = Duration.ofMillis(250);
+
+  @Override
+  public KvServer start(Fatal fatal, Consumer<String> status) throws IOException {
+    AtomicBoolean failed = new AtomicBoolean();
+    Fatal observed =
+        (reason, message, cause) -> {
+          fatal.halt(reason, message, cause);
+          failed.set(true);
+        };
+    KvServer server = open(observed, status);
+    try {
+      awaitMembership(server, observed, failed::get, status);
+      membership
+          .describeMissing(server.status().raft().members())
+          .ifPresent(
+              text -> LOG.warn("Members are {}. Start them, or remove them from the list", text));
+      return server;
+    } catch (InterruptedException e) {
+      server.kill();
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("stopped while joining the cluster");
+    } catch (RuntimeException e) {
+      server.kill();
+      throw e;
+    }
+  }
+
+  private KvServer open(Fatal fatal, Consumer<String> status) throws IOException {
+    boolean joins = isEmpty(config.data()) && isNew();
+    try {
+      return KvServer.start(joins ? joining : config, fatal, other -> true, status);
+    } catch (IOException e) {
+      // The cluster had no leader to ask at first, and the server took itself for a lost member.
+      if (!joins && Rejoin.isDataLost(e) && isNew()) {
+        return KvServer.start(joining, fatal, other -> true, status);
+      }
+      throw e;
+    }
+  }
+
+  private static boolean isEmpty(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return true;
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.findAny().isEmpty();
+    }
+  }
+
+  private boolean isNew() {
+    return membership.standingOf(config.id()) == Membership.Standing.NEW;
+  }
+
+  /** Also completes a join that an earlier run did not finish. */
+  private void awaitMembership(
+      KvServer server, Fatal fatal, BooleanSupplier failed, Consumer<String> status)
+      throws InterruptedException {
+    String id = server.status().identity().server();
+    while (!failed.getAsBoolean() && !server.status().raft().isMember()) {
+      switch (membership.standingOf(id)) {
+        case NEW -> add(status);
+        case MEMBER, UNKNOWN -> status.accept("joining the cluster: waiting for its leader");
+        case REMOVED -> {
+          String message = "it is no longer a member of its cluster";
+          fatal.halt(Fatal.Reason.REMOVED, message, new IllegalStateException(message));
+        }
+      }
+      Thread.sleep(PAUSE.toMillis());
+    }
+  }
+
+  private void add(Consumer<String> status) {
+    status.accept("joining the cluster: receiving its data");
+    try {
+      if (membership.add(config.self())) {
+        LOG.info("Member {} has joined the cluster", config.id());
+      }
+    } catch (KvException e) {
+      status.accept("joining the cluster: " + e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,143 @@
+package io.ratiskv.embedded;
+
+import io.ratiskv.client.ClusterMembers;
+import io.ratiskv.client.KvAdmin;
+import io.ratiskv.client.KvException;
+import io.ratiskv.client.ServerStatus;
+import io.ratiskv.client.Tls;
+import io.ratiskv.client.UnavailableException;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.service.storage.Incarnation;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and changes the members of a cluster with the calls that {@code kv member} uses.
+ * Thread-safe.
+ *
+ * @param configured the members in the application's settings, which are asked for the leader
+ */
+record Membership(String cluster, List<Member> configured, @Nullable Tls tls) {
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
+
+  /** Adding a member includes copying the data. The leader continues after this timeout. */
+  private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final Duration PAUSE = Duration.ofMillis(200);
+
+  /** What the leader knows about a server id. */
+  enum Standing {
+    /** The cluster has never had such a member. */
+    NEW,
+    MEMBER,
+    REMOVED,
+    /** No leader responded. */
+    UNKNOWN
+  }
+
+  Standing standingOf(String id) {
+    try {
+      return askLeader(KvAdmin::members).map(list -> standingOf(id, list)).orElse(Standing.UNKNOWN);
+    } catch (KvException e) {
+      return Standing.UNKNOWN;
+    }
+  }
+
+  private static Standing standingOf(String id, ClusterMembers list) {
+    if (ids(list).anyMatch(member -> Incarnation.isOf(member, id))) {
+      return Standing.MEMBER;
+    }
+    return list.retired().stream().anyMatch(retired -> Incarnation.isOf(id, retired))
+        ? Standing.REMOVED
+        : Standing.NEW;
+  }
+
+  /**
+   * Tries once to add a running server, and waits until it votes.
+   *
+   * @return false if there is no leader
+   */
+  boolean add(Member member) {
+    ClusterMembers.Member added =
+        new ClusterMembers.Member(
+            member.id(), member.client().toString(), member.raft().toString());
+    return askLeader((admin, leader) -> admin.addMember(leader, added)).isPresent();
+  }
+
+  /** Names the configured members that are not among the actual ones; empty if there are none. */
+  Optional<String> describeMissing(List<Member> actual) {
+    List<String> missing =
+        configured.stream()
+            .map(Member::id)
+            .filter(id -> actual.stream().noneMatch(member -> Incarnation.isOf(member.id(), id)))
+            .toList();
+    return missing.isEmpty() || actual.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "configured but not in the cluster: %s (copies of the data: %d)"
+                .formatted(String.join(", ", missing), actual.size()));
+  }
+
+  ClusterMembers list() throws InterruptedException {
+    return retry(KvAdmin::members);
+  }
+
+  /** Removes a member, even if it has rejoined under a derived id. */
+  ClusterMembers remove(String id) throws InterruptedException {
+    return retry(
+        (admin, leader) -> {
+          Optional<String> current =
+              ids(admin.members(leader)).filter(known -> Incarnation.isOf(known, id)).findAny();
+          return admin.removeMember(leader, current.orElse(id));
+        });
+  }
+
+  private static Stream<String> ids(ClusterMembers members) {
+    return members.members().stream().map(ClusterMembers.Member::id);
+  }
+
+  /** Repeats a call during an election or another membership change. */
+  private ClusterMembers retry(BiFunction<KvAdmin, String, ClusterMembers> call)
+      throws InterruptedException {
+    long start = System.nanoTime();
+    while (true) {
+      boolean isLastAttempt = System.nanoTime() - start > CHANGE_TIMEOUT.toNanos();
+      try (KvAdmin admin = KvAdmin.withTimeout(CHANGE_TIMEOUT, tls)) {
+        // Without a leader, any server's error explains the situation.
+        return call.apply(admin, leader().orElse(configured.get(0).client().toString()));
+      } catch (UnavailableException e) {
+        if (isLastAttempt) {
+          throw e;
+        }
+      }
+      Thread.sleep(PAUSE.toMillis());
+    }
+  }
+
+  private Optional<ClusterMembers> askLeader(BiFunction<KvAdmin, String, ClusterMembers> call) {
+    try (KvAdmin admin = KvAdmin.withTimeout(CHANGE_TIMEOUT, tls)) {
+      return leader().map(leader -> call.apply(admin, leader));
+    }
+  }
+
+  private Optional<String> leader() {
+    return configured.stream()
+        .flatMap(member -> status(member).stream())
+        .filter(status -> status.cluster().equals(cluster))
+        .map(status -> status.raft().leaderEndpoint())
+        .filter(endpoint -> !endpoint.isEmpty())
+        .findFirst();
+  }
+
+  private Optional<ServerStatus> status(Member member) {
+    try (KvAdmin admin = KvAdmin.withTimeout(STATUS_TIMEOUT, tls)) {
+      return Optional.of(admin.status(member.client().toString()));
+    } catch (KvException e) {
+      return Optional.empty();
+    }
+  }
+}
