@@ -1,86 +1,144 @@
 package io.ratiskv.spring;
 
-import static java.util.stream.Collectors.joining;
-
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.ObjectInputFilter;
+import java.io.InvalidClassException;
+import java.io.NotSerializableException;
 import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.Serializable;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.ConfigurableObjectInputStream;
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.core.serializer.DefaultSerializer;
 
 /**
- * Turns objects into bytes by Java's serialization, which takes whatever web sessions contain.
- * Bytes that somebody else has written could run code by an object of a harmful class, so only
- * classes of trusted packages are read. Thread-safe.
+ * Serializes cache entries and sessions with filtered Java serialization. If the application has a
+ * {@link KvSerializer}, the application's values inside them are in its format. Thread-safe.
  */
 final class JavaObjects {
   private static final Logger LOG = LoggerFactory.getLogger(JavaObjects.class);
 
-  /** No array is longer than the largest value. */
-  private static final String TRUSTED =
-      "maxarray=1048576;java.lang.*;java.math.*;java.time.**;java.util.**;java.net.URI"
-          + ";org.springframework.cache.**;org.springframework.security.**;org.springframework.session.*";
-
-  private final ObjectInputFilter filter;
+  private final TrustedClasses trusted;
   private final @Nullable ClassLoader loader;
+  private final @Nullable KvSerializer custom;
+
+  /** After a deployment, thousands of entries can be unreadable for the same reason. */
+  private volatile String lastWarning = "";
+
+  JavaObjects(List<String> packages, @Nullable ClassLoader loader) {
+    this(packages, loader, null);
+  }
 
   /**
-   * @param packages trusted with those below them
+   * @param packages trusted, with their subpackages
    */
-  JavaObjects(List<String> packages, @Nullable ClassLoader loader) {
-    String more = packages.stream().map(name -> ";" + name + ".**").collect(joining());
-    this.filter = ObjectInputFilter.Config.createFilter(TRUSTED + more + ";!*");
+  JavaObjects(List<String> packages, @Nullable ClassLoader loader, @Nullable KvSerializer custom) {
+    this.trusted = new TrustedClasses(packages);
     this.loader = loader;
+    this.custom = custom;
+  }
+
+  /** A value in the format of the custom serializer. Its name is part of the stored format. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Custom(byte[] bytes) implements Serializable {}
+
+  /** Returns what to put into an entry or a session in the place of an application's value. */
+  Object wrap(Object value) {
+    return custom == null ? value : new Custom(custom.serialize(value));
+  }
+
+  /** Reverses {@link #wrap}; returns null if the value cannot be read. */
+  @Nullable Object unwrap(@Nullable Object stored) {
+    if (!(stored instanceof Custom value)) {
+      return stored;
+    }
+    if (custom == null) {
+      warnUnreadable("it was written by a KvSerializer bean, and this application has none");
+      return null;
+    }
+    try {
+      return custom.deserialize(value.bytes());
+    } catch (RuntimeException | LinkageError e) {
+      warnUnreadable(describe(e));
+      LOG.debug("Deserialization failed", e);
+      return null;
+    }
   }
 
   /**
    * Returns the object as bytes.
    *
-   * @throws IllegalArgumentException if it could not be read again
+   * @throws IllegalArgumentException if it cannot be serialized, or could not be read back
    */
   byte[] write(Object object) {
+    return write(object, copy -> {});
+  }
+
+  /** Also passes the object, as it was read back, to a check that may throw. */
+  byte[] write(Object object, Consumer<Object> check) {
     try {
-      byte[] bytes = new DefaultSerializer().serializeToByteArray(object);
-      Object unused = deserialize(bytes);
+      ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+      try (ObjectOutputStream out = new ObjectOutputStream(buffer)) {
+        out.writeObject(object);
+      }
+      byte[] bytes = buffer.toByteArray();
+      check.accept(deserialize(bytes));
       return bytes;
-    } catch (IOException | ClassNotFoundException e) {
-      Throwable cause = NestedExceptionUtils.getMostSpecificCause(e);
-      throw new IllegalArgumentException("the cluster can't keep this object: " + cause, e);
+    } catch (IOException | ClassNotFoundException | RuntimeException | StackOverflowError e) {
+      throw new IllegalArgumentException("Cannot store the object: " + describe(e), e);
     }
   }
 
-  /** Returns the object; null if it can't be read, for example because its class has changed. */
+  /** Returns the object; null if it cannot be read, for example because its class has changed. */
   @Nullable Object read(byte[] bytes) {
     try {
       return deserialize(bytes);
-    } catch (IOException | ClassNotFoundException e) {
-      Throwable cause = NestedExceptionUtils.getMostSpecificCause(e);
-      LOG.warn("An object in the cluster counts as absent: {}", cause.toString());
+    } catch (IOException
+        | ClassNotFoundException
+        | RuntimeException
+        | LinkageError
+        | StackOverflowError e) {
+      warnUnreadable(describe(e));
+      LOG.debug("Deserialization failed", e);
       return null;
+    }
+  }
+
+  private void warnUnreadable(String reason) {
+    if (!reason.equals(lastWarning)) {
+      lastWarning = reason;
+      LOG.warn("An unreadable cache entry or session is treated as absent: {}", reason);
     }
   }
 
   private Object deserialize(byte[] bytes) throws IOException, ClassNotFoundException {
     try (ObjectInputStream in =
         new ConfigurableObjectInputStream(new ByteArrayInputStream(bytes), loader)) {
-      in.setObjectInputFilter(this::check);
+      in.setObjectInputFilter(trusted.forStream(in.getObjectInputFilter()));
       return in.readObject();
     }
   }
 
-  /** The filter alone doesn't say which class it rejects. */
-  private ObjectInputFilter.Status check(ObjectInputFilter.FilterInfo info) {
-    ObjectInputFilter.Status status = filter.checkInput(info);
-    if (status == ObjectInputFilter.Status.REJECTED) {
-      throw new IllegalArgumentException(
-          info.serialClass() + " is of no package in ratiskv.trusted-packages");
+  /** Describes a failure. Includes its message only if that cannot contain stored data. */
+  static String describe(Throwable failure) {
+    Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
+    if (cause instanceof TrustedClasses.Rejection) {
+      return String.valueOf(cause.getMessage());
     }
-    return status;
+    boolean namesOnlyClasses =
+        Stream.of(
+                ClassCastException.class,
+                ClassNotFoundException.class,
+                InvalidClassException.class,
+                LinkageError.class,
+                NotSerializableException.class)
+            .anyMatch(type -> type.isInstance(cause));
+    return namesOnlyClasses ? cause.toString() : cause.getClass().getName();
   }
 }

@@ -6,16 +6,20 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.micrometer.MicrometerCallListener;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Scope;
+import org.springframework.core.env.Environment;
 
 /**
- * Gives the application a {@link KvClient}, unless it makes its own. If it has several, they are
- * its own matter: nothing is made of one of them.
+ * Provides a {@link KvClient} unless the application defines one. If the application has several
+ * and none is primary, no other bean is derived from them.
  */
 @AutoConfiguration
 @EnableConfigurationProperties(KvProperties.class)
@@ -35,6 +39,23 @@ public class KvAutoConfiguration {
   @ConditionalOnSingleCandidate(KvClientBuilder.class)
   KvClient kvClient(KvClientBuilder builder) {
     return builder.build();
+  }
+
+  /** The settings name the client's servers unless the application configures it in code. */
+  @Bean
+  @ConditionalOnMissingBean
+  StoreUsage ratiskvStoreUsage(
+      KvProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
+    boolean isOurClient =
+        beans.containsBeanDefinition("kvClient")
+            && KvAutoConfiguration.class
+                .getName()
+                .equals(beans.getBeanDefinition("kvClient").getFactoryBeanName());
+    boolean hasEndpoints =
+        Binder.get(environment).bind("ratiskv.endpoints", Bindable.listOf(String.class)).isBound();
+    return isOurClient || hasEndpoints
+        ? properties.storeUsage(properties.endpoints())
+        : StoreUsage.UNKNOWN;
   }
 
   /** The same client, which closes only once. */

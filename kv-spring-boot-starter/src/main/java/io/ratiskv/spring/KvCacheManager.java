@@ -1,44 +1,89 @@
 package io.ratiskv.spring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.Expiry;
-import io.ratiskv.client.GetResult;
-import io.ratiskv.client.If;
-import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
-import io.ratiskv.recipes.KvReentrantLock;
 import java.net.URLEncoder;
-import java.time.Duration;
-import java.util.AbstractMap.SimpleImmutableEntry;
 import java.util.List;
-import java.util.Map;
-import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.cache.Cache;
 import org.springframework.cache.support.AbstractCacheManager;
-import org.springframework.cache.support.AbstractValueAdaptingCache;
+import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
-/** Caches that all instances of the application share. Each is made when it is first asked for. */
-final class KvCacheManager extends AbstractCacheManager {
-  /** How soon another one loads a value if an instance dies that was about to. */
-  private static final Duration LOADING_TTL = Duration.ofSeconds(10);
+/** The caches that all instances of an application share. Each is created on first use. */
+final class KvCacheManager extends AbstractCacheManager implements DisposableBean {
+  /** For each of the two executors. Beyond the queue's capacity, callers do the work. */
+  private static final int MAX_THREADS = 64;
+
+  private static final int MAX_QUEUED = 10_000;
 
   private final KvClient kv;
   private final String prefix;
   private final KvFrameworkProperties.Cache properties;
   private final JavaObjects objects;
+  private final CacheBudget budget;
 
+  /** Not the common pool, which the application may saturate. */
+  private final ThreadPoolExecutor calls = executor("kv-cache-");
+
+  /** Separate, because the holder of a lock needs a thread to release it. */
+  private final ThreadPoolExecutor lockWaits = executor("kv-cache-lock-");
+
+  private volatile Consumer<KvCache> onCreation = cache -> {};
+
+  /** Creates a manager with the default budget for a store of unknown size. */
   KvCacheManager(
       KvClient kv, String prefix, KvFrameworkProperties.Cache properties, JavaObjects objects) {
+    this(kv, prefix, properties, objects, StoreUsage.UNKNOWN);
+  }
+
+  KvCacheManager(
+      KvClient kv,
+      String prefix,
+      KvFrameworkProperties.Cache properties,
+      JavaObjects objects,
+      StoreUsage usage) {
     this.kv = kv;
     this.prefix = prefix;
     this.properties = properties;
     this.objects = objects;
+    Long maxBytes = properties.maxSize() == null ? null : properties.maxSize().toBytes();
+    this.budget = new CacheBudget(kv, prefix, maxBytes, usage, daemons("kv-cache-budget-"));
+  }
+
+  private static ThreadFactory daemons(String name) {
+    CustomizableThreadFactory threads = new CustomizableThreadFactory(name);
+    threads.setDaemon(true);
+    return threads;
+  }
+
+  private static ThreadPoolExecutor executor(String name) {
+    ThreadPoolExecutor executor =
+        new ThreadPoolExecutor(
+            MAX_THREADS,
+            MAX_THREADS,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(MAX_QUEUED),
+            daemons(name),
+            (task, full) -> task.run());
+    executor.allowCoreThreadTimeOut(true);
+    return executor;
+  }
+
+  CacheBudget budget() {
+    return budget;
+  }
+
+  /** Sets the action that receives each cache that is created from now on. */
+  void onCreation(Consumer<KvCache> action) {
+    onCreation = action;
   }
 
   @Override
@@ -48,137 +93,20 @@ final class KvCacheManager extends AbstractCacheManager {
 
   @Override
   protected Cache getMissingCache(String name) {
-    return new KvCache(name);
+    // The name is encoded so that no cache's prefix contains another's.
+    String keys = prefix + URLEncoder.encode(name, UTF_8) + "/";
+    Expiry expiry = Expiry.after(properties.timeToLive(name));
+    LoadLocks locks = new LoadLocks(kv, prefix + CacheSweep.BOOKKEEPING + "loading/", lockWaits);
+    KvCache cache =
+        new KvCache(name, new CacheEntries(kv, keys, expiry, objects), budget, locks, calls);
+    onCreation.accept(cache);
+    return cache;
   }
 
-  /**
-   * The key of an entry in the cluster is the text of the application's key. Different keys can
-   * have the same text, so an entry also has the application's key, and one of another key counts
-   * as none.
-   */
-  private final class KvCache extends AbstractValueAdaptingCache {
-    private final String name;
-
-    /** Of the cache's keys in the cluster, and of no others: no cache contains another. */
-    private final String keys;
-
-    private final Expiry expiry;
-
-    KvCache(String name) {
-      super(true);
-      this.name = name;
-      this.keys = prefix + URLEncoder.encode(name, UTF_8) + "/";
-      Duration own = properties.timesToLive().get(name);
-      this.expiry = Expiry.after(own == null ? requireNonNull(properties.timeToLive()) : own);
-    }
-
-    private String key(Object key) {
-      String text = key.toString();
-      if (text.startsWith(key.getClass().getName() + "@")) {
-        throw new IllegalArgumentException(
-            "a key of the cache " + name + " needs a toString(): " + key.getClass());
-      }
-      return keys + text;
-    }
-
-    private byte[] entry(Object key, @Nullable Object value) {
-      return objects.write(new SimpleImmutableEntry<>(key, toStoreValue(value)));
-    }
-
-    /** Returns the value as it is stored; null if there is none. */
-    private @Nullable Object value(Object key, GetResult found) {
-      return found.found()
-              && objects.read(found.value()) instanceof Map.Entry<?, ?> entry
-              && key.equals(entry.getKey())
-          ? entry.getValue()
-          : null;
-    }
-
-    @Override
-    public String getName() {
-      return name;
-    }
-
-    @Override
-    public KvClient getNativeCache() {
-      return kv;
-    }
-
-    @Override
-    protected @Nullable Object lookup(Object key) {
-      return value(key, kv.get(key(key)));
-    }
-
-    /** Loads it once in the whole cluster, unless that takes longer than the entry lives. */
-    @Override
-    @SuppressWarnings("unchecked")
-    public <T> @Nullable T get(Object key, Callable<T> loader) {
-      ValueWrapper cached = get(key);
-      if (cached == null) {
-        // A lock's name is shorter than a key can be, and without "#".
-        String lockName = keys + UUID.nameUUIDFromBytes(key(key).getBytes(UTF_8));
-        KvReentrantLock lock = new KvReentrantLock(kv, lockName, LOADING_TTL);
-        lock.lock();
-        try {
-          cached = get(key);
-          if (cached == null) {
-            return load(key, loader);
-          }
-        } finally {
-          lock.unlock();
-        }
-      }
-      return (T) cached.get();
-    }
-
-    private <T> T load(Object key, Callable<T> loader) {
-      T value;
-      try {
-        value = loader.call();
-      } catch (Exception e) {
-        throw new ValueRetrievalException(key, loader, e);
-      }
-      put(key, value);
-      return value;
-    }
-
-    /** These two wait on a thread of the common pool. */
-    @Override
-    public CompletableFuture<?> retrieve(Object key) {
-      return CompletableFuture.supplyAsync(() -> get(key));
-    }
-
-    @Override
-    public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-      return CompletableFuture.supplyAsync(() -> get(key, () -> loader.get().join()));
-    }
-
-    @Override
-    public void put(Object key, @Nullable Object value) {
-      var unused = kv.put(key(key).getBytes(UTF_8), entry(key, value), expiry);
-    }
-
-    @Override
-    public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-      byte[] name = key(key).getBytes(UTF_8);
-      byte[] entry = entry(key, value);
-      while (true) {
-        GetResult found = kv.get(name);
-        ValueWrapper present = toValueWrapper(value(key, found));
-        if (present != null || kv.put(name, entry, expiry, If.version(found.version())).applied()) {
-          return present;
-        }
-      }
-    }
-
-    @Override
-    public void evict(Object key) {
-      var unused = kv.delete(key(key));
-    }
-
-    @Override
-    public void clear() {
-      long unused = kv.deleteRange(KeyRange.prefix(keys));
-    }
+  @Override
+  public void destroy() {
+    budget.close();
+    calls.shutdown();
+    lockWaits.shutdown();
   }
 }

@@ -5,16 +5,18 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.util.unit.DataSize;
 
 /**
- * What Spring and its libraries keep in the cluster.
+ * The settings for what Spring and its libraries store in the cluster.
  *
- * @param leaderRoles Roles in which this application stands for election. Spring Integration's
- *     events tell who leads.
- * @param trustedPackages Packages of classes that caches and web sessions may contain, beside those
- *     of the application, Java and Spring Security.
- * @param cache Caches for Spring's annotations.
+ * @param leaderRoles Roles for which this application takes part in leader elections. The results
+ *     are published as Spring Integration events.
+ * @param trustedPackages Packages whose classes may be in caches and web sessions, in addition to
+ *     the application's own and the data classes of Java, Spring and Hibernate.
+ * @param cache Caches for Spring's caching annotations.
  */
 @ConfigurationProperties("ratiskv")
 record KvFrameworkProperties(
@@ -22,10 +24,37 @@ record KvFrameworkProperties(
     @DefaultValue List<String> trustedPackages,
     @DefaultValue Cache cache) {
   /**
-   * Caches for Spring's annotations.
+   * Caches for Spring's caching annotations.
    *
-   * @param timeToLive How long an entry lives. Without it, the caches are not in the cluster.
-   * @param timesToLive The same for single caches, by their names.
+   * @param timeToLive TTL of cache entries. The default is 10 minutes.
+   * @param timesToLive TTLs of individual caches, by name.
+   * @param maxSize Size limit of all caches of the application together. The default is a quarter
+   *     of the store's limit.
    */
-  record Cache(@Nullable Duration timeToLive, @DefaultValue Map<String, Duration> timesToLive) {}
+  record Cache(
+      @Nullable Duration timeToLive,
+      @DefaultValue Map<String, Duration> timesToLive,
+      @Nullable DataSize maxSize) {
+    private static final Duration DEFAULT_TTL = Duration.ofMinutes(10);
+
+    @ConstructorBinding
+    Cache {
+      if (maxSize != null && maxSize.toBytes() < 1) {
+        throw new IllegalArgumentException(
+            "ratiskv.cache.max-size must be positive, got " + maxSize);
+      }
+    }
+
+    Cache(@Nullable Duration timeToLive, Map<String, Duration> timesToLive) {
+      this(timeToLive, timesToLive, null);
+    }
+
+    Duration timeToLive(String cache) {
+      return timesToLive.getOrDefault(cache, timeToLive == null ? DEFAULT_TTL : timeToLive);
+    }
+
+    boolean isConfigured() {
+      return timeToLive != null || !timesToLive.isEmpty() || maxSize != null;
+    }
+  }
 }

@@ -1,14 +1,18 @@
 package io.ratiskv.spring;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.ratiskv.client.KvClient;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import net.javacrumbs.shedlock.core.LockProvider;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
+import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
@@ -20,16 +24,15 @@ import org.springframework.boot.convert.DurationStyle;
 import org.springframework.cache.CacheManager;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.integration.metadata.MetadataStore;
-import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.core.Ordered;
 import org.springframework.session.SessionRepository;
 import org.springframework.session.config.annotation.web.http.EnableSpringHttpSession;
 
 /**
- * Lets Spring and its libraries keep in the cluster what instances of an application share: locks,
- * leaders, caches, web sessions. Each part is there if its library is, and nothing of its kind is
- * configured.
+ * Stores caches and web sessions in the cluster. Like every provider of them, it has to run before
+ * Spring Boot's configurations; among such providers it runs last, and so backs off from them.
  */
 @AutoConfiguration(
     after = KvAutoConfiguration.class,
@@ -40,76 +43,68 @@ import org.springframework.session.config.annotation.web.http.EnableSpringHttpSe
       "org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration",
       "org.springframework.boot.session.autoconfigure.SessionAutoConfiguration"
     })
+@AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnSingleCandidate(KvClient.class)
 @EnableConfigurationProperties(KvFrameworkProperties.class)
 class KvFrameworksAutoConfiguration {
-  /** Different applications don't share what only has the same name. */
-  private static final String PREFIX = "${ratiskv.key-prefix:${spring.application.name:spring}/}";
+  private static final Logger LOG = LoggerFactory.getLogger(KvFrameworksAutoConfiguration.class);
+
+  /** Keeps the keys of different applications apart. */
+  static final String PREFIX = "${ratiskv.key-prefix:${spring.application.name:spring}/}";
+
+  /** Logs that a part is active, and returns the prefix of its keys. */
+  static String activate(String part, String what, String prefix) {
+    String keys = prefix + part + "/";
+    LOG.info(
+        "Ratis KV stores {} under {} (to disable: ratiskv.{}.enabled=false)", what, keys, part);
+    return keys;
+  }
 
   @Bean
-  JavaObjects ratiskvObjects(KvFrameworkProperties properties, ApplicationContext context) {
+  JavaObjects ratiskvObjects(
+      KvFrameworkProperties properties,
+      ObjectProvider<KvSerializer> serializer,
+      ApplicationContext context) {
     List<String> packages = new ArrayList<>(properties.trustedPackages());
     if (AutoConfigurationPackages.has(context)) {
       packages.addAll(AutoConfigurationPackages.get(context));
     }
-    return new JavaObjects(packages, context.getClassLoader());
+    return new JavaObjects(packages, context.getClassLoader(), serializer.getIfAvailable());
   }
 
   @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(LockProvider.class)
-  static class ShedLock {
-    @Bean
-    @ConditionalOnMissingBean
-    LockProvider lockProvider(KvClient kv, @Value(PREFIX) String prefix) {
-      return new KvLockProvider(kv, prefix + "shedlock/");
-    }
-  }
-
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(LockRegistry.class)
-  static class Integration {
-    @Bean
-    @ConditionalOnMissingBean
-    LockRegistry lockRegistry(KvClient kv, @Value(PREFIX) String prefix) {
-      return new KvLockRegistry(kv, prefix + "locks/");
-    }
-
-    /** Spring Integration finds it by its name. */
-    @Bean
-    @ConditionalOnMissingBean(value = MetadataStore.class, name = "metadataStore")
-    MetadataStore metadataStore(KvClient kv, @Value(PREFIX) String prefix) {
-      return new KvMetadataStore(kv, prefix + "metadata/");
-    }
-
-    @Bean
-    KvLeaderEvents leaderEvents(
-        KvClient kv,
-        @Value(PREFIX) String prefix,
-        KvFrameworkProperties properties,
-        ApplicationContext context) {
-      return new KvLeaderEvents(kv, prefix + "leaders/", properties.leaderRoles(), context);
-    }
-  }
-
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnProperty("ratiskv.cache.time-to-live")
+  @Conditional(OnClusterCaches.class)
   static class Caches {
     @Bean
-    @ConditionalOnMissingBean
+    @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheManager")
     CacheManager cacheManager(
         KvClient kv,
         @Value(PREFIX) String prefix,
         KvFrameworkProperties properties,
-        JavaObjects objects) {
-      return new KvCacheManager(kv, prefix + "cache/", properties.cache(), objects);
+        JavaObjects objects,
+        ObjectProvider<StoreUsage> usage,
+        ObjectProvider<MeterRegistry> metrics) {
+      KvCacheManager manager =
+          new KvCacheManager(
+              kv,
+              activate("cache", "caches", prefix),
+              properties.cache(),
+              objects,
+              usage.getIfAvailable(() -> StoreUsage.UNKNOWN));
+      metrics.ifUnique(registry -> new CacheMetrics(registry).bind(manager));
+      return manager;
     }
   }
 
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
   @ConditionalOnClass(SessionRepository.class)
-  @ConditionalOnMissingBean(SessionRepository.class)
+  @ConditionalOnProperty(name = "ratiskv.sessions.enabled", matchIfMissing = true)
+  @ConditionalOnMissingBean(value = SessionRepository.class, name = "sessionRepository")
+  // These are configured by or after Spring Boot's session configuration.
   @ConditionalOnMissingClass({
+    "com.hazelcast.spring.session.HazelcastIndexedSessionRepository",
+    "org.mongodb.spring.session.MongoIndexedSessionRepository",
     "org.springframework.session.data.mongo.MongoIndexedSessionRepository",
     "org.springframework.session.data.redis.RedisSessionRepository",
     "org.springframework.session.hazelcast.HazelcastIndexedSessionRepository",
@@ -124,7 +119,8 @@ class KvFrameworksAutoConfiguration {
         @Value("${spring.session.timeout:${server.servlet.session.timeout:30m}}") String timeout,
         JavaObjects objects) {
       Duration life = DurationStyle.detectAndParse(timeout, ChronoUnit.SECONDS);
-      return new KvSessionRepository(kv, prefix + "sessions/", life, objects);
+      return new KvSessionRepository(
+          kv, activate("sessions", "web sessions", prefix), life, objects);
     }
   }
 }

@@ -5,8 +5,10 @@ import io.ratiskv.recipes.LeaderElection;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.integration.leader.Context;
 import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.integration.leader.event.OnRevokedEvent;
 
@@ -36,8 +38,11 @@ final class KvLeaderEvents implements SmartLifecycle {
   }
 
   private LeaderElection join(String role) {
-    String candidate = ManagementFactory.getRuntimeMXBean().getName();
-    return LeaderElection.join(kv, prefix + role, candidate, TTL, new Candidate(role));
+    String name = ManagementFactory.getRuntimeMXBean().getName();
+    Candidate candidate = new Candidate(role);
+    LeaderElection election = LeaderElection.join(kv, prefix + role, name, TTL, candidate);
+    candidate.election.complete(election);
+    return election;
   }
 
   @Override
@@ -51,8 +56,12 @@ final class KvLeaderEvents implements SmartLifecycle {
     return !elections.isEmpty();
   }
 
-  private final class Candidate implements LeaderElection.Listener {
+  private final class Candidate implements LeaderElection.Listener, Context {
     private final String role;
+
+    /** The first event can come before {@code join} has returned. */
+    private final CompletableFuture<LeaderElection> election = new CompletableFuture<>();
+
     private volatile boolean isLeader;
 
     Candidate(String role) {
@@ -62,13 +71,23 @@ final class KvLeaderEvents implements SmartLifecycle {
     @Override
     public void elected(String key, long token) {
       isLeader = true;
-      events.publishEvent(new OnGrantedEvent(KvLeaderEvents.this, () -> isLeader, role));
+      events.publishEvent(new OnGrantedEvent(KvLeaderEvents.this, this, role));
     }
 
     @Override
     public void ended() {
       isLeader = false;
-      events.publishEvent(new OnRevokedEvent(KvLeaderEvents.this, () -> isLeader, role));
+      events.publishEvent(new OnRevokedEvent(KvLeaderEvents.this, this, role));
+    }
+
+    @Override
+    public boolean isLeader() {
+      return isLeader && election.join().isLeader();
+    }
+
+    @Override
+    public String getRole() {
+      return role;
     }
   }
 }

@@ -9,8 +9,8 @@ import java.time.Instant;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ClockProvider;
+import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
-import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.Utils;
 
@@ -19,7 +19,7 @@ import net.javacrumbs.shedlock.support.Utils;
  * says, not for as long as a process lives: a job that was quick stays locked for machines whose
  * clocks are late.
  */
-record KvLockProvider(KvClient kv, String prefix) implements LockProvider {
+record KvLockProvider(KvClient kv, String prefix) implements ExtensibleLockProvider {
   @Override
   public Optional<SimpleLock> lock(LockConfiguration lock) {
     return put(lock, lock.getLockAtMostUntil(), If.absent());
@@ -44,6 +44,18 @@ record KvLockProvider(KvClient kv, String prefix) implements LockProvider {
 
     @Override
     protected void doUnlock() {
+      // A job that was interrupted at shutdown must still release its lock.
+      boolean interrupted = Thread.interrupted();
+      try {
+        release();
+      } finally {
+        if (interrupted) {
+          Thread.currentThread().interrupt();
+        }
+      }
+    }
+
+    private void release() {
       Instant earliest = lockConfiguration.getLockAtLeastUntil();
       if (earliest.isAfter(ClockProvider.now())) {
         var unused = put(lockConfiguration, earliest, isOurs);

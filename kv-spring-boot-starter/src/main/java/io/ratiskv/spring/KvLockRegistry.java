@@ -20,6 +20,9 @@ import org.springframework.integration.support.locks.LockRegistry;
 final class KvLockRegistry implements LockRegistry {
   private static final Duration TTL = Duration.ofSeconds(10);
 
+  /** Stands for what a lock appends to its name in its keys. */
+  private static final String LOCK_SUFFIX = "#".repeat(128);
+
   private final KvClient kv;
   private final String prefix;
   private final Map<String, Use> uses = new ConcurrentHashMap<>();
@@ -41,7 +44,8 @@ final class KvLockRegistry implements LockRegistry {
 
   @Override
   public Lock obtain(Object key) {
-    return new NamedLock(prefix + URLEncoder.encode(key.toString(), StandardCharsets.UTF_8));
+    String name = URLEncoder.encode(key.toString(), StandardCharsets.UTF_8);
+    return new NamedLock(prefix + StoreKeys.fit(prefix + LOCK_SUFFIX, name));
   }
 
   private Use begin(String name, @Nullable Use use) {
@@ -101,7 +105,7 @@ final class KvLockRegistry implements LockRegistry {
     public void unlock() {
       Use use = uses.get(name);
       if (use == null) {
-        throw new IllegalMonitorStateException("nobody has the lock " + name);
+        throw new IllegalMonitorStateException("the current thread does not hold the lock " + name);
       }
       use.lock.unlock();
       uses.computeIfPresent(name, KvLockRegistry::end);
@@ -109,7 +113,7 @@ final class KvLockRegistry implements LockRegistry {
 
     @Override
     public Condition newCondition() {
-      throw new UnsupportedOperationException("a lock of a cluster has no conditions");
+      throw new UnsupportedOperationException("distributed locks do not support conditions");
     }
   }
 }

@@ -1,9 +1,12 @@
 package io.ratiskv.spring;
 
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.embedded.KvMember;
 import java.io.IOException;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -19,6 +22,7 @@ import org.springframework.context.annotation.Configuration;
 class KvMemberAutoConfiguration {
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(KvMember.class)
+  @ConditionalOnProperty(name = "ratiskv.member.enabled", matchIfMissing = true)
   @EnableConfigurationProperties(KvMemberProperties.class)
   static class Member {
     /** Starts in the background, also while the other members are away. */
@@ -40,7 +44,24 @@ class KvMemberAutoConfiguration {
       if (member.maxData() != null) {
         settings.maxData(member.maxData().toBytes());
       }
+      if (member.http() != null) {
+        settings.http(member.http());
+      }
       return settings.start();
+    }
+
+    @Bean
+    StoreUsage ratiskvStoreUsage(KvMemberProperties member, KvProperties client) {
+      return member.members().isEmpty()
+          ? StoreUsage.UNKNOWN
+          : client.storeUsage(KvMember.endpoints(member.members()));
+    }
+
+    /** Adds the server's metrics to {@code /actuator/prometheus}. */
+    @Bean
+    SmartInitializingSingleton ratiskvMemberMetrics(
+        KvMember member, ObjectProvider<PrometheusRegistry> prometheus) {
+      return () -> prometheus.ifUnique(registry -> registry.register(member.metrics()));
     }
 
     /** Closed by the member. */
@@ -52,10 +73,12 @@ class KvMemberAutoConfiguration {
   }
 
   @Configuration(proxyBeanMethods = false)
+  @ConditionalOnProperty(name = "ratiskv.member.enabled", matchIfMissing = true)
   @ConditionalOnMissingClass("io.ratiskv.embedded.KvMember")
   static class NoMember {
     NoMember() {
-      throw new IllegalStateException("ratiskv.member.id needs the library io.ratiskv:kv-embedded");
+      throw new IllegalStateException(
+          "ratiskv.member.id needs the dependency io.ratiskv:kv-embedded");
     }
   }
 }

@@ -7,15 +7,17 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
 /**
- * The member of the cluster in this application.
+ * The settings of the cluster member in this application.
  *
- * @param id Its name, one of those in "members". Without it, the application is only a client.
- * @param members All members, the same for each: ID=HOST:PORT, ID=HOST:PORT, ...
- * @param data Folder for its data.
- * @param maxData The most data that the cluster takes, the same for all members. The default is a
- *     share of the heap.
- * @param insecurePlainText Whether members on different machines may do without TLS.
- * @param autoRejoin Whether it comes back by itself after it has lost its data.
+ * @param id Name of this member, one of those in "members". Without it, the application is only a
+ *     client.
+ * @param members All members, as ID=HOST:PORT, ID=HOST:PORT, ...
+ * @param data Data directory.
+ * @param maxData Size limit of the store, the same for all members. The default is a twelfth of the
+ *     heap.
+ * @param insecurePlainText Whether members on different machines may communicate without TLS.
+ * @param autoRejoin Whether the member rejoins automatically if its data is lost or corrupt.
+ * @param http Address for the status page, as HOST:PORT. By default there is none.
  */
 @ConfigurationProperties("ratiskv.member")
 record KvMemberProperties(
@@ -24,4 +26,5 @@ record KvMemberProperties(
     @DefaultValue("data") Path data,
     @Nullable DataSize maxData,
     boolean insecurePlainText,
-    @DefaultValue("true") boolean autoRejoin) {}
+    @DefaultValue("true") boolean autoRejoin,
+    @Nullable String http) {}

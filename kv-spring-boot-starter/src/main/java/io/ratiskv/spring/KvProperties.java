@@ -17,15 +17,15 @@ import org.springframework.util.unit.DataSize;
 /**
  * The settings of the client.
  *
- * @param endpoints Some servers of the cluster, each host:port. The default is "kv dev".
- * @param cluster Name of the cluster. Servers of another one are refused.
- * @param timeout How long a call may take.
- * @param closeTimeout How long the application waits for pending calls when it ends.
- * @param maxPendingOperations How many calls may be pending. One more fails at once.
- * @param maxPendingBytes How many bytes of keys and values pending calls may hold.
- * @param healthKey The health check reads this key. It need not exist, but the client must be
- *     allowed to read it.
- * @param tls Files for TLS. Without any, the client uses plain text.
+ * @param endpoints Servers of the cluster, each as host:port. The default is those of "kv dev".
+ * @param cluster Name of the cluster. Servers of another cluster are rejected.
+ * @param timeout Timeout of each call.
+ * @param closeTimeout How long the application waits for pending calls at shutdown.
+ * @param maxPendingOperations Maximum number of pending calls. Further calls fail immediately.
+ * @param maxPendingBytes Maximum size of the keys and values in pending calls.
+ * @param healthKey Key that the health check reads. It does not need to exist, but the client must
+ *     have permission to read it.
+ * @param tls Files for TLS. Without them, the client uses plaintext.
  */
 @ConfigurationProperties("ratiskv")
 public record KvProperties(
@@ -40,7 +40,7 @@ public record KvProperties(
   /** Of a health check: more than the cluster needs to find another leader. */
   private static final Duration LONGEST = Duration.ofSeconds(5);
 
-  /** Takes away blanks that were pasted around a name, also those that nobody sees. */
+  /** Removes whitespace around the health key, including invisible characters. */
   public KvProperties {
     healthKey = clean("health-key", healthKey);
   }
@@ -65,16 +65,15 @@ public record KvProperties(
   }
 
   /**
-   * Files in PEM.
+   * TLS files in PEM format.
    *
-   * @param authorities Certificates of the authorities that the client trusts. The default is those
-   *     that Java trusts.
+   * @param authorities CA certificates that the client trusts. The default is Java's trust store.
    * @param certificate The client's certificate, if it has one.
    * @param key The private key of the certificate.
    */
   public record TlsFiles(
       @Nullable Path authorities, @Nullable Path certificate, @Nullable Path key) {
-    /** As the paths were meant. */
+    /** Removes whitespace around the paths. */
     public TlsFiles {
       authorities = clean("tls.authorities", authorities);
       certificate = clean("tls.certificate", certificate);
@@ -84,6 +83,11 @@ public record KvProperties(
     Tls files() {
       return Tls.of(authorities, certificate, key);
     }
+  }
+
+  StoreUsage storeUsage(List<String> servers) {
+    List<String> cleaned = servers.stream().map(server -> clean("endpoints", server)).toList();
+    return StoreUsage.of(cleaned, tls == null ? null : tls.files());
   }
 
   KvClientBuilder builder() {

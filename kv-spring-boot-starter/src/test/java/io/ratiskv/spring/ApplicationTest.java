@@ -6,47 +6,37 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.micrometer.MicrometerCallListener;
-import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.actuate.health.HealthEndpoint;
+import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.test.context.DynamicPropertyRegistry;
-import org.springframework.test.context.DynamicPropertySource;
 
 /** A whole application with a cluster, as in the manual. */
 @SpringBootTest
-@ExtendWith({KvClusterExtension.class, OutputCaptureExtension.class})
+@AutoConfigureKvCluster
+@ExtendWith(OutputCaptureExtension.class)
 class ApplicationTest {
-  private static TestCluster cluster;
-
   /** Doesn't search its package, which is that of the starter. */
   @SpringBootConfiguration
   @EnableAutoConfiguration
   static class Application {}
 
-  @BeforeAll
-  static void start(TestCluster started) {
-    cluster = started;
-  }
-
-  @DynamicPropertySource
-  static void properties(DynamicPropertyRegistry properties) {
-    properties.add("ratiskv.endpoints", () -> cluster.endpoints());
-  }
-
+  @Autowired private TestCluster cluster;
   @Autowired private KvClient kv;
   @Autowired private AsyncKvClient async;
   @Autowired private MeterRegistry metrics;
   @Autowired private HealthEndpoint health;
+
+  /** As in release 0.1.0, the bean can be injected with this type. */
+  @Autowired private HealthIndicator ratiskvHealthIndicator;
 
   @Test
   void anApplicationHasAClientWithMetrics() {
@@ -59,6 +49,7 @@ class ApplicationTest {
   @Test
   void theHealthOfTheClusterIsPartOfTheApplicationsHealth() {
     assertThat(health.healthForPath("ratiskv").getStatus()).isEqualTo(Status.UP);
+    assertThat(ratiskvHealthIndicator.health().getStatus()).isEqualTo(Status.UP);
   }
 
   @Test

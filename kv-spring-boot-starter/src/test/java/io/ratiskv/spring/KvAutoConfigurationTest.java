@@ -2,6 +2,7 @@ package io.ratiskv.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
@@ -74,6 +75,21 @@ class KvAutoConfigurationTest {
                   .isEqualTo(Status.DOWN);
               assertThat(health.getContributor("carts")).isNotNull();
             });
+  }
+
+  @Test
+  void withAPrimaryClientTheHealthIsAnIndicatorAndStillShowsEach() {
+    runner
+        .withBean(
+            "orders",
+            KvClient.class,
+            KvAutoConfigurationTest::toNowhere,
+            bean -> bean.setPrimary(true))
+        .withBean("carts", KvClient.class, KvAutoConfigurationTest::toNowhere)
+        .run(
+            context ->
+                assertThat((CompositeHealthContributor) context.getBean(HealthIndicator.class))
+                    .hasSize(2));
   }
 
   private static KvClient toNowhere() {
@@ -168,6 +184,7 @@ class KvAutoConfigurationTest {
     ApplicationContextRunner member =
         runner
             .withConfiguration(AutoConfigurations.of(KvMemberAutoConfiguration.class))
+            .withBean(PrometheusRegistry.class)
             .withPropertyValues(
                 "ratiskv.timeout=30s",
                 "ratiskv.member.id=n1",
@@ -176,7 +193,16 @@ class KvAutoConfigurationTest {
     member.run(
         context -> {
           context.getBean(KvClient.class).put("greeting", "hello");
-          assertThat(context.getBean(KvMember.class).isRunning()).isTrue();
+          KvMember own = context.getBean(KvMember.class);
+          assertThat(own.awaitRunning(Duration.ofMinutes(1))).isTrue();
+          assertThat(context.getBean(PrometheusRegistry.class).scrape())
+              .anyMatch(metric -> metric.getMetadata().getName().equals("ratiskv_data_bytes"));
+          assertThat(context.getBean(StoreUsage.class).read().orElseThrow().limit()).isPositive();
+          HealthIndicator health = context.getBean(HealthIndicator.class);
+          assertThat(health.health().getStatus()).isEqualTo(Status.UP);
+          own.close();
+          assertThat(health.health().getStatus()).isEqualTo(Status.DOWN);
+          assertThat(health.health().getDetails()).containsEntry("memberStatus", "closed");
         });
     member
         .withClassLoader(new FilteredClassLoader("io.ratiskv.embedded"))

@@ -2,20 +2,37 @@ package io.ratiskv.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.testkit.KvClusterExtension;
+import java.io.IOException;
 import java.io.Serializable;
+import java.net.URI;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.SimpleKey;
 
@@ -27,7 +44,8 @@ class KvCacheTest {
   private final KvCacheManager here = manager();
 
   private final Cache cache = here.getCache("products");
-  private final Cache there = manager().getCache("products");
+  private final KvCacheManager elsewhere = manager();
+  private final Cache there = elsewhere.getCache("products");
 
   record Product(String name, int price) implements Serializable {}
 
@@ -37,12 +55,23 @@ class KvCacheTest {
   }
 
   private static KvCacheManager manager() {
+    return manager("cache/", StoreUsage.UNKNOWN);
+  }
+
+  private static KvCacheManager manager(String prefix, StoreUsage usage) {
     Map<String, Duration> times = Map.of("short", Duration.ofSeconds(5));
     return new KvCacheManager(
         kv,
-        "cache/",
+        prefix,
         new KvFrameworkProperties.Cache(Duration.ofHours(1), times),
-        new JavaObjects(List.of("io.ratiskv.spring"), null));
+        new JavaObjects(List.of("io.ratiskv.spring"), null),
+        usage);
+  }
+
+  @AfterEach
+  void stop() {
+    here.destroy();
+    elsewhere.destroy();
   }
 
   @BeforeEach
@@ -79,7 +108,156 @@ class KvCacheTest {
     assertThat(cache.get(new SimpleKey("a", "b, c"))).isNull();
     assertThat(cache.putIfAbsent(new SimpleKey("a", "b, c"), "second")).isNull();
     assertThat(cache.get(new SimpleKey("a", "b, c")).get()).isEqualTo("second");
-    assertThatThrownBy(() -> cache.put(new Object(), 1)).hasMessageContaining("toString()");
+  }
+
+  enum Size {
+    SMALL
+  }
+
+  record Filter(Size size, Set<String> tags) implements Serializable {}
+
+  /** Equal by id alone, and all ids have the same hash code. */
+  record User(int id, String nickname, Size size) implements Serializable {
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof User user && id == user.id;
+    }
+
+    @Override
+    public int hashCode() {
+      return 1;
+    }
+  }
+
+  static List<Arguments> equalKeysThatPrintDifferently() {
+    Set<String> ab = new LinkedHashSet<>(List.of("a", "b"));
+    Set<String> ba = new LinkedHashSet<>(List.of("b", "a"));
+    return List.of(
+        Arguments.of(ab, ba),
+        Arguments.of(new SimpleKey(1, ab), new SimpleKey(1, ba)),
+        Arguments.of(new Filter(Size.SMALL, ab), new Filter(Size.SMALL, ba)),
+        Arguments.of(new User(1, "anna", Size.SMALL), new User(1, "ann", Size.SMALL)),
+        Arguments.of(URI.create("http://HOST/"), URI.create("http://host/")));
+  }
+
+  @ParameterizedTest
+  @MethodSource("equalKeysThatPrintDifferently")
+  void equalKeysAreOneKeyHoweverTheyPrint(Object one, Object other) {
+    cache.put(one, "old");
+    assertThat(there.get(other, String.class)).isEqualTo("old");
+    there.put(other, "new");
+    assertThat(cache.get(one, String.class)).isEqualTo("new");
+    assertThat(cache.evictIfPresent(one)).isTrue();
+    assertThat(there.get(other)).isNull();
+  }
+
+  @Test
+  void unequalKeysWithOneHashCodeAreCachedSideBySide() {
+    cache.put(new User(1, "anna", Size.SMALL), 1);
+    cache.put(new User(2, "ben", Size.SMALL), 2);
+    cache.evict(new User(3, "cleo", Size.SMALL));
+    assertThat(cache.get(new User(1, "anna", Size.SMALL), Integer.class)).isEqualTo(1);
+    assertThat(cache.get(new User(2, "ben", Size.SMALL), Integer.class)).isEqualTo(2);
+  }
+
+  /** Release 0.2.0 evicts by deleting the key's text. */
+  @Test
+  void anEvictionByAnInstanceOfTheLastReleaseTakesEffect() {
+    Set<String> key = new LinkedHashSet<>(List.of("b", "a"));
+    cache.put(key, "old");
+    kv.delete("cache/products/[b, a]");
+    assertThat(cache.get(key)).isNull();
+  }
+
+  @Test
+  void longKeysWork() {
+    String key = "x".repeat(5_000);
+    assertThat(cache.get(key, () -> 1)).isEqualTo(1);
+    assertThat(there.get(key, Integer.class)).isEqualTo(1);
+    assertThat(there.get(key + "y")).isNull();
+  }
+
+  @Test
+  void aValueThatCannotBeCachedIsCountedAndLeavesNoStaleValue() {
+    MeterRegistry metrics = new SimpleMeterRegistry();
+    new CacheMetrics(metrics).bind(here);
+    Cache counted = here.getCache("counted");
+    for (Object value : List.of(new byte[1 << 20], new Object())) {
+      counted.put("a", "old");
+      counted.put("a", value);
+      assertThat(counted.get("a")).isNull();
+    }
+    counted.put(new int[0], "a key that equals no copy of itself");
+    assertThat(metrics.get("ratiskv.cache.skipped").functionCounters())
+        .extracting(counter -> counter.getId().getTag("reason") + " " + counter.count())
+        .containsExactlyInAnyOrder("full 0.0", "too-large 1.0", "not-serializable 2.0");
+    assertThat(metrics.get("cache.gets").tag("result", "miss").functionCounter().count())
+        .isEqualTo(2);
+  }
+
+  @Test
+  void allInstancesTogetherStayWithinTheBudgetAndKeepCaching() {
+    StoreUsage store = () -> Optional.of(new StoreUsage.Bytes(0, 400_000));
+    List<KvCacheManager> instances = List.of(manager("full/", store), manager("full/", store));
+    for (int i = 0; i < 60; i++) {
+      instances.get(i % 2).getCache("blobs").put(i, new byte[10_000]);
+      assertThat(kv.count(KeyRange.prefix("full/blobs/"))).isLessThan(10);
+    }
+    Cache blobs = instances.get(0).getCache("blobs");
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> {
+              blobs.put("newest", new byte[10_000]);
+              return blobs.get("newest") != null;
+            });
+    assertThat(blobs.get(0)).isNull();
+    instances.forEach(KvCacheManager::destroy);
+  }
+
+  @Test
+  void cachesGiveWayToOtherData() {
+    KvCacheManager before = manager("crowded/", StoreUsage.UNKNOWN);
+    before.getCache("blobs").put("old", new byte[50_000]);
+    before.destroy();
+    KvCacheManager after =
+        manager("crowded/", () -> Optional.of(new StoreUsage.Bytes(990_000, 1_000_000)));
+    after.getCache("blobs").put("new", new byte[50_000]);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> kv.count(KeyRange.prefix("crowded/blobs/")) == 0);
+    after.destroy();
+  }
+
+  @Test
+  void aFailedFutureKeepsItsException() {
+    assertThat(cache.retrieve("a", () -> CompletableFuture.failedFuture(new IOException())))
+        .failsWithin(Duration.ofMinutes(1))
+        .withThrowableThat()
+        .withCauseExactlyInstanceOf(IOException.class);
+    assertThat(there.get("a", () -> 2)).isEqualTo(2);
+  }
+
+  @Test
+  void asynchronousLoadsCompleteWhileTheCommonPoolIsSaturated() throws Exception {
+    Semaphore blocked = new Semaphore(0);
+    int threads = ForkJoinPool.getCommonPoolParallelism();
+    for (int i = 0; i < threads; i++) {
+      ForkJoinPool.commonPool().execute(blocked::acquireUninterruptibly);
+    }
+    try {
+      AtomicInteger loads = new AtomicInteger();
+      Supplier<CompletableFuture<Integer>> loader =
+          () -> CompletableFuture.completedFuture(loads.incrementAndGet());
+      for (CompletableFuture<Integer> load :
+          IntStream.range(0, 16)
+              .mapToObj(i -> (i % 2 == 0 ? cache : there).retrieve("hot", loader))
+              .toList()) {
+        assertThat(load.get(1, TimeUnit.MINUTES)).isEqualTo(1);
+      }
+    } finally {
+      blocked.release(threads);
+    }
   }
 
   @Test
@@ -121,15 +299,5 @@ class KvCacheTest {
     assertThat(cache.retrieve("a").join()).isNull();
     assertThat(cache.retrieve("a", () -> CompletableFuture.completedFuture(3)).join()).isEqualTo(3);
     assertThat(((Cache.ValueWrapper) there.retrieve("a").join()).get()).isEqualTo(3);
-  }
-
-  @Test
-  void objectsOfOtherPackagesAreRefusedAndNotReadEither() {
-    JavaObjects strict = new JavaObjects(List.of("com.example"), null);
-    assertThatThrownBy(() -> strict.write(List.of(new Product("pears", 3))))
-        .hasMessageContaining("Product is of no package in ratiskv.trusted-packages");
-    byte[] bytes = new JavaObjects(List.of("io.ratiskv"), null).write(new Product("pears", 3));
-    assertThat(strict.read(bytes)).isNull();
-    assertThatThrownBy(() -> strict.write(new Object())).hasMessageContaining("Serializable");
   }
 }

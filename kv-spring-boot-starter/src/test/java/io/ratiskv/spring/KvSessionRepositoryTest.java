@@ -1,7 +1,10 @@
 package io.ratiskv.spring;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.client.Expiry;
+import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.spring.KvSessionRepository.KvSession;
 import io.ratiskv.testkit.KvClusterExtension;
@@ -11,6 +14,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
+import org.springframework.security.core.context.SecurityContextImpl;
 
 @ExtendWith(KvClusterExtension.class)
 class KvSessionRepositoryTest {
@@ -78,7 +83,7 @@ class KvSessionRepositoryTest {
   @Test
   void eachRequestBeginsTheTimeOfASessionAnew() {
     String id = begin();
-    kv.expire("sessions/" + id, io.ratiskv.client.Expiry.after(Duration.ofMinutes(10)));
+    kv.expire("sessions/" + id, Expiry.after(Duration.ofMinutes(10)));
     KvSession session = sessions.findById(id);
     assertThat(session.getLastAccessedTime())
         .isBetween(
@@ -90,6 +95,97 @@ class KvSessionRepositoryTest {
     assertThat(kv.get("sessions/" + id).expiresAfter().orElseThrow())
         .isGreaterThan(Duration.ofMinutes(29));
     assertThat(kv.get("sessions/" + id).version()).isEqualTo(version);
+  }
+
+  @Test
+  void concurrentRequestsDoNotReviveAShortenedTimeout() {
+    String id = begin();
+    KvSession reader = sessions.findById(id);
+    KvSession writer = sessions.findById(id);
+    KvSession shortener = sessions.findById(id);
+    shortener.setMaxInactiveInterval(Duration.ofMinutes(5));
+    sessions.save(shortener);
+    reader.setLastAccessedTime(Instant.now());
+    sessions.save(reader);
+    assertThat(kv.get("sessions/" + id).expiresAfter().orElseThrow().toMinutes()).isLessThan(6);
+    writer.setAttribute("cart", "pears");
+    sessions.save(writer);
+    assertThat(sessions.findById(id).getMaxInactiveInterval()).hasMinutes(5);
+  }
+
+  @Test
+  void aTimeoutThatTheLastReleaseRevivedIsNotHonoured() {
+    KvSession session = sessions.findById(begin());
+    session.setMaxInactiveInterval(Duration.ofMinutes(5));
+    session.setLastAccessedTime(Instant.now().minus(Duration.ofMinutes(6)));
+    sessions.save(session);
+    kv.expire("sessions/" + session.getId(), Expiry.after(Duration.ofMinutes(30)));
+    assertThat(sessions.findById(session.getId())).isNull();
+  }
+
+  @Test
+  void anOversizedCookieIsNoSession() {
+    assertThat(sessions.findById("x".repeat(5_000))).isNull();
+    sessions.deleteById("x".repeat(5_000));
+  }
+
+  @Test
+  void sessionsAreFoundByTheirUser() {
+    KvSession first = logIn("dora");
+    KvSession second = logIn("dora");
+    logIn("dora/b");
+    second.changeSessionId();
+    sessions.save(second);
+    assertThat(sessions.findByPrincipalName("dora"))
+        .containsOnlyKeys(first.getId(), second.getId());
+
+    sessions.deleteById(first.getId());
+    second.removeAttribute("SPRING_SECURITY_CONTEXT");
+    sessions.save(second);
+    assertThat(sessions.findByPrincipalName("dora")).isEmpty();
+    assertThat(kv.count(KeyRange.prefix("sessions/by-user/"))).isOne();
+
+    // As for a session of release 0.2.0: the next request creates the index key.
+    KvSession old = sessions.findByPrincipalName("dora/b").values().iterator().next();
+    kv.deleteRange(KeyRange.prefix("sessions/by-user/"));
+    old.setLastAccessedTime(Instant.now());
+    sessions.save(old);
+    assertThat(sessions.findByPrincipalName("dora/b")).containsOnlyKeys(old.getId());
+  }
+
+  private static KvSession logIn(String user) {
+    KvSession session = sessions.createSession();
+    session.setAttribute(
+        "SPRING_SECURITY_CONTEXT",
+        new SecurityContextImpl(new UsernamePasswordAuthenticationToken(user, null, List.of())));
+    sessions.save(session);
+    return session;
+  }
+
+  @Test
+  void aCustomSerializerStoresAttributesThatAreNotSerializable() {
+    record Note(String text) {}
+    KvSerializer notes =
+        new KvSerializer() {
+          @Override
+          public byte[] serialize(Object value) {
+            return ((Note) value).text().getBytes(UTF_8);
+          }
+
+          @Override
+          public Object deserialize(byte[] bytes) {
+            return new Note(new String(bytes, UTF_8));
+          }
+        };
+    KvSessionRepository custom =
+        new KvSessionRepository(
+            kv, "sessions/", Duration.ofMinutes(1), new JavaObjects(List.of(), null, notes));
+    KvSession session = custom.createSession();
+    session.setAttribute("note", new Note("pears"));
+    custom.save(session);
+    assertThat((Note) custom.findById(session.getId()).getAttribute("note"))
+        .isEqualTo(new Note("pears"));
+    assertThat(sessions.findById(session.getId())).isNull();
   }
 
   @Test

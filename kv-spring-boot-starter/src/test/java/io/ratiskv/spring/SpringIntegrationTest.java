@@ -75,6 +75,11 @@ class SpringIntegrationTest {
     assertThat(store.remove("file")).isNull();
     store.put("file", "new");
     assertThat(store.get("file")).isEqualTo("new");
+
+    String large = "x".repeat(100_000);
+    store.put(large, large);
+    assertThat(store.putIfAbsent(large, "again")).hasSameSizeAs(large);
+    assertThat(store.remove(large)).hasSameSizeAs(large);
   }
 
   @Test
@@ -91,6 +96,7 @@ class SpringIntegrationTest {
       BlockingQueue<Object> others = new LinkedBlockingQueue<>();
       KvLeaderEvents two = new KvLeaderEvents(other, "leaders/", List.of("reports"), others::add);
       two.start();
+      assertThat(granted.getContext().getRole()).isEqualTo("reports");
       one.stop();
       assertThat(events.poll()).isInstanceOf(OnRevokedEvent.class);
       assertThat(granted.getContext().isLeader()).isFalse();

@@ -1,0 +1,260 @@
+package io.ratiskv.spring;
+
+import io.ratiskv.client.GetResult;
+import io.ratiskv.client.If;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.LimitExceededException;
+import io.ratiskv.client.RefusedException;
+import io.ratiskv.client.Transaction;
+import io.ratiskv.client.TransactionResult;
+import io.ratiskv.protocol.Limits;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps all caches of an application, over all its instances, within a number of bytes.
+ * Thread-safe.
+ *
+ * <p>Every write adds its size to a counter in the store, and applies only if the counter stays
+ * within the budget. Expiry and eviction subtract nothing, so the counter is an upper bound. When
+ * it nears the budget, a background thread runs a {@link CacheSweep} and corrects it.
+ */
+final class CacheBudget implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(CacheBudget.class);
+
+  /** What the store counts for each key, in addition to key and value. */
+  private static final int KEY_OVERHEAD_BYTES = 100;
+
+  /** The default budget while the limit of the store is unknown. */
+  private static final long FALLBACK_BYTES = 16 << 20;
+
+  /** By default, the caches get a quarter of the store. */
+  private static final int DEFAULT_SHARES = 4;
+
+  private static final double SWEEP_ABOVE = 0.9;
+  private static final double SWEEP_DOWN_TO = 0.7;
+  private static final Duration PERIOD = Duration.ofSeconds(10);
+
+  /** How long the first write waits for the limit of the store. */
+  private static final Duration FIRST_CHECK = Duration.ofSeconds(3);
+
+  /** The result of a write. */
+  enum Result {
+    STORED,
+    /** A condition of the write itself did not hold. */
+    CONFLICT,
+    TOO_LARGE,
+    FULL
+  }
+
+  private final KvClient kv;
+  private final String prefix;
+  private final String counter;
+
+  /** Its version changes with each correction, so that two instances do not both apply one. */
+  private final String corrections;
+
+  private final @Nullable Long configuredBytes;
+  private final StoreUsage usage;
+  private final ScheduledExecutorService thread;
+  private final AtomicBoolean started = new AtomicBoolean();
+  private final AtomicBoolean checkQueued = new AtomicBoolean();
+  private final AtomicBoolean sweepRequested = new AtomicBoolean();
+  private final AtomicBoolean storeWasFull = new AtomicBoolean();
+  private final CountDownLatch firstCheck = new CountDownLatch(1);
+  private final LongAdder evictions = new LongAdder();
+  private volatile long limitBytes;
+  private volatile long usedBytes;
+
+  /** From a server's status or a "store is full" error; 0 while it is unknown. */
+  private volatile long storeLimitBytes;
+
+  /** False if the servers are of release 0.1.0. Then the budget is enforced by sweeps alone. */
+  private volatile boolean hasNumberConditions = true;
+
+  /**
+   * @param prefix of all caches
+   * @param configuredBytes null for a share of the store
+   */
+  CacheBudget(
+      KvClient kv,
+      String prefix,
+      @Nullable Long configuredBytes,
+      StoreUsage usage,
+      ThreadFactory threads) {
+    this.kv = kv;
+    this.prefix = prefix;
+    this.counter = prefix + CacheSweep.BOOKKEEPING + "bytes";
+    this.corrections = prefix + CacheSweep.BOOKKEEPING + "corrections";
+    this.configuredBytes = configuredBytes;
+    this.usage = usage;
+    this.limitBytes = configuredBytes == null ? FALLBACK_BYTES : configuredBytes;
+    this.thread =
+        new ScheduledThreadPoolExecutor(1, threads, new ThreadPoolExecutor.DiscardPolicy());
+  }
+
+  /** Returns what a key adds to the size of the store. */
+  static long size(byte[] key, byte[] value) {
+    return (long) KEY_OVERHEAD_BYTES + key.length + value.length;
+  }
+
+  /** Returns an upper bound for the size of all caches, as last seen by this instance. */
+  long usedBytes() {
+    return usedBytes;
+  }
+
+  long limitBytes() {
+    return limitBytes;
+  }
+
+  /** Returns how many keys this instance has evicted to stay within the budget. */
+  long evictions() {
+    return evictions.sum();
+  }
+
+  /** Commits a write if the budget and the store have room for it. */
+  Result commit(CacheEntries.Write write) {
+    start();
+    long limit = limitBytes;
+    // A sweep would not make room for it.
+    if (write.bytes() > limit * (1 - SWEEP_DOWN_TO)) {
+      return Result.FULL;
+    }
+    boolean isConditional = hasNumberConditions;
+    try {
+      return commit(write, limit, isConditional);
+    } catch (LimitExceededException e) {
+      if (e.limit() == Limits.MAX_BATCH_BYTES) {
+        return Result.TOO_LARGE;
+      }
+      storeLimitBytes = e.limit();
+      storeWasFull.set(true);
+      requestCheck(true);
+      return Result.FULL;
+    } catch (RefusedException e) {
+      if (!isConditional) {
+        throw e;
+      }
+      hasNumberConditions = false;
+      return commit(write);
+    }
+  }
+
+  private Result commit(CacheEntries.Write write, long limit, boolean isConditional) {
+    Transaction transaction = new Transaction().increment(counter, write.bytes());
+    write.parts().accept(transaction);
+    if (isConditional) {
+      transaction.when(counter, If.atMost(limit - write.bytes()));
+    }
+    TransactionResult result = kv.commit(transaction);
+    long used = result.applied() ? result.number(0) : number(kv.get(counter));
+    usedBytes = used;
+    boolean isFull = !result.applied() && used > limit - write.bytes();
+    if (isFull || used > limit * SWEEP_ABOVE) {
+      requestCheck(isFull);
+    }
+    if (result.applied()) {
+      return Result.STORED;
+    }
+    return isFull ? Result.FULL : Result.CONFLICT;
+  }
+
+  private static long number(GetResult counter) {
+    return Long.parseLong(counter.valueAsString("0"));
+  }
+
+  /** Starts with the first write, so that an application starts without its cluster. */
+  private void start() {
+    try {
+      if (started.compareAndSet(false, true)) {
+        var unused =
+            thread.scheduleWithFixedDelay(this::check, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+      }
+      if (firstCheck.getCount() > 0) {
+        boolean unused = firstCheck.await(FIRST_CHECK.toMillis(), TimeUnit.MILLISECONDS);
+        firstCheck.countDown();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void requestCheck(boolean mustSweep) {
+    if (mustSweep) {
+      sweepRequested.set(true);
+    }
+    if (checkQueued.compareAndSet(false, true)) {
+      thread.execute(this::check);
+    }
+  }
+
+  private void check() {
+    try {
+      hasNumberConditions = true;
+      List<GetResult> state = kv.getAll(counter, corrections);
+      long counted = number(state.get(0));
+      usedBytes = counted;
+      limitBytes = budget(counted);
+      firstCheck.countDown();
+      // Without a counter, there may still be entries of release 0.2.0.
+      boolean mustSweep = sweepRequested.getAndSet(false) || !state.get(0).found();
+      if (mustSweep || counted > limitBytes * SWEEP_ABOVE) {
+        sweep(counted, state.get(1).version());
+      }
+    } catch (RuntimeException e) {
+      if (!thread.isShutdown()) {
+        LOG.warn("Cannot check the size of the caches, retrying later: {}", e.toString());
+      }
+    } finally {
+      firstCheck.countDown();
+      checkQueued.set(false);
+    }
+  }
+
+  /** Leaves at least half of the space that other data does not use yet to that data. */
+  private long budget(long cacheBytes) {
+    boolean wasFull = storeWasFull.getAndSet(false);
+    StoreUsage.Bytes store = usage.read().orElse(null);
+    if (store != null) {
+      storeLimitBytes = store.limit();
+    }
+    long limit = storeLimitBytes;
+    if (limit == 0) {
+      return limitBytes;
+    }
+    long used = store != null ? store.used() : wasFull ? limit : 0;
+    long otherBytes = Math.max(0, used - cacheBytes);
+    long wanted = configuredBytes == null ? limit / DEFAULT_SHARES : configuredBytes;
+    return Math.max(0, Math.min(wanted, (limit - otherBytes) / 2));
+  }
+
+  private void sweep(long counted, long lastCorrection) {
+    CacheSweep.Result swept =
+        new CacheSweep(kv, prefix).trimTo((long) (limitBytes * SWEEP_DOWN_TO));
+    evictions.add(swept.evictedKeys());
+    // Relative, because writes since the counter was read must stay counted.
+    var unused =
+        kv.commit(
+            new Transaction()
+                .when(corrections, If.version(lastCorrection))
+                .increment(corrections, 1)
+                .increment(counter, swept.bytes() - counted));
+    usedBytes = number(kv.get(counter));
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+}

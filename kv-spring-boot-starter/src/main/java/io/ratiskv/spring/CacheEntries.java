@@ -1,0 +1,216 @@
+package io.ratiskv.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ratiskv.client.Expiry;
+import io.ratiskv.client.GetResult;
+import io.ratiskv.client.If;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Transaction;
+import io.ratiskv.client.TransactionResult;
+import java.util.AbstractMap.SimpleImmutableEntry;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.support.NullValue;
+
+/**
+ * The layout of one cache in the store. Thread-safe.
+ *
+ * <table>
+ *   <caption>Keys after the cache's prefix</caption>
+ *   <tr><th>Key<th>Value, in Java serialization
+ *   <tr><td>The {@code toString()} of the cache key, or its digest if that is too long
+ *       <td>A {@code Map.Entry} of cache key and value. Unequal keys can print alike, so a reader
+ *           compares the key
+ *   <tr><td>{@code index:} and the digest of a text of a {@link KeyFingerprint}
+ *       <td>A list of the store keys of the entries with this fingerprint
+ * </table>
+ *
+ * <p>Indexes exist only for cache keys that can be equal but print differently, such as sets. Such
+ * an entry is valid only while an index lists it. Entries stay at their {@code toString()} so that
+ * release 0.2.0, which has no index, still updates and evicts them in a rolling deployment.
+ */
+record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objects) {
+  /** The most unequal keys with one fingerprint that are cached at a time. */
+  private static final int MAX_INDEXED = 16;
+
+  /**
+   * What the store holds for a cache key.
+   *
+   * @param value null if there is no readable entry
+   * @param versions of the store keys that every write for this cache key changes: its indexes, or
+   *     else its entry
+   * @param replaced the indexed entries that a write or an eviction deletes
+   * @param others for each index, the entries of unequal keys that stay in it
+   */
+  record Lookup(
+      @Nullable Object value,
+      Map<String, Long> versions,
+      Set<String> replaced,
+      Map<String, List<String>> others) {
+    /** For a write that does not depend on what is there. */
+    static final Lookup NONE = new Lookup(null, Map.of(), Set.of(), Map.of());
+
+    void addTo(Transaction transaction) {
+      versions.forEach((key, version) -> transaction.when(key, If.version(version)));
+      replaced.forEach(transaction::delete);
+    }
+  }
+
+  /**
+   * The write of an entry.
+   *
+   * @param parts adds its conditions and operations to a transaction
+   * @param bytes the most that it adds to the size of the store
+   */
+  record Write(Consumer<Transaction> parts, long bytes) {}
+
+  Lookup find(Object key) {
+    List<String> indexes = indexes(key);
+    if (!indexes.isEmpty()) {
+      return findIndexed(key, indexes);
+    }
+    String name = name(key);
+    GetResult found = kv.get(name);
+    return new Lookup(value(key, decode(found)), Map.of(name, found.version()), Set.of(), Map.of());
+  }
+
+  private Lookup findIndexed(Object key, List<String> indexes) {
+    Map<String, GetResult> lists = getAll(indexes);
+    Map<String, Long> versions = new HashMap<>();
+    Map<String, List<String>> others = new HashMap<>();
+    lists.forEach(
+        (index, list) -> {
+          versions.put(index, list.version());
+          others.put(index, names(list));
+        });
+    Object value = null;
+    Set<String> replaced = new HashSet<>();
+    List<String> listed = others.values().stream().flatMap(List::stream).distinct().toList();
+    for (Map.Entry<String, GetResult> found : getAll(listed).entrySet()) {
+      Map.Entry<?, ?> entry = decode(found.getValue());
+      if (entry == null || key.equals(entry.getKey())) {
+        replaced.add(found.getKey());
+        value = value == null ? value(key, entry) : value;
+      }
+    }
+    for (List<String> names : others.values()) {
+      names.removeAll(replaced);
+      names.remove(name(key));
+      if (names.size() >= MAX_INDEXED) {
+        replaced.add(names.remove(0));
+      }
+    }
+    return new Lookup(value, versions, replaced, others);
+  }
+
+  private Map<String, GetResult> getAll(List<String> keys) {
+    List<GetResult> results = keys.isEmpty() ? List.of() : kv.getAll(keys);
+    Map<String, GetResult> byKey = new HashMap<>();
+    for (int i = 0; i < keys.size(); i++) {
+      byKey.put(keys.get(i), results.get(i));
+    }
+    return byKey;
+  }
+
+  /** Returns what an unconditional write or an eviction must know; reads only for an index. */
+  Lookup prepare(Object key) {
+    List<String> indexes = indexes(key);
+    return indexes.isEmpty() ? Lookup.NONE : findIndexed(key, indexes);
+  }
+
+  /**
+   * Returns the stored form of an entry.
+   *
+   * @throws RuntimeException if the key or the value cannot be serialized
+   */
+  byte[] encode(Object key, @Nullable Object value) {
+    Object stored = value == null ? NullValue.INSTANCE : objects.wrap(value);
+    return objects.write(
+        new SimpleImmutableEntry<>(key, stored),
+        copy -> {
+          if (!key.equals(((Map.Entry<?, ?>) copy).getKey())) {
+            throw new TrustedClasses.Rejection(
+                "the key needs an equals() that compares content: " + key.getClass());
+          }
+        });
+  }
+
+  /** Returns a write that applies only if the lookup is still current. */
+  Write write(Object key, byte[] entry, Lookup before) {
+    Map<String, byte[]> values = new HashMap<>(Map.of(name(key), entry));
+    before
+        .others()
+        .forEach(
+            (index, others) -> {
+              List<String> names = new ArrayList<>(others);
+              names.add(name(key));
+              values.put(index, objects.write(names));
+            });
+    return new Write(
+        transaction -> {
+          before.addTo(transaction);
+          values.forEach((name, value) -> transaction.put(name.getBytes(UTF_8), value, expiry));
+        },
+        values.entrySet().stream()
+            .mapToLong(put -> CacheBudget.size(put.getKey().getBytes(UTF_8), put.getValue()))
+            .sum());
+  }
+
+  /** Removes the entry of a key, and returns whether there was one. */
+  boolean evict(Object key) {
+    while (true) {
+      Lookup before = prepare(key);
+      Transaction transaction = new Transaction().delete(name(key));
+      before.addTo(transaction);
+      before.others().entrySet().stream()
+          .filter(index -> index.getValue().isEmpty())
+          .forEach(index -> transaction.delete(index.getKey()));
+      TransactionResult result = kv.commit(transaction);
+      if (result.applied()) {
+        return before.value() != null || result.number(0) == 1;
+      }
+    }
+  }
+
+  /** Removes all entries, and returns whether there were any. */
+  boolean clear() {
+    return kv.deleteRange(KeyRange.prefix(prefix)) > 0;
+  }
+
+  private String name(Object key) {
+    return prefix + StoreKeys.fit(prefix, key.toString());
+  }
+
+  private List<String> indexes(Object key) {
+    return KeyFingerprint.of(key).texts().stream()
+        .map(text -> prefix + "index:" + StoreKeys.digest(text))
+        .toList();
+  }
+
+  /** Returns a modifiable list, oldest entry first. */
+  private List<String> names(GetResult index) {
+    List<String> names = new ArrayList<>();
+    if (index.found() && objects.read(index.value()) instanceof List<?> stored) {
+      stored.stream().map(String::valueOf).filter(it -> it.startsWith(prefix)).forEach(names::add);
+    }
+    return names;
+  }
+
+  private Map.@Nullable Entry<?, ?> decode(GetResult found) {
+    return found.found() && objects.read(found.value()) instanceof Map.Entry<?, ?> entry
+        ? entry
+        : null;
+  }
+
+  private @Nullable Object value(Object key, Map.@Nullable Entry<?, ?> entry) {
+    return entry != null && key.equals(entry.getKey()) ? objects.unwrap(entry.getValue()) : null;
+  }
+}

@@ -1,0 +1,263 @@
+package io.ratiskv.spring;
+
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.client.KvClient;
+import io.ratiskv.protocol.Limits;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.cache.support.AbstractValueAdaptingCache;
+
+/**
+ * A cache that all instances of an application share. A value that cannot be cached is skipped and
+ * counted, and the previous value of its key is removed. Thread-safe.
+ */
+final class KvCache extends AbstractValueAdaptingCache {
+  private static final Logger LOG = LoggerFactory.getLogger(KvCache.class);
+
+  /** What the metrics count. */
+  enum Event {
+    HIT,
+    MISS,
+    PUT,
+    REMOVAL,
+    SKIPPED_FULL,
+    SKIPPED_TOO_LARGE,
+    SKIPPED_NOT_SERIALIZABLE
+  }
+
+  private final String name;
+  private final CacheEntries entries;
+  private final CacheBudget budget;
+  private final LoadLocks locks;
+  private final Executor executor;
+  private final Map<Event, LongAdder> counts = new EnumMap<>(Event.class);
+  private final Set<Event> logged = ConcurrentHashMap.newKeySet();
+
+  /** The asynchronous loads in progress. Later callers share them, and need no thread. */
+  private final Map<Object, CompletableFuture<@Nullable Object>> loads = new ConcurrentHashMap<>();
+
+  /**
+   * @param executor runs the blocking calls of the asynchronous methods
+   */
+  KvCache(
+      String name, CacheEntries entries, CacheBudget budget, LoadLocks locks, Executor executor) {
+    super(true);
+    this.name = name;
+    this.entries = entries;
+    this.budget = budget;
+    this.locks = locks;
+    this.executor = executor;
+    for (Event event : Event.values()) {
+      counts.put(event, new LongAdder());
+    }
+  }
+
+  LongAdder count(Event event) {
+    return requireNonNull(counts.get(event));
+  }
+
+  @Override
+  public String getName() {
+    return name;
+  }
+
+  @Override
+  public KvClient getNativeCache() {
+    return entries.kv();
+  }
+
+  @Override
+  protected @Nullable Object lookup(Object key) {
+    Object value = entries.find(key).value();
+    count(value == null ? Event.MISS : Event.HIT).increment();
+    return value;
+  }
+
+  /** Loads a missing value once for all instances. */
+  @Override
+  @SuppressWarnings("unchecked")
+  public <T> @Nullable T get(Object key, Callable<T> loader) {
+    Object cached = lookup(key);
+    if (cached == null) {
+      Runnable unlock = locks.acquire(name, key);
+      try {
+        cached = entries.find(key).value();
+        if (cached == null) {
+          return load(key, loader);
+        }
+      } finally {
+        unlock.run();
+      }
+    }
+    return (T) fromStoreValue(cached);
+  }
+
+  private <T> T load(Object key, Callable<T> loader) {
+    T value;
+    try {
+      value = loader.call();
+    } catch (Exception e) {
+      throw new ValueRetrievalException(key, loader, e);
+    }
+    put(key, value);
+    return value;
+  }
+
+  @Override
+  public CompletableFuture<?> retrieve(Object key) {
+    return CompletableFuture.supplyAsync(() -> get(key), executor);
+  }
+
+  /** If the loader's future fails, the returned one fails with the same exception. */
+  @Override
+  @SuppressWarnings("unchecked")
+  public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
+    return CompletableFuture.supplyAsync(() -> lookup(key), executor)
+        .thenCompose(
+            cached ->
+                cached == null
+                    ? loadShared(key, loader)
+                    : CompletableFuture.completedFuture(fromStoreValue(cached)))
+        .thenApply(value -> (T) value);
+  }
+
+  private CompletableFuture<@Nullable Object> loadShared(
+      Object key, Supplier<? extends CompletableFuture<?>> loader) {
+    CompletableFuture<@Nullable Object> own = new CompletableFuture<>();
+    CompletableFuture<@Nullable Object> running = loads.putIfAbsent(key, own);
+    if (running != null) {
+      return running;
+    }
+    var unused =
+        locks
+            .acquireAsync(name, key)
+            .thenCompose(
+                unlock ->
+                    CompletableFuture.completedFuture(key)
+                        .thenComposeAsync(same -> loadLocked(key, loader), executor)
+                        .whenCompleteAsync((value, failure) -> unlock.run(), executor))
+            .whenComplete(
+                (value, failure) -> {
+                  loads.remove(key, own);
+                  if (failure == null) {
+                    own.complete(value);
+                  } else {
+                    own.completeExceptionally(failure);
+                  }
+                });
+    return own;
+  }
+
+  private CompletableFuture<@Nullable Object> loadLocked(
+      Object key, Supplier<? extends CompletableFuture<?>> loader) {
+    Object cached = entries.find(key).value();
+    if (cached != null) {
+      return CompletableFuture.completedFuture(fromStoreValue(cached));
+    }
+    return loader
+        .get()
+        .thenApplyAsync(
+            value -> {
+              put(key, value);
+              return value;
+            },
+            executor);
+  }
+
+  @Override
+  public void put(Object key, @Nullable Object value) {
+    var unused = write(key, value, false);
+  }
+
+  @Override
+  public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
+    return toValueWrapper(write(key, value, true));
+  }
+
+  /** Returns the existing value if that prevented the write. */
+  private @Nullable Object write(Object key, @Nullable Object value, boolean onlyIfAbsent) {
+    while (true) {
+      CacheEntries.Lookup before = onlyIfAbsent ? entries.find(key) : entries.prepare(key);
+      if (onlyIfAbsent && before.value() != null) {
+        return before.value();
+      }
+      Event outcome = attempt(key, value, before);
+      if (outcome != null) {
+        count(outcome).increment();
+        if (outcome != Event.PUT && !onlyIfAbsent) {
+          boolean unused = entries.evict(key);
+        }
+        return null;
+      }
+    }
+  }
+
+  /** Returns null if a concurrent write interfered. */
+  private @Nullable Event attempt(Object key, @Nullable Object value, CacheEntries.Lookup before) {
+    byte[] entry;
+    try {
+      entry = entries.encode(key, value);
+    } catch (RuntimeException e) {
+      return skip(Event.SKIPPED_NOT_SERIALIZABLE, JavaObjects.describe(e));
+    }
+    CacheBudget.Result result =
+        entry.length > Limits.MAX_VALUE_BYTES
+            ? CacheBudget.Result.TOO_LARGE
+            : budget.commit(entries.write(key, entry, before));
+    return switch (result) {
+      case STORED -> Event.PUT;
+      case CONFLICT -> null;
+      case TOO_LARGE -> skip(Event.SKIPPED_TOO_LARGE, entry.length + " bytes, limit 1 MiB");
+      case FULL ->
+          skip(
+              Event.SKIPPED_FULL,
+              "no room for %d bytes in the budget of %d; raise ratiskv.cache.max-size or max-data"
+                  .formatted(entry.length, budget.limitBytes()));
+    };
+  }
+
+  private Event skip(Event event, String reason) {
+    if (logged.add(event)) {
+      LOG.warn(
+          "Cache {} skipped a value: {}. The metric ratiskv.cache.skipped counts further ones",
+          name,
+          reason);
+    }
+    return event;
+  }
+
+  @Override
+  public void evict(Object key) {
+    boolean unused = evictIfPresent(key);
+  }
+
+  @Override
+  public boolean evictIfPresent(Object key) {
+    boolean wasPresent = entries.evict(key);
+    if (wasPresent) {
+      count(Event.REMOVAL).increment();
+    }
+    return wasPresent;
+  }
+
+  @Override
+  public void clear() {
+    boolean unused = invalidate();
+  }
+
+  @Override
+  public boolean invalidate() {
+    return entries.clear();
+  }
+}

@@ -1,0 +1,76 @@
+package io.ratiskv.spring;
+
+import static io.ratiskv.spring.KvFrameworksAutoConfiguration.PREFIX;
+import static io.ratiskv.spring.KvFrameworksAutoConfiguration.activate;
+
+import io.ratiskv.client.KvClient;
+import java.util.List;
+import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
+import net.javacrumbs.shedlock.core.LockProvider;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigureOrder;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.Ordered;
+import org.springframework.integration.metadata.ConcurrentMetadataStore;
+import org.springframework.integration.metadata.MetadataStore;
+import org.springframework.integration.support.locks.LockRegistry;
+
+/**
+ * Provides locks, leader elections and metadata for ShedLock and Spring Integration. It runs after
+ * all other auto-configurations, and so backs off from their beans.
+ */
+@AutoConfiguration(after = KvFrameworksAutoConfiguration.class)
+@AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
+// An application that excludes that configuration excludes this one too.
+@ConditionalOnBean(KvFrameworksAutoConfiguration.class)
+class KvCoordinationAutoConfiguration {
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(LockProvider.class)
+  static class ShedLock {
+    @Bean
+    @ConditionalOnProperty(name = "ratiskv.shedlock.enabled", matchIfMissing = true)
+    @ConditionalOnMissingBean(value = LockProvider.class, name = "lockProvider")
+    ExtensibleLockProvider lockProvider(KvClient kv, @Value(PREFIX) String prefix) {
+      return new KvLockProvider(kv, activate("shedlock", "ShedLock's locks", prefix));
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(LockRegistry.class)
+  static class Integration {
+    @Bean
+    @ConditionalOnProperty(name = "ratiskv.locks.enabled", matchIfMissing = true)
+    @ConditionalOnMissingBean(value = LockRegistry.class, name = "lockRegistry")
+    LockRegistry lockRegistry(KvClient kv, @Value(PREFIX) String prefix) {
+      return new KvLockRegistry(kv, activate("locks", "Spring Integration's locks", prefix));
+    }
+
+    /** Spring Integration finds this bean by its name. */
+    @Bean
+    @ConditionalOnProperty(name = "ratiskv.metadata.enabled", matchIfMissing = true)
+    @ConditionalOnMissingBean(value = MetadataStore.class, name = "metadataStore")
+    ConcurrentMetadataStore metadataStore(KvClient kv, @Value(PREFIX) String prefix) {
+      return new KvMetadataStore(kv, activate("metadata", "Spring Integration's metadata", prefix));
+    }
+
+    @Bean
+    @ConditionalOnProperty(name = "ratiskv.leaders.enabled", matchIfMissing = true)
+    KvLeaderEvents ratiskvLeaderEvents(
+        KvClient kv,
+        @Value(PREFIX) String prefix,
+        KvFrameworkProperties properties,
+        ApplicationContext context) {
+      List<String> roles = properties.leaderRoles();
+      String keys =
+          roles.isEmpty() ? prefix : activate("leaders", "the elections for " + roles, prefix);
+      return new KvLeaderEvents(kv, keys, roles, context);
+    }
+  }
+}

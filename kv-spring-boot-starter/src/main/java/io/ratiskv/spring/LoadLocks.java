@@ -1,0 +1,43 @@
+package io.ratiskv.spring;
+
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.LimitExceededException;
+import io.ratiskv.client.OverloadedException;
+import io.ratiskv.recipes.KvLock;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * The cluster-wide locks of {@code @Cacheable(sync = true)}. They only save work, so a caller that
+ * cannot get one loads the value anyway.
+ *
+ * @param waits provides the threads that wait for asynchronous callers
+ */
+record LoadLocks(KvClient kv, String prefix, Executor waits) {
+  /** How soon another instance loads a value if the instance that was loading it dies. */
+  private static final Duration TTL = Duration.ofSeconds(10);
+
+  /** Also resolves loaders that wait for each other. */
+  private static final Duration MAX_WAIT = Duration.ofMinutes(1);
+
+  CompletableFuture<Runnable> acquireAsync(String cache, Object key) {
+    return CompletableFuture.supplyAsync(() -> acquire(cache, key), waits);
+  }
+
+  /** Waits for the lock of a cache key, and returns the action that releases it on any thread. */
+  Runnable acquire(String cache, Object key) {
+    String name = prefix + StoreKeys.digest(cache + "/" + key);
+    try {
+      return new KvLock(kv, name, TTL)
+          .tryAcquire(MAX_WAIT)
+          .<Runnable>map(held -> held::close)
+          .orElse(() -> {});
+    } catch (LimitExceededException | OverloadedException e) {
+      return () -> {};
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return () -> {};
+    }
+  }
+}

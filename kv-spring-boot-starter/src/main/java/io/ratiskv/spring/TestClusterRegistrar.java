@@ -1,0 +1,48 @@
+package io.ratiskv.spring;
+
+import io.ratiskv.testkit.TestCluster;
+import java.util.Map;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.util.Assert;
+import org.springframework.util.ClassUtils;
+
+/** Starts the cluster of {@link AutoConfigureKvCluster}, before any bean is created. */
+final class TestClusterRegistrar implements ImportBeanDefinitionRegistrar {
+  private static final String BEAN = "ratiskvTestCluster";
+
+  private final ConfigurableEnvironment environment;
+  private final DefaultListableBeanFactory beans;
+
+  TestClusterRegistrar(Environment environment, BeanFactory beans) {
+    this.environment = (ConfigurableEnvironment) environment;
+    this.beans = (DefaultListableBeanFactory) beans;
+    Assert.state(
+        ClassUtils.isPresent("io.ratiskv.testkit.TestCluster", this.beans.getBeanClassLoader()),
+        "@AutoConfigureKvCluster needs the test dependency io.ratiskv:kv-testkit");
+    if (!this.beans.containsSingleton(BEAN)) {
+      start();
+    }
+  }
+
+  /** Runs while configuration classes are parsed, so that conditions see the properties. */
+  private void start() {
+    TestCluster cluster = TestCluster.start();
+    beans.registerSingleton(BEAN, cluster);
+    // Beans are destroyed in reverse order, so the cluster outlives its clients.
+    beans.registerDisposableBean(BEAN, cluster::close);
+    Map<String, Object> properties =
+        Map.of(
+            "ratiskv.endpoints",
+            String.join(",", cluster.endpoints()),
+            "ratiskv.cluster",
+            TestCluster.NAME,
+            "ratiskv.member.enabled",
+            "false");
+    environment.getPropertySources().addFirst(new MapPropertySource(BEAN, properties));
+  }
+}
