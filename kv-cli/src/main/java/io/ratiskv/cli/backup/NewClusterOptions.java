@@ -1,5 +1,7 @@
 package io.ratiskv.cli.backup;
 
+import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.SnapshotSource;
 import io.ratiskv.cli.config.FileOption;
 import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.console.CommandException;
@@ -66,9 +68,10 @@ final class NewClusterOptions {
   }
 
   /** Makes the folders, and prints how to start the servers. */
-  void make(Shell shell, SnapshotView state, String cluster) throws IOException {
+  void make(Shell shell, SnapshotSource data, String cluster) throws IOException {
     List<Member> members = Members.parse(servers, "--servers");
-    long epoch = NewCluster.create(cluster, members, state, into);
+    long epoch = NewCluster.create(cluster, members, data, into);
+    SnapshotSummary state = data.summary();
     shell.say(
         String.format(
             "cluster %s begins its epoch %s with the data up to term %s, index %s. Old sessions are"

@@ -101,6 +101,8 @@ public final class OfflineCommand {
       return ExitCode.DONE.number();
     } catch (IOException e) {
       throw OfflineReport.failure("no cluster was made", e);
+    } catch (OutOfMemoryError e) {
+      throw OfflineReport.outOfMemory("no cluster was made", e);
     }
   }
 
@@ -174,6 +176,8 @@ public final class OfflineCommand {
         CommandException failure = OfflineReport.failure(path.toString(), e);
         shell.note("error: " + failure.getMessage());
         code = failure.exitCode();
+      } catch (OutOfMemoryError e) {
+        throw OfflineReport.outOfMemory(path.toString(), e);
       }
       worst = code.compareTo(worst) > 0 ? code : worst;
     }

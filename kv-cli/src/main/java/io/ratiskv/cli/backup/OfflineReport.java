@@ -42,6 +42,17 @@ final class OfflineReport {
     return new CommandException(code, words.startsWith(what) ? words : what + ": " + words, cause);
   }
 
+  /** The failure of a command that replays a server's log and so needs the server's heap. */
+  static CommandException outOfMemory(String what, OutOfMemoryError cause) {
+    return new CommandException(
+        ExitCode.NOT_APPLIED,
+        String.format(
+            "%s: the data does not fit in a heap of %s MiB. Set -Xmx in KV_JAVA_OPTS as for the"
+                + " server",
+            what, Runtime.getRuntime().maxMemory() >> 20),
+        cause);
+  }
+
   /** The message of a missing file's exception is just its name. */
   private static String words(IOException cause) {
     if (cause instanceof NoSuchFileException missing && missing.getReason() == null) {

@@ -1,5 +1,7 @@
 package io.ratiskv.cli.backup;
 
+import java.nio.file.Files;
+import io.ratiskv.statemachine.core.Backup;
 import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
@@ -53,8 +55,11 @@ public final class RestoreCommand implements Callable<Integer> {
   public Integer call() {
     try {
       options.check(cluster);
-      SnapshotReader.Loaded loaded = SnapshotReader.read(file);
-      options.make(shell, loaded.state().view(loaded.term(), loaded.index()), cluster);
+      long bytes = Files.size(file);
+      if (bytes >= RestoreProgress.STEP_BYTES) {
+        shell.note("verifying " + file + " (" + (bytes >> 20) + " MiB)");
+      }
+      options.make(shell, new RestoreProgress(Backup.verify(file), bytes, shell), cluster);
       return ExitCode.DONE.number();
     } catch (IOException e) {
       throw OfflineReport.failure("nothing was restored", e);

@@ -1,5 +1,7 @@
 package io.ratiskv.service.storage;
 
+import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.SnapshotSource;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.service.config.Member;
@@ -51,15 +53,15 @@ public final class NewCluster {
       DataFolder folder, Incarnation member, List<Member> members, int featureLevel)
       throws IOException {
     SnapshotView state = KvState.empty(member.epoch(), featureLevel).view(TERM, INDEX);
-    var unused = write(RaftFolder.in(folder.root(), member), members, state);
+    var unused = write(RaftFolder.in(folder.root(), member), members, state.summary(), state::writeTo);
   }
 
-  private static Path write(RaftFolder raft, List<Member> members, SnapshotView state)
+  private static Path write(RaftFolder raft, List<Member> members, SnapshotSummary state, DurableFiles.Content content)
       throws IOException {
     DurableFiles.createFolder(raft.log());
     DurableFiles.createFolder(raft.snapshots());
     Path snapshot = raft.snapshots().resolve(SnapshotFile.name(state.term(), state.index()));
-    DurableFiles.write(snapshot, state::writeTo);
+    DurableFiles.write(snapshot, content);
     DurableFiles.forceParent(snapshot);
     write(raft.voteFile(), new RaftFolder.Vote(state.term(), "").text());
     write(raft.membersFile(), entry(members, state.term(), state.index()).toByteArray());
@@ -118,7 +120,7 @@ public final class NewCluster {
    * @throws DataFolderException if it is neither
    * @throws IOException if the file system fails
    */
-  public static long create(String cluster, List<Member> members, SnapshotView data, Path into)
+  public static long create(String cluster, List<Member> members, SnapshotSource data, Path into)
       throws IOException {
     Path target = into.toAbsolutePath().normalize();
     refuseUsed(target);
@@ -136,7 +138,7 @@ public final class NewCluster {
       for (Incarnation server : servers) {
         Incarnation member = server.asInitialMember(numbers);
         Path folder = partial.resolve(member.server().server());
-        Path snapshot = write(RaftFolder.in(folder, member), members, data.inEpoch(epoch));
+        Path snapshot = write(RaftFolder.in(folder, member), members, data.summary(), out -> data.writeInEpoch(epoch, out));
         member.write(folder);
         SnapshotReader.check(snapshot);
       }

@@ -197,7 +197,7 @@ public final class KvState {
 
   /** Returns whether the cluster was created from a backup or by a fork, not bootstrapped empty. */
   public boolean isRestored() {
-    return version >= SnapshotView.EPOCH_VERSIONS;
+    return version >= SnapshotSummary.EPOCH_VERSIONS;
   }
 
   /** The highest feature level of all entries so far. */

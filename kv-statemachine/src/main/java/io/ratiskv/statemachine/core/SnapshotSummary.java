@@ -46,8 +46,26 @@ public record SnapshotSummary(
     Limits.MAX_PRINCIPAL_BYTES
   };
 
+  /** More operations than a cluster executes between a backup and its restore. */
+  static final long EPOCH_VERSIONS = 1L << 40;
+
   private static final int NUMBERS = 11;
   private static final int LENGTH = Integer.BYTES * (1 + LIMITS.length) + Long.BYTES * NUMBERS;
+
+  /** Returns the summary of {@link SnapshotView#inEpoch}. */
+  SnapshotSummary inEpoch(long newEpoch) {
+    return new SnapshotSummary(
+        newEpoch,
+        new Parameters(parameters.sessionTtlMillis()),
+        term,
+        index,
+        new KvState.DigestAt(digest.index(), Digest.inEpoch(digest.digest(), newEpoch)),
+        version + EPOCH_VERSIONS,
+        lastSession,
+        0,
+        keys,
+        bytes);
+  }
 
   /** The first section, which has all but the retired servers. */
   byte[] header() {

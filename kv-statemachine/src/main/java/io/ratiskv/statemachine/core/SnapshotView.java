@@ -21,10 +21,7 @@ public record SnapshotView(
     long expiringKeys,
     List<Lease> leases,
     List<Session> sessions,
-    RadixNode values) {
-  /** More operations than a cluster executes between a backup and its restore. */
-  static final long EPOCH_VERSIONS = 1L << 40;
-
+    RadixNode values) implements SnapshotSource {
   public long term() {
     return summary.term();
   }
@@ -41,20 +38,13 @@ public record SnapshotView(
    * grow.
    */
   public SnapshotView inEpoch(long epoch) {
-    KvState.DigestAt digest = summary.digest();
-    SnapshotSummary begun =
-        new SnapshotSummary(
-            epoch,
-            new Parameters(summary.parameters().sessionTtlMillis()),
-            term(),
-            index(),
-            new KvState.DigestAt(digest.index(), Digest.inEpoch(digest.digest(), epoch)),
-            summary.version() + EPOCH_VERSIONS,
-            summary.lastSession(),
-            0,
-            summary.keys(),
-            summary.bytes());
-    return new SnapshotView(begun, featureLevel, time, expiringKeys, leases, List.of(), values);
+    return new SnapshotView(
+        summary.inEpoch(epoch), featureLevel, time, expiringKeys, leases, List.of(), values);
+  }
+
+  @Override
+  public void writeInEpoch(long epoch, OutputStream out) throws IOException {
+    inEpoch(epoch).writeTo(out);
   }
 
   /** Writes the snapshot. Every replica writes the same bytes. Doesn't close {@code out}. */

@@ -33,12 +33,7 @@ final class SnapshotWriter {
   }
 
   void write(SnapshotView view) throws IOException {
-    out.write(SnapshotFormat.MAGIC);
-    section(SnapshotFormat.HEADER, view.summary().header());
-    for (String server : view.summary().parameters().retiredServers()) {
-      items.writeStringNoTag(server);
-    }
-    endSection(SnapshotFormat.RETIRED);
+    begin(view.summary());
     if (view.featureLevel() >= FeatureLevel.EXPIRY) {
       time(view);
     }
@@ -51,6 +46,20 @@ final class SnapshotWriter {
       entry(all.key(), all.value());
     }
     endEntries();
+    end();
+  }
+
+  /** Writes the magic number and the sections that hold the summary. */
+  void begin(SnapshotSummary summary) throws IOException {
+    out.write(SnapshotFormat.MAGIC);
+    section(SnapshotFormat.HEADER, summary.header());
+    for (String server : summary.parameters().retiredServers()) {
+      items.writeStringNoTag(server);
+    }
+    endSection(SnapshotFormat.RETIRED);
+  }
+
+  void end() throws IOException {
     section(SnapshotFormat.END, ByteBuffer.allocate(Long.BYTES).putLong(sections).array());
   }
 
@@ -138,7 +147,7 @@ final class SnapshotWriter {
     }
   }
 
-  private void section(byte type, byte[] bytes) throws IOException {
+  void section(byte type, byte[] bytes) throws IOException {
     int length = SnapshotFormat.FRAME_BYTES + SnapshotFormat.CHECKSUM_BYTES;
     ByteBuffer frame = ByteBuffer.allocate(length).put(type).putInt(bytes.length);
     CRC32C checksum = new CRC32C();

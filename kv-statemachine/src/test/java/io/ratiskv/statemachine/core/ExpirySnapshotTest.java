@@ -1,5 +1,9 @@
 package io.ratiskv.statemachine.core;
 
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.ByteArrayOutputStream;
 import static io.ratiskv.statemachine.core.Entries.ALICE;
 import static io.ratiskv.statemachine.core.Entries.put;
 import static io.ratiskv.statemachine.core.Leases.attach;
@@ -176,5 +180,19 @@ class ExpirySnapshotTest {
     assertThatThrownBy(() -> SnapshotReader.check("s", new ByteArrayInputStream(bytes)))
         .isInstanceOf(CorruptSnapshotException.class)
         .hasMessageContaining(message);
+  }
+
+  @Test
+  void aStreamedRestoreWritesTheSameBytesAsOneFromMemory(@TempDir Path folder) throws Exception {
+    Replica replica = small();
+    Path file = Files.write(folder.resolve("backup"), replica.snapshot());
+    ByteArrayOutputStream streamed = new ByteArrayOutputStream();
+
+    Backup backup = Backup.verify(file);
+    backup.writeInEpoch(77, streamed);
+
+    assertThat(backup.summary().sessions()).as("which the restore drops").isPositive();
+    assertThat(streamed.toByteArray())
+        .isEqualTo(Replica.write(replica.state().view(Replica.TERM, replica.index()).inEpoch(77)));
   }
 }

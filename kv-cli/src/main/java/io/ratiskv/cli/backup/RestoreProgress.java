@@ -1,0 +1,51 @@
+package io.ratiskv.cli.backup;
+
+import io.ratiskv.cli.console.Shell;
+import io.ratiskv.statemachine.core.SnapshotSource;
+import io.ratiskv.statemachine.core.SnapshotSummary;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+
+/** Reports on standard error how much of a large backup has been copied. Not thread-safe. */
+final class RestoreProgress implements SnapshotSource {
+  /** The bytes between two reports. Smaller backups are restored silently. */
+  static final long STEP_BYTES = 128L << 20;
+
+  private final SnapshotSource backup;
+  private final long totalBytes;
+  private final Shell shell;
+  private int copies;
+
+  RestoreProgress(SnapshotSource backup, long totalBytes, Shell shell) {
+    this.backup = backup;
+    this.totalBytes = totalBytes;
+    this.shell = shell;
+  }
+
+  @Override
+  public SnapshotSummary summary() {
+    return backup.summary();
+  }
+
+  @Override
+  public void writeInEpoch(long epoch, OutputStream out) throws IOException {
+    int copy = ++copies;
+    backup.writeInEpoch(
+        epoch,
+        new FilterOutputStream(out) {
+          private long written;
+
+          @Override
+          public void write(byte[] bytes, int offset, int length) throws IOException {
+            out.write(bytes, offset, length);
+            written += length;
+            if (written % STEP_BYTES < length && written >= STEP_BYTES) {
+              shell.note(
+                  String.format(
+                      "data directory %s: %s of %s MiB", copy, written >> 20, totalBytes >> 20));
+            }
+          }
+        });
+  }
+}

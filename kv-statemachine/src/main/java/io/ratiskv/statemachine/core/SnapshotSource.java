@@ -1,0 +1,16 @@
+package io.ratiskv.statemachine.core;
+
+import java.io.IOException;
+import java.io.OutputStream;
+
+/** The data from which a new cluster is created: a state in memory, or a backup file. */
+public interface SnapshotSource {
+  /** Returns the summary of the data, in its original epoch. */
+  SnapshotSummary summary();
+
+  /**
+   * Writes the first snapshot of a new epoch, as {@link SnapshotView#inEpoch} describes it. Does not
+   * close {@code out}.
+   */
+  void writeInEpoch(long epoch, OutputStream out) throws IOException;
+}
