@@ -124,6 +124,6 @@ class DataLimitTest {
   void theStatusSaysThatTheDataHasAlmostTheSizeAllowed() {
     Map<String, String> environment = Map.of(Endpoints.VARIABLE, endpoint);
     assertThat(Run.kv(environment, new byte[0], "status").out())
-        .contains("n1 has 900303 bytes of data, and allows 1000000 (max-data)");
+        .contains("n1 is almost full: 900303 of 1000000 bytes");
   }
 }

@@ -17,6 +17,7 @@ import io.ratiskv.protocol.v1.BackupPart;
 import io.ratiskv.protocol.v1.BackupRequest;
 import io.ratiskv.protocol.v1.ChangeParametersRequest;
 import io.ratiskv.protocol.v1.ClusterMember;
+import io.ratiskv.protocol.v1.GetMemberStatusesRequest;
 import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.ListMembersRequest;
 import io.ratiskv.protocol.v1.MemberList;
@@ -27,7 +28,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Iterator;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -78,6 +81,27 @@ public final class KvAdmin implements AutoCloseable {
    */
   public ServerStatus status(String endpoint) {
     return statusOf(ask(endpoint, stub -> stub.getStatus(GetStatusRequest.getDefaultInstance())));
+  }
+
+  /**
+   * Returns the status of the other members, which the server requests on the caller's behalf. This
+   * needs no quorum, and works for a caller that can reach only that server. Takes about two
+   * seconds if a member does not respond.
+   *
+   * @param endpoint {@code host:port} of any server of release 0.3.0 or later
+   * @param except the ids or client addresses of members to leave out
+   */
+  public List<MemberStatus> otherMembers(String endpoint, Collection<String> except) {
+    var request = GetMemberStatusesRequest.newBuilder().addAllExcept(except).build();
+    return ask(endpoint, stub -> stub.getMemberStatuses(request)).getMembersList().stream()
+        .map(
+            member ->
+                new MemberStatus(
+                    member.getServer(),
+                    member.getEndpoint(),
+                    member.hasStatus() ? statusOf(member.getStatus()) : null,
+                    member.getError()))
+        .toList();
   }
 
   /**

@@ -144,7 +144,7 @@ public final class KvService implements AutoCloseable {
     // Administration
     Snapshots snapshots = new Snapshots(raft);
     ReplicatedParameters parameters = new ReplicatedParameters(committer);
-
+    PeerAdminClient others = new PeerAdminClient(asking);
     AdminHandler admin =
         new AdminHandler(
             status,
@@ -152,8 +152,8 @@ public final class KvService implements AutoCloseable {
             snapshots,
             new Membership(raft, parameters),
             leadershipTransfer,
-            self);
-    PeerAdminClient others = new PeerAdminClient(asking);
+            self,
+            others::status);
     FeatureLevelRaise featureLevel =
         new FeatureLevelRaise(
             PeerAdminClient.featureLevel(self),

@@ -1,7 +1,5 @@
 package io.ratiskv.cli.backup;
 
-import io.ratiskv.statemachine.core.SnapshotSummary;
-import io.ratiskv.statemachine.core.SnapshotSource;
 import io.ratiskv.cli.config.FileOption;
 import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.console.CommandException;
@@ -14,7 +12,8 @@ import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServerIdentity;
 import io.ratiskv.service.storage.NewCluster;
-import io.ratiskv.statemachine.core.SnapshotView;
+import io.ratiskv.statemachine.core.SnapshotSource;
+import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

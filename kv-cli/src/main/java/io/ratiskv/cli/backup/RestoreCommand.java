@@ -1,13 +1,12 @@
 package io.ratiskv.cli.backup;
 
-import java.nio.file.Files;
-import io.ratiskv.statemachine.core.Backup;
 import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.server.ServerOptions;
-import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.Backup;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

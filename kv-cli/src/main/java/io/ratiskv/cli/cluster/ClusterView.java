@@ -32,7 +32,16 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
 
   /** A majority of those that were asked agrees on a leader, and no two differ. */
   boolean isHealthy() {
-    return oneOfMajority().isPresent() && differences().isEmpty();
+    return oneOfMajority().isPresent() && differences().isEmpty() && !isSplit();
+  }
+
+  /** Returns whether servers of one cluster name have different epochs, so share no data. */
+  boolean isSplit() {
+    return statuses.stream()
+            .map(status -> List.of(status.cluster(), status.epoch()))
+            .distinct()
+            .count()
+        > statuses.stream().map(ServerStatus::cluster).distinct().count();
   }
 
   /** One of the majority of all that were asked, if that agrees on a leader. */
@@ -45,7 +54,7 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
   /** How many follow the same leader as this one. */
   private long alike(ServerStatus one) {
     return statuses.stream()
-        .filter(other -> other.cluster().equals(one.cluster()))
+        .filter(other -> other.cluster().equals(one.cluster()) && other.epoch() == one.epoch())
         .filter(other -> other.raft().leader().equals(one.raft().leader()))
         .count();
   }
@@ -93,25 +102,32 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
     if (clusters.size() > 1) {
       lines.add("these are servers of different clusters: " + String.join(", ", clusters));
     }
+    if (isSplit()) {
+      lines.add(
+          statuses.stream()
+              .map(status -> status.server() + " has " + Long.toUnsignedString(status.epoch()))
+              .collect(
+                  Collectors.joining(
+                      ", ",
+                      "EPOCHS DIFFER: ",
+                      ". These are separate clusters with the same name; stop the servers of the"
+                          + " wrong one")));
+    }
     int level = statuses.stream().mapToInt(ServerStatus::featureLevel).max().orElse(NEWEST);
     if (level < NEWEST) {
       lines.add(
-          "feature level "
-              + level
-              + ", not yet "
-              + NEWEST
-              + ": some server of the cluster has an older version");
+          "feature level " + level + " (newest: " + NEWEST + "): a member runs an older version");
     }
     for (ServerStatus status : statuses) {
       ServerStatus.Data data = status.data();
       if (data.sizeLimit() > 0 && data.size() > data.sizeLimit() * ALMOST_FULL) {
         lines.add(
             status.server()
-                + " has "
+                + " is almost full: "
                 + data.size()
-                + " bytes of data, and allows "
+                + " of "
                 + data.sizeLimit()
-                + " (max-data); beyond that, only writes that need no more room are taken");
+                + " bytes. Delete keys or raise max-data");
       }
     }
     lines.addAll(differences());
@@ -120,6 +136,9 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
 
   /** Servers of a cluster whose digests differ at an index; empty, or something is very wrong. */
   private List<String> differences() {
+    if (isSplit()) {
+      return List.of();
+    }
     Map<String, List<ServerStatus>> comparable =
         statuses.stream()
             .collect(

@@ -14,10 +14,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * What came of asking one server.
  *
+ * @param id the server's id; "?" if it is unknown
  * @param status null if it didn't answer
  * @param error why it didn't; else empty
  */
-record ServerAnswer(String endpoint, @Nullable ServerStatus status, String error) {
+record ServerAnswer(String id, String endpoint, @Nullable ServerStatus status, String error) {
   /** Before what the operating system says, "Connection refused". */
   private static final Pattern NETTYS_WORDS =
       Pattern.compile("^\\w+\\(\\.\\.\\) failed with error\\(-?\\d+\\): ");
@@ -30,6 +31,10 @@ record ServerAnswer(String endpoint, @Nullable ServerStatus status, String error
 
   /** Aligned to the left; all else are numbers. */
   private static final Set<String> WORDS = Set.of("SERVER", "ENDPOINT", "ROLE", "DIGEST");
+
+  ServerAnswer(String endpoint, @Nullable ServerStatus status, String error) {
+    this(status == null ? "?" : status.server(), endpoint, status, error);
+  }
 
   static ServerAnswer ask(KvAdmin admin, String endpoint) {
     try {
@@ -104,7 +109,7 @@ record ServerAnswer(String endpoint, @Nullable ServerStatus status, String error
 
   private List<String> row() {
     if (status == null) {
-      return List.of("?", endpoint, "unreachable: " + error);
+      return List.of(id, endpoint, "unreachable: " + error);
     }
     ServerStatus.Raft raft = status.raft();
     return List.of(

@@ -1,5 +1,7 @@
 package io.ratiskv.cli.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.ratiskv.cli.connection.ConnectionOptions;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.DurationConverter;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +25,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,24 +33,24 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "status",
-    header = "Shows how each server sees the cluster.",
+    header = "Shows the status of each server.",
     description = {
-      "Asks each server of --endpoints, and no other. The exit code is 0 if a majority of them"
-          + " answers and agrees on a leader.",
-      "With --wait, asks all members of the cluster, whichever of them --endpoints names. The exit"
-          + " code is 0 if all follow one leader that takes writes, and none is far behind, or still"
-          + " being added.",
+      "The table shows the servers of --endpoints and all other members, so one endpoint is"
+          + " enough. --json and the exit code cover only the servers of --endpoints: the exit code"
+          + " is 0 if a majority of them responds and agrees on a leader, and all have one epoch.",
+      "With --wait, both cover all members. The exit code is 0 if all follow one leader that"
+          + " accepts writes, and none lags far behind or is still being added.",
       "",
-      "COMMIT, APPLIED and SNAPSHOT are log indices. DUPLICATES counts batches that"
-          + " clients sent again and that took effect once. DIGEST is a hash of everything"
-          + " that was applied: equal on all servers at an equal index."
+      "COMMIT, APPLIED and SNAPSHOT are log indices. DUPLICATES counts retried batches that were"
+          + " deduplicated. DIGEST is a hash of the applied state; it is equal on all servers at the"
+          + " same index."
     },
     footer = {
       "",
       "Examples:",
       "  kv status --endpoints kv1:7001,kv2:7001,kv3:7001",
-      "  kv status --watch                   again and again, with the rate of writes",
-      "  kv status --wait 1m                 before the next server is stopped"
+      "  kv status --watch                   refresh continuously, with throughput",
+      "  kv status --wait 1m                 wait before stopping the next server"
     })
 public final class StatusCommand implements Callable<Integer> {
   private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss");
@@ -61,7 +65,7 @@ public final class StatusCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "How long a server may take to answer. Default: 5s.")
+      description = "How long to wait for each server. Default: 5s.")
   private Duration timeout = Duration.ofSeconds(5);
 
   @Option(
@@ -70,7 +74,7 @@ public final class StatusCommand implements Callable<Integer> {
       arity = "0..1",
       fallbackValue = "2s",
       converter = DurationConverter.class,
-      description = "Ask again at this interval, until Ctrl-C. Without a TIME: 2s.")
+      description = "Refresh at this interval until Ctrl-C. Default interval: 2s.")
   private @Nullable Duration period;
 
   @Option(
@@ -78,13 +82,13 @@ public final class StatusCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = DurationConverter.class,
       description =
-          "Wait, for this long at most, until all members have the same leader, which takes writes,"
-              + " and are at most "
+          "Wait up to this long until all members follow one leader that accepts writes, lag by at"
+              + " most "
               + ClusterView.MAX_LAG_ENTRIES
-              + " log entries behind it. One that is being added has to vote, too.")
+              + " log entries, and have a vote.")
   private @Nullable Duration longest;
 
-  @Option(names = "--json", description = "Print a JSON object a line, one for each server.")
+  @Option(names = "--json", description = "Print one JSON object per server and line.")
   private boolean json;
 
   public StatusCommand(Shell shell) {
@@ -95,12 +99,12 @@ public final class StatusCommand implements Callable<Integer> {
   public Integer call() {
     List<String> servers = connection.endpoints();
     if (period != null && longest != null) {
-      throw new CommandException(ExitCode.USAGE, "--watch and --wait exclude each other");
+      throw new CommandException(ExitCode.USAGE, "--watch and --wait cannot be combined");
     }
     if (longest != null) {
       return await(servers, longest).number();
     }
-    return (period == null ? show(ask(servers), "") : watch(servers, period)).number();
+    return (period == null ? showCluster(ask(servers), "") : watch(servers, period)).number();
   }
 
   /** Shows the last answers. */
@@ -123,6 +127,9 @@ public final class StatusCommand implements Callable<Integer> {
           takesWrites = false;
           problem = "the leader takes no writes: " + CommandException.reason(e);
         }
+      }
+      if (ClusterView.of(named).isSplit()) {
+        return show(named, "");
       }
       boolean isComplete = takesWrites && ClusterView.of(answers).isComplete();
       if (isComplete || System.nanoTime() - start >= wait.toNanos() || !pause(BETWEEN_LOOKS)) {
@@ -168,7 +175,7 @@ public final class StatusCommand implements Callable<Integer> {
       if (!json) {
         shell.out().print(shell.writesToPerson() ? "\u001b[H\u001b[J" : "\n");
       }
-      ExitCode code = show(answers, news);
+      ExitCode code = showCluster(answers, news);
       if (!pause(pause)) {
         return code;
       }
@@ -183,6 +190,40 @@ public final class StatusCommand implements Callable<Integer> {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
+    }
+  }
+
+  /** Shows the named servers and, in the table, the other members. */
+  private ExitCode showCluster(List<ServerAnswer> named, String news) {
+    List<ServerAnswer> all = new ArrayList<>(named);
+    if (!json) {
+      all.addAll(otherMembers(named));
+    }
+    var unused = show(all, news);
+    return ClusterView.of(named).isHealthy() ? ExitCode.DONE : ExitCode.UNHEALTHY;
+  }
+
+  private List<ServerAnswer> otherMembers(List<ServerAnswer> named) {
+    // The server with the most log knows the latest membership.
+    ServerAnswer via =
+        named.stream()
+            .filter(answer -> answer.status() != null)
+            .max(
+                Comparator.comparingLong(
+                    each -> requireNonNull(each.status()).raft().commitIndex()))
+            .orElse(null);
+    if (via == null) {
+      return List.of();
+    }
+    List<String> known =
+        named.stream().flatMap(answer -> Stream.of(answer.id(), answer.endpoint())).toList();
+    try (KvAdmin admin = connection.admin(timeout)) {
+      return admin.otherMembers(via.endpoint(), known).stream()
+          .map(one -> new ServerAnswer(one.id(), one.endpoint(), one.status(), one.error()))
+          .toList();
+    } catch (KvException e) {
+      // An older server does not know the request. The table then shows the named servers.
+      return List.of();
     }
   }
 

@@ -119,9 +119,9 @@ class StatusTest {
             "cluster dev: n1 leads; 1 of 1 servers answered",
             "feature level "
                 + (NEWEST - 1)
-                + ", not yet "
+                + " (newest: "
                 + NEWEST
-                + ": some server of the cluster has an older version");
+                + "): a member runs an older version");
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.ratiskv.protocol.v1.ListMembersRequest;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.protocol.v1.ServerStatus;
 import java.io.IOException;
+import java.util.List;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.InsecureServerCredentials;
 import org.apache.ratis.thirdparty.io.grpc.Server;
@@ -26,6 +27,7 @@ class StatusWaitTest {
   private String leaderAt = "";
   private String followerAt = "";
   private volatile boolean takesWrites = true;
+  private volatile long followerEpoch;
 
   @BeforeEach
   void start() throws IOException {
@@ -74,6 +76,16 @@ class StatusWaitTest {
     assertThat(run.err()).contains("the leader takes no writes: ").doesNotContain("[");
   }
 
+  @Test
+  void twoEpochsAmongTheEndpointsAreAnError() {
+    followerEpoch = 7;
+    String both = leaderAt + "," + followerAt;
+    for (Run run : List.of(status("30s", both), Run.kv("status", "--endpoints", both))) {
+      assertThat(run.exitCode()).isEqualTo(6);
+      assertThat(run.out()).contains("EPOCHS DIFFER: n1 has 0, n2 has 7");
+    }
+  }
+
   private final class Admin extends AdminGrpc.AdminImplBase {
     private final String id;
 
@@ -89,6 +101,7 @@ class StatusWaitTest {
               .setRole(id.equals("n1") ? ServerStatus.Role.LEADER : ServerStatus.Role.FOLLOWER)
               .setLeader("n1")
               .setLeaderEndpoint(leaderAt)
+              .setEpoch(id.equals("n1") ? 0 : followerEpoch)
               .setReady(true)
               .build());
       answer.onCompleted();

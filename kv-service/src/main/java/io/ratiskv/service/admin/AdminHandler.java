@@ -8,9 +8,11 @@ import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.protocol.v1.ChangeParametersReply;
 import io.ratiskv.protocol.v1.ChangeParametersRequest;
 import io.ratiskv.protocol.v1.GetBootstrapStateRequest;
+import io.ratiskv.protocol.v1.GetMemberStatusesRequest;
 import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.ListMembersRequest;
 import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.protocol.v1.MemberStatuses;
 import io.ratiskv.protocol.v1.RemoveMemberRequest;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.protocol.v1.SetParameters;
@@ -25,6 +27,7 @@ import io.ratiskv.service.raft.Snapshots;
 import io.ratiskv.statemachine.core.EntryDecoder;
 import io.ratiskv.statemachine.core.MalformedException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
@@ -38,6 +41,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
   private final Membership membership;
   private final LeadershipTransfer leadershipTransfer;
   private final BootstrapState bootstrapState;
+  private final OtherMembers others;
   private final Backups backups = new Backups();
 
   public AdminHandler(
@@ -46,19 +50,27 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
       Snapshots snapshots,
       Membership membership,
       LeadershipTransfer leadershipTransfer,
-      BootstrapState bootstrapState) {
+      BootstrapState bootstrapState,
+      Function<String, ServerStatus> statusAt) {
     this.status = status;
     this.parameters = parameters;
     this.snapshots = snapshots;
     this.membership = membership;
     this.leadershipTransfer = leadershipTransfer;
     this.bootstrapState = bootstrapState;
+    this.others = new OtherMembers(status.raft(), statusAt);
   }
 
   @Override
   public void getStatus(GetStatusRequest request, StreamObserver<ServerStatus> out) {
     out.onNext(status.now());
     out.onCompleted();
+  }
+
+  @Override
+  public void getMemberStatuses(
+      GetMemberStatusesRequest request, StreamObserver<MemberStatuses> out) {
+    answer(out, () -> others.statuses(request.getExceptList()));
   }
 
   @Override

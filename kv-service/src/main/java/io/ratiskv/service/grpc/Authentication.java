@@ -83,7 +83,8 @@ public final class Authentication implements ServerInterceptor {
   }
 
   public static boolean mayCall(Role role, MethodDescriptor<?, ?> method) {
-    if (method.equals(AdminGrpc.getGetStatusMethod())) {
+    if (method.equals(AdminGrpc.getGetStatusMethod())
+        || method.equals(AdminGrpc.getGetMemberStatusesMethod())) {
       return true;
     }
     boolean isAboutKeys = KvGrpc.SERVICE_NAME.equals(method.getServiceName());

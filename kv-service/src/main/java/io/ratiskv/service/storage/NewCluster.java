@@ -1,7 +1,5 @@
 package io.ratiskv.service.storage;
 
-import io.ratiskv.statemachine.core.SnapshotSummary;
-import io.ratiskv.statemachine.core.SnapshotSource;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.service.config.Member;
@@ -10,6 +8,8 @@ import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.SnapshotSource;
+import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,10 +53,12 @@ public final class NewCluster {
       DataFolder folder, Incarnation member, List<Member> members, int featureLevel)
       throws IOException {
     SnapshotView state = KvState.empty(member.epoch(), featureLevel).view(TERM, INDEX);
-    var unused = write(RaftFolder.in(folder.root(), member), members, state.summary(), state::writeTo);
+    var unused =
+        write(RaftFolder.in(folder.root(), member), members, state.summary(), state::writeTo);
   }
 
-  private static Path write(RaftFolder raft, List<Member> members, SnapshotSummary state, DurableFiles.Content content)
+  private static Path write(
+      RaftFolder raft, List<Member> members, SnapshotSummary state, DurableFiles.Content content)
       throws IOException {
     DurableFiles.createFolder(raft.log());
     DurableFiles.createFolder(raft.snapshots());
@@ -138,7 +140,12 @@ public final class NewCluster {
       for (Incarnation server : servers) {
         Incarnation member = server.asInitialMember(numbers);
         Path folder = partial.resolve(member.server().server());
-        Path snapshot = write(RaftFolder.in(folder, member), members, data.summary(), out -> data.writeInEpoch(epoch, out));
+        Path snapshot =
+            write(
+                RaftFolder.in(folder, member),
+                members,
+                data.summary(),
+                out -> data.writeInEpoch(epoch, out));
         member.write(folder);
         SnapshotReader.check(snapshot);
       }

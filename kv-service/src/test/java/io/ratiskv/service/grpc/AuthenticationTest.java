@@ -27,9 +27,9 @@ class AuthenticationTest {
   @Test
   void clientsMayUseKeysAndGetTheStatus() {
     assertThat(calls(Role.CLIENT))
-        .containsExactlyInAnyOrder("Connect", "Scan", "Watch", "GetStatus");
+        .containsExactlyInAnyOrder("Connect", "Scan", "Watch", "GetStatus", "GetMemberStatuses");
     assertThat(calls(Role.READ_ONLY))
-        .containsExactlyInAnyOrder("Connect", "Scan", "Watch", "GetStatus");
+        .containsExactlyInAnyOrder("Connect", "Scan", "Watch", "GetStatus", "GetMemberStatuses");
   }
 
   @Test
@@ -41,6 +41,7 @@ class AuthenticationTest {
             "Watch",
             "AskTerm",
             "GetStatus",
+            "GetMemberStatuses",
             "GetBootstrapState",
             "ListMembers",
             "AddMember",

@@ -9,8 +9,8 @@ public interface SnapshotSource {
   SnapshotSummary summary();
 
   /**
-   * Writes the first snapshot of a new epoch, as {@link SnapshotView#inEpoch} describes it. Does not
-   * close {@code out}.
+   * Writes the first snapshot of a new epoch, as {@link SnapshotView#inEpoch} describes it. Does
+   * not close {@code out}.
    */
   void writeInEpoch(long epoch, OutputStream out) throws IOException;
 }

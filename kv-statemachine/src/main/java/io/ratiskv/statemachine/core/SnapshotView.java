@@ -21,7 +21,8 @@ public record SnapshotView(
     long expiringKeys,
     List<Lease> leases,
     List<Session> sessions,
-    RadixNode values) implements SnapshotSource {
+    RadixNode values)
+    implements SnapshotSource {
   public long term() {
     return summary.term();
   }

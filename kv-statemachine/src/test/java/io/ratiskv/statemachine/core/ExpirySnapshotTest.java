@@ -1,9 +1,5 @@
 package io.ratiskv.statemachine.core;
 
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.ByteArrayOutputStream;
 import static io.ratiskv.statemachine.core.Entries.ALICE;
 import static io.ratiskv.statemachine.core.Entries.put;
 import static io.ratiskv.statemachine.core.Leases.attach;
@@ -15,9 +11,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Operation;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What a snapshot says of leases and expiring keys. */
 class ExpirySnapshotTest {
