@@ -221,7 +221,7 @@ class KvClusterTest {
         .satisfies(answer -> assertThat(answer.exitCode()).isEqualTo(7))
         .extracting(Answer::err)
         .asString()
-        .contains("expected a data folder that no other server uses");
+        .contains("expected a data directory that no other server uses");
     assertThat(kv("offline", "verify", folder.resolve("none").toString()).exitCode()).isEqualTo(7);
     assertThat(
             kv(

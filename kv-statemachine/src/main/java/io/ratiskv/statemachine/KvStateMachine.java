@@ -382,7 +382,7 @@ public final class KvStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto failedEntry) {
-    fatal.halt(Fatal.Reason.LOG_FAILED, "the log can't be written: " + cause.getMessage(), cause);
+    fatal.halt(Fatal.Reason.LOG_FAILED, "cannot write the Raft log: " + cause.getMessage(), cause);
   }
 
   @Override

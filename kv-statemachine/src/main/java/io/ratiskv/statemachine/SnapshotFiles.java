@@ -183,7 +183,7 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     } catch (IOException | RuntimeException e) {
       failed.increment();
       LOG.error(
-          "could not take a snapshot at index {}; the log is kept and goes on growing",
+          "could not take a snapshot at index {}; the log cannot be compacted and keeps growing",
           view.index(),
           e);
       request.completeExceptionally(e);

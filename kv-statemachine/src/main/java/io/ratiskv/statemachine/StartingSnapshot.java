@@ -47,11 +47,10 @@ public record StartingSnapshot(
     }
     throw new DamagedSnapshotsException(
         faults
-            + "there is no whole snapshot in "
+            + "there is no intact snapshot in "
             + folder
             + " that is continued by the log, which "
             + (logStart.isPresent() ? "begins at index " + logStart.getAsLong() : "is empty")
-            + ". Nothing was changed. The data of this server can't be used: let it rejoin the"
-            + " cluster, empty and under another id");
+            + ". Nothing was changed. This server's data is unusable: let it rejoin the cluster");
   }
 }

@@ -156,7 +156,7 @@ class DiskFaultsIT {
         eventually(
             "vote is put back",
             () -> {
-              assertThat(voter.output()).contains("they were put back");
+              assertThat(voter.output()).contains("Restored them in term");
               assertThat(Files.readString(file(voter, "raft-meta")))
                   .as("%s", disk)
                   .contains("votedFor=" + voter.id());

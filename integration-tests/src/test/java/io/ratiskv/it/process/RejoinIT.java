@@ -135,7 +135,7 @@ class RejoinIT {
     ServerProcess third =
         servers.allBut(leader).stream().filter(each -> each != follower).findAny().orElseThrow();
     String moved = follower.id() + "=127.0.0.1:1/127.0.0.1:2";
-    assertRefused(member(leader, "add", moved), "is a member already");
+    assertRefused(member(leader, "add", moved), "is already a member");
     assertRefused(member(leader, "remove", "nobody"), "there is no member nobody");
     follower.kill();
     assertRefused(member(leader, "remove", third.id()), "no majority");
@@ -146,7 +146,7 @@ class RejoinIT {
       assertThat(removed.exitCode()).as(removed.output()).isZero();
       assertThat(removed.output().lines().filter(line -> line.contains("="))).hasSize(2);
     }
-    assertRefused(member(leader, "add", follower.member()), "was a member before");
+    assertRefused(member(leader, "add", follower.member()), "is a retired id");
     Rot.delete(follower.data());
     join(follower);
     assertThat(follower.lastOutput()).contains("was a member of the cluster before");

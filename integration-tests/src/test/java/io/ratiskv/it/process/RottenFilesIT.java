@@ -108,7 +108,7 @@ class RottenFilesIT {
             (f, r) -> Rot.replace(meta(f), "term=\\d+", "term=0")),
         refuses("raft-meta empty", META, (f, r) -> Rot.cutEnd(meta(f), 10_000)),
         refuses("raft-meta gone", META, (f, r) -> Files.delete(meta(f))),
-        refuses("an empty folder", VICTIM, (f, r) -> deleteAll(f)),
+        refuses("an empty directory", VICTIM, (f, r) -> deleteAll(f)),
         refuses("the members cut short", MEMBERS, (f, r) -> Rot.cutEnd(last(f, MEMBERS), 3)));
   }
 

@@ -24,12 +24,11 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "backup",
-    header = "Writes all data of a running cluster to a file.",
+    header = "Writes a consistent backup of a running cluster to a file.",
     description = {
-      "The backup is the state at one point of the log. It has every write that was"
-          + " acknowledged before the command began. The file gets its name only once it is on"
-          + " disk and has been checked. An existing file is not overwritten.",
-      "'kv offline verify FILE' checks it again, 'kv restore' makes a new cluster from it."
+      "The backup contains every write that was acknowledged before the command started. The file"
+          + " appears only after it is on disk and verified. An existing file is not overwritten.",
+      "'kv offline verify FILE' verifies it again; 'kv restore' creates a new cluster from it."
     },
     footer = {"", "Example:", "  kv backup /backups/kv-monday"})
 public final class BackupCommand implements Callable<Integer> {
@@ -44,7 +43,7 @@ public final class BackupCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "How long it may take. Default: 10m.")
+      description = "Timeout for the whole backup. Default: 10m.")
   private Duration timeout = Duration.ofMinutes(10);
 
   @Option(names = "--json", description = "Print a JSON object.")

@@ -28,7 +28,7 @@ final class NewClusterOptions {
       required = true,
       paramLabel = "ID=HOST:PORT/HOST:PORT,...",
       description = {
-        "All servers of the new cluster: the address for clients, and the one for other servers.",
+        "All servers of the new cluster, each with its client address and peer address.",
         "One is enough. Add others later, with 'kv server --join' and 'kv member add'."
       })
   String servers = "";
@@ -37,7 +37,8 @@ final class NewClusterOptions {
       names = "--into",
       required = true,
       paramLabel = "DIR",
-      description = "The folder for their data folders: DIR/n1 and so on. Must be absent or empty.")
+      description =
+          "Where to create the data directories (DIR/n1 and so on). Must be absent or empty.")
   Path into = Path.of("");
 
   @Mixin FileOption file = new FileOption();
@@ -77,8 +78,8 @@ final class NewClusterOptions {
                 + " invalid.",
             cluster, epoch, state.term(), state.index()));
     shell.say(
-        "Copy each folder to its host and start the servers, with their certificates if they have"
-            + " any. A majority is enough:");
+        "Copy each directory to its host and start the servers, adding your TLS options. A"
+            + " majority is enough:");
     for (Member member : members) {
       ServerConfig config = config(cluster, members, member);
       shell.say("  " + ShellWords.join(ServerOptions.words(shell.kv(), "server", config)));

@@ -20,8 +20,8 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "offline",
-    header = "Inspects data folders and backups that no server is using.",
-    description = "Never changes them. Refuses a folder that a server is using.",
+    header = "Inspects data directories and backups while no server is using them.",
+    description = "These commands never modify their input, and reject a directory that is in use.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",
@@ -40,50 +40,56 @@ public final class OfflineCommand {
 
   @Command(
       name = "inspect",
-      header = "Shows what is in data folders and backups.",
+      header = "Shows the contents of data directories and backups.",
       description =
-          "If a cluster has lost its majority, the most advanced server is the one whose"
+          "After quorum loss, the most advanced server is the one whose"
               + " last entry has the highest term and, for equal terms, the highest index.")
   int inspect(
-      @Parameters(arity = "1..*", paramLabel = "PATH", description = "Data folders, backup files.")
+      @Parameters(
+              arity = "1..*",
+              paramLabel = "PATH",
+              description = "Data directories or backup files.")
           List<Path> paths,
-      @Option(names = "--json", description = "Print a JSON object a line, one for each.")
+      @Option(names = "--json", description = "Print one JSON object per path and line.")
           boolean json) {
     return look(paths, false, json);
   }
 
   @Command(
       name = "verify",
-      header = "Reads everything, and reports whether it is whole.",
+      header = "Checks data directories and backups for corruption.",
       description =
-          "For a data folder, also checks that the log continues from a snapshot, and that"
-              + " every entry can be applied and results in the leader's digest. That takes as"
-              + " much memory as the server needs.")
+          "For a data directory, also checks that the log continues from a snapshot, and that"
+              + " every entry can be applied and results in the leader's digest. This needs as"
+              + " much heap as the server.")
   int verify(
-      @Parameters(arity = "1..*", paramLabel = "PATH", description = "Data folders, backup files.")
+      @Parameters(
+              arity = "1..*",
+              paramLabel = "PATH",
+              description = "Data directories or backup files.")
           List<Path> paths,
-      @Option(names = "--json", description = "Print a JSON object a line, one for each.")
+      @Option(names = "--json", description = "Print one JSON object per path and line.")
           boolean json) {
     return look(paths, true, json);
   }
 
   @Command(
       name = "fork-cluster",
-      header = "Makes a new cluster from the survivors, once a majority is lost for good.",
+      header = "Creates a new cluster from the surviving servers after permanent quorum loss.",
       description = {
-        "Takes the most advanced of the folders, with all entries in its log. What only"
-            + " the lost servers had is lost, even if it was acknowledged. The folders are not"
-            + " changed.",
-        "The new cluster begins a new epoch: old sessions are invalid, and clients with writes in"
-            + " flight get UNKNOWN. A server of the old cluster that comes back can't take part in"
-            + " it. Do not start such servers: a majority of them would be the old cluster again."
+        "Uses the most advanced data directory, with its entire log. Writes that only the lost"
+            + " servers had are lost, even if they were acknowledged. The directories are not"
+            + " modified.",
+        "The new cluster has a new epoch: old sessions are invalid, and clients with writes in"
+            + " flight get UNKNOWN. Servers of the old cluster cannot join it. Do not restart"
+            + " them: a majority of them would revive the old cluster."
       })
   int fork(
       @Option(
               names = "--from",
               required = true,
               paramLabel = "DIR",
-              description = "The data folder of a survivor, or a copy of it; may be repeated.")
+              description = "The data directory of a survivor, or a copy of it; may be repeated.")
           List<Path> from,
       @Mixin NewClusterOptions options,
       @Option(
@@ -157,7 +163,7 @@ public final class OfflineCommand {
     if (best.index() < 0) {
       throw new CommandException(
           ExitCode.DATA_UNUSABLE,
-          "no cluster was made: the folders have neither a snapshot nor a log");
+          "no cluster was made: the directories have neither a snapshot nor a log");
     }
     return best;
   }

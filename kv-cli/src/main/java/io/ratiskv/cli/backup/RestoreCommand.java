@@ -16,13 +16,13 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "restore",
-    header = "Makes the data folders of a new cluster from a backup.",
+    header = "Creates the data directories of a new cluster from a backup.",
     description = {
-      "The new cluster has the data of the backup, and nothing later. It begins a new"
-          + " epoch: old sessions are invalid, and clients with writes in flight get UNKNOWN."
-          + " Servers of the old cluster can't take part in it, even if it has the same"
+      "The new cluster contains only the data of the backup. It has a new epoch: old sessions are"
+          + " invalid, and clients with writes in flight get UNKNOWN."
+          + " Servers of the old cluster cannot join it, even if it has the same"
           + " name.",
-      "Stop the old servers first: clients that still reach them would go on using them."
+      "Stop the old servers first: clients that still reach them would keep using them."
     },
     footer = {
       "",

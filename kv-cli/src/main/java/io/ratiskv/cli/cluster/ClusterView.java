@@ -100,7 +100,7 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
     }
     List<String> clusters = statuses.stream().map(ServerStatus::cluster).distinct().toList();
     if (clusters.size() > 1) {
-      lines.add("these are servers of different clusters: " + String.join(", ", clusters));
+      lines.add("the endpoints belong to different clusters: " + String.join(", ", clusters));
     }
     if (isSplit()) {
       lines.add(

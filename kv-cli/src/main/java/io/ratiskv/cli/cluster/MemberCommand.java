@@ -24,8 +24,8 @@ import picocli.CommandLine.Parameters;
     header = "Shows and changes the members of a cluster.",
     description = {
       "The leader makes one change at a time. Each command can be repeated safely.",
-      "A server that has lost its data comes back with 'kv rejoin', or by itself with"
-          + " --auto-rejoin."
+      "Use 'kv rejoin' or --auto-rejoin for a server that has lost its data, and 'kv rejoin' to"
+          + " change a member's address."
     },
     synopsisSubcommandLabel = "COMMAND",
     footer = {
@@ -52,11 +52,10 @@ public final class MemberCommand {
         paramLabel = "TIME",
         converter = DurationConverter.class,
         description =
-            "How long it may take, including the time a new server needs to catch up."
-                + " Default: 60s.")
+            "Timeout, including the time a new server needs to catch up." + " Default: 60s.")
     private Duration timeout = Duration.ofSeconds(60);
 
-    @Option(names = "--json", description = "Print a JSON object a line.")
+    @Option(names = "--json", description = "Print one JSON object per line.")
     private boolean json;
 
     private LeaderCalls leader() {
@@ -64,7 +63,7 @@ public final class MemberCommand {
     }
   }
 
-  @Command(name = "list", header = "Shows the members, and the ids that were used.")
+  @Command(name = "list", header = "Lists the members and the retired ids.")
   int list(@Mixin Options options) {
     return show(options, KvAdmin::members);
   }
@@ -76,11 +75,11 @@ public final class MemberCommand {
       @Mixin Options options,
       @Parameters(
               paramLabel = "ID=HOST:PORT/HOST:PORT",
-              description = "Its id, where clients and where other servers connect.")
+              description = "The server's id, client address and peer address.")
           String member) {
     List<Member> members = Members.parse(member, "the member");
     if (members.size() != 1) {
-      throw new CommandException(ExitCode.USAGE, "one member at a time");
+      throw new CommandException(ExitCode.USAGE, "only one member can be added at a time");
     }
     ClusterMembers.Member added = Members.ofClient(members.get(0));
     return show(options, (admin, leader) -> admin.addMember(leader, added));
@@ -88,10 +87,11 @@ public final class MemberCommand {
 
   @Command(
       name = "remove",
-      header = "Removes a server for good: its id is not used again.",
-      description = "Refused if the remaining members that answer are no majority.")
+      header = "Removes a server permanently and retires its id.",
+      description = "Rejected if the remaining members would have no quorum.")
   int remove(
-      @Mixin Options options, @Parameters(paramLabel = "ID", description = "Its id.") String id) {
+      @Mixin Options options,
+      @Parameters(paramLabel = "ID", description = "The server's id.") String id) {
     return show(options, (admin, leader) -> admin.removeMember(leader, id));
   }
 
@@ -99,8 +99,8 @@ public final class MemberCommand {
       name = "transfer",
       header = "Transfers leadership to another member.",
       description = {
-        "A leader that is stopped (SIGTERM) transfers leadership by itself.",
-        "Tries once. Meanwhile, for two seconds at most, the leader accepts no writes."
+        "A leader that is stopped (SIGTERM) transfers leadership automatically.",
+        "Makes one attempt, during which writes wait for up to two seconds."
       })
   int transfer(
       @Mixin Options options,

@@ -17,11 +17,11 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "snapshot",
-    header = "Makes servers take a snapshot.",
+    header = "Takes a snapshot on each server, which allows log compaction.",
     description =
         "Asks each server of --endpoints in turn, and prints the log index of its"
             + " snapshot once that is on disk. If nothing was written since the last snapshot,"
-            + " prints that one's index.",
+            + " prints the index of that snapshot.",
     footer = {"", "Example:", "  kv snapshot --endpoints kv1:7001"})
 public final class SnapshotCommand implements Callable<Integer> {
   private final Shell shell;
@@ -32,10 +32,10 @@ public final class SnapshotCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "How long a server may take. Default: 60s.")
+      description = "Timeout for each server. Default: 60s.")
   private Duration timeout = Duration.ofSeconds(60);
 
-  @Option(names = "--json", description = "Print a JSON object a line, one for each server.")
+  @Option(names = "--json", description = "Print one JSON object per server and line.")
   private boolean json;
 
   public SnapshotCommand(Shell shell) {

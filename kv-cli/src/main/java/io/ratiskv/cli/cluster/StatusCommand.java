@@ -42,7 +42,8 @@ import picocli.CommandLine.Option;
           + " accepts writes, and none lags far behind or is still being added.",
       "",
       "COMMIT, APPLIED and SNAPSHOT are log indices. DUPLICATES counts retried batches that were"
-          + " deduplicated. DIGEST is a hash of the applied state; it is equal on all servers at the"
+          + " deduplicated. DIGEST is a hash of the applied state; it is equal on all servers at"
+          + " the"
           + " same index."
     },
     footer = {

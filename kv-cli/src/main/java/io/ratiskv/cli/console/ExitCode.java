@@ -31,6 +31,7 @@ public enum ExitCode {
   DIVISION_CLOSED(23, "Fatal server error: Ratis has shut down."),
   SERVICE_FAILED(24, "Fatal server error: cannot submit requests to Raft."),
   OUT_OF_MEMORY(25, "Fatal server error: out of heap memory."),
+  MEMBERSHIP_CONFLICT(26, "Fatal server error: replaced while down, or a member of two clusters."),
   INTERNAL(70, "Internal error; KV_DEBUG=1 shows the stack trace.");
 
   private final int number;

@@ -25,13 +25,14 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "rejoin",
-    header = "Brings back a server whose data is damaged or lost.",
+    header = "Replaces a member whose data is corrupt or lost, or whose address has changed.",
     description = {
-      "Run it on that server's machine while the other servers run. It moves the"
-          + " server's data into a folder damaged-ID beside the new data (nothing is deleted),"
-          + " starts it under a new id, and waits until it has caught up and votes in the place of"
-          + " the old one. Then it goes on like 'kv server'.",
-      "With --auto-rejoin, a server does this by itself, and keeps its id in the settings.",
+      "Run it on the server's host while the other servers have a quorum. It moves the old data to"
+          + " the subdirectory damaged-ID, starts the server under a new id with the addresses in"
+          + " --servers, and waits until it has caught up and replaced the old member. It then"
+          + " continues like 'kv server'.",
+      "With --auto-rejoin, a server that has lost its data does this automatically, and its"
+          + " settings stay the same.",
       "If it is interrupted, run it again: it continues where it stopped."
     },
     footer = {
@@ -59,7 +60,7 @@ public final class RejoinCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "How long the cluster may take for each step. Default: 10m.")
+      description = "Timeout for each step. Default: 10m.")
   private Duration timeout = Duration.ofMinutes(10);
 
   public RejoinCommand(Shell shell) {
@@ -98,13 +99,13 @@ public final class RejoinCommand implements Callable<Integer> {
     } catch (IllegalArgumentException e) {
       throw new CommandException(
           ExitCode.USAGE,
-          old.id() + " can't rejoin: " + e.getMessage() + "; name another one with --as",
+          old.id() + " cannot rejoin: " + e.getMessage() + ". Choose another id with --as",
           e);
     } catch (IOException e) {
       if (server != null) {
         server.close();
       }
-      throw new CommandException(code(e), old.id() + " can't rejoin: " + e.getMessage(), e);
+      throw new CommandException(code(e), old.id() + " cannot rejoin: " + e.getMessage(), e);
     }
   }
 

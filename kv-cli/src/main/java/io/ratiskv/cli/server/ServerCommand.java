@@ -20,10 +20,11 @@ import picocli.CommandLine.Option;
     header = "Runs one server of a cluster.",
     description = {
       "Runs in the foreground until SIGTERM or Ctrl-C, and then finishes the requests"
-          + " in flight. A server that can't go on reports why and ends; it may be started"
-          + " again.",
+          + " in flight. After a fatal error the server logs the reason and exits; run it under a"
+          + " supervisor that restarts it.",
       "Start all servers of a new cluster with the same --cluster and --servers. The"
-          + " cluster starts once all of them run. Afterwards the log keeps its members."
+          + " cluster starts once all of them run. From then on, the membership is stored in the"
+          + " Raft log."
     },
     footer = {
       "",
@@ -42,8 +43,8 @@ public final class ServerCommand implements Callable<Integer> {
   @Option(
       names = "--join",
       description =
-          "Join a cluster that runs, instead of bootstrapping a new one: wait for 'kv"
-              + " member add'. Needs an empty folder, and an id that was never used in the"
+          "Join a running cluster instead of bootstrapping a new one, and wait for 'kv member"
+              + " add'. Requires an empty data directory and an id that was never used in the"
               + " cluster.")
   private boolean joins;
 

@@ -91,7 +91,8 @@ final class Backups {
         out.onError(cause);
       } else {
         LOG.warn("could not send a backup", cause);
-        out.onError(notNow("the snapshot could not be taken or sent: ask again"));
+        out.onError(
+            notNow("the snapshot could not be taken or sent. Check the leader's log and retry"));
       }
     }
   }

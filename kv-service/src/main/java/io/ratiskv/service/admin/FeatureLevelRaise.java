@@ -40,8 +40,8 @@ public final class FeatureLevelRaise {
     if (level > newest) {
       String message =
           String.format(
-              "the cluster has the feature level %d, this server knows up to %d: run a version at"
-                  + " least as new as the leader's",
+              "the cluster is at feature level %d, but this server supports at most %d. Upgrade it"
+                  + " to the leader's version",
               level, newest);
       fatal.halt(Fatal.Reason.APPLY_FAILED, message, new IllegalStateException(message));
     } else if (level < newest && !isAsking && committer.raft().isHere()) {
@@ -54,7 +54,7 @@ public final class FeatureLevelRaise {
     try {
       int level = Math.min(newest, common.getAsInt());
       if (level > committer.raft().state().featureLevel()) {
-        LOG.info("All servers know the feature level {}: the cluster begins to use it", level);
+        LOG.info("All servers support feature level {}; enabling it", level);
         var unused = committer.submitEmpty(level);
       }
     } finally {

@@ -75,7 +75,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
               refuseKnown(added, members, changed);
               if (configured.parameters().retiredServers().contains(added.id())) {
                 throw refused(
-                    added.id() + " was a member before, and ids aren't used again: take another");
+                    added.id() + " is a retired id and cannot be reused. Choose another id");
               }
               changed.add(added);
               if (changed.size() > members.size()) {
@@ -99,12 +99,12 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
     for (Member member : members) {
       if (member.id().equals(added.id())) {
         throw refused(
-            added.id() + " is a member already, at " + member.client() + "/" + member.raft());
+            added.id() + " is already a member, at " + member.client() + "/" + member.raft());
       }
     }
     for (Member member : staying) {
       if (member.raft().equals(added.raft()) || member.client().equals(added.client())) {
-        throw refused("the member " + member.id() + " has this endpoint already");
+        throw refused("the member " + member.id() + " already has this address");
       }
     }
   }
@@ -124,7 +124,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
               if (retired(id, configured).isPresent()) {
                 return CompletableFuture.completedFuture(list(configured));
               }
-              throw refused("there is no member " + id + ", and there never was");
+              throw refused("there is no member " + id + ". 'kv member list' shows the members");
             });
   }
 
@@ -141,7 +141,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
   private CompletableFuture<MemberList> retire(
       String id, List<Member> members, List<Member> changed, Reply.Configured configured) {
     if (raft.isChanging()) {
-      throw notNow("another change of members is in progress");
+      throw notNow("another membership change is in progress");
     }
     String retired = retired(id, configured).orElse(id);
     return parameters
@@ -155,7 +155,8 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
                           // A part of the removal is done.
                           throw unknown(
                               String.format(
-                                  "%s is retired, but may still be a member: ask again (%s)",
+                                  "%s is retired, but may still be a member. Repeat the command"
+                                      + " (%s)",
                                   id, AdminFailures.why(failure)));
                         }));
   }
@@ -175,7 +176,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
     return CompletableFuture.runAsync(
         () -> {
           if (raft.present(TIMEOUT).contains(id)) {
-            throw refused(id + " runs and answers: nobody else can take its place");
+            throw refused(id + " is still running and cannot be replaced. Stop it first");
           }
         },
         CompletableFuture.delayedExecutor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
@@ -195,7 +196,8 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
     if (waited.compareTo(TIMEOUT) > 0) {
       throw refused(
           String.format(
-              "without %s there are %d members, of which %d answered: no majority",
+              "removing %s would leave %d members, of which only %d respond: no majority. Start"
+                  + " the others first",
               id, rest.size(), there));
     }
     return CompletableFuture.supplyAsync(() -> null, LATER)

@@ -121,8 +121,8 @@ public final class FirstStart {
         .anyMatch(config.id()::equals)) {
       throw new MemberDataLostException(
           String.format(
-              "its data folder %s is empty, and %s is already a member of the cluster: remove it,"
-                  + " and join under another id",
+              "the data directory %s is empty, but %s is already a member of the cluster. Remove"
+                  + " that member and join under another id",
               config.data(), config.id()));
     }
     if (list.getRetiredList().contains(config.id())) {
@@ -149,13 +149,13 @@ public final class FirstStart {
         waiting.say(
             config.id() + " is new, and waits for",
             missing,
-            ": a new cluster starts once all of its servers run. If this server had data and lost"
-                + " it, stop it and let it rejoin");
+            ": a new cluster starts once all of its servers run. If this server has lost its data,"
+                + " stop it and run 'kv rejoin'");
         Thread.sleep(PAUSE.toMillis());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("stopped while it waited for the other servers");
+      throw new InterruptedIOException("interrupted while waiting for the other servers");
     } finally {
       end(server);
     }
@@ -205,9 +205,10 @@ public final class FirstStart {
         && !incarnation.number().equals(answer.getInitialMembersMap().get(config.id()))) {
       throw new MemberDataLostException(
           String.format(
-              "its data folder %s is empty, but the cluster exists: %s at %s is a member of it. A"
-                  + " member that lost its data may have voted or acknowledged entries, so it can't"
-                  + " come back under its id. A server that never was a member needs --join",
+              "the data directory %s is empty, but the cluster exists: %s at %s is a member of it."
+                  + " A"
+                  + " member that lost its data may have voted or acknowledged entries, so it must"
+                  + " rejoin under a new id. A server that never was a member needs --join",
               config.data(), answer.getServer(), peer.client()));
     }
     if (!sameCluster || !answer.getServer().equals(peer.id())) {
@@ -236,8 +237,8 @@ public final class FirstStart {
     if (level != config.featureLevel()) {
       throw new IOException(
           String.format(
-              "the servers of a new cluster must have the same version: %s knows the feature level"
-                  + " %s, %s knows %s",
+              "the servers of a new cluster must have the same version: %s supports feature level"
+                  + " %s, %s supports %s",
               peer.id(), level, config.id(), config.featureLevel()));
     }
   }
@@ -279,7 +280,8 @@ public final class FirstStart {
         return next.startCall(call, headers);
       }
       call.close(
-          Status.UNAVAILABLE.withDescription("the cluster waits for its first servers"),
+          Status.UNAVAILABLE.withDescription(
+              "the cluster is bootstrapping and waits for its other servers"),
           new Metadata());
       return new ServerCall.Listener<>() {};
     }

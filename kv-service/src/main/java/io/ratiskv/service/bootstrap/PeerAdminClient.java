@@ -117,7 +117,7 @@ public final class PeerAdminClient {
         return Optional.ofNullable(leader);
       }
       waiting.say(
-          config.id() + " wants to join a cluster, but finds no leader to ask at", failures, "");
+          config.id() + " is waiting to join a cluster, but finds no leader at", failures, "");
       pause();
     }
   }
@@ -134,7 +134,7 @@ public final class PeerAdminClient {
       Thread.sleep(PAUSE.toMillis());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("stopped while it looked for the leader");
+      throw new InterruptedIOException("interrupted while looking for the leader");
     }
   }
 

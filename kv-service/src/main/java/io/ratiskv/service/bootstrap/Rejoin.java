@@ -121,8 +121,7 @@ public final class Rejoin {
         if (!config.autoRejoin() || !helps(config, e) || round == MAX_ROUNDS) {
           throw e;
         }
-        LOG.warn(
-            "{} can't go on with its data, and tries to rejoin: {}", config.id(), e.getMessage());
+        LOG.warn("{} cannot use its data and will try to rejoin: {}", config.id(), e.getMessage());
         if (peers.awaitLeader(config, ROUND, status).isPresent()) {
           var unused = makeRoom(Incarnation.laterId(config.id()));
         }
@@ -183,7 +182,7 @@ public final class Rejoin {
     MemberList members = leader().members();
     if (members.getRetiredList().contains(id)) {
       throw new IllegalArgumentException(
-          "a server " + id + " has left the cluster, and its id can't be used again");
+          "a server " + id + " has left the cluster, and its id cannot be reused");
     }
     String replaced = replaced(members, id);
     Optional<Path> aside =
@@ -193,7 +192,7 @@ public final class Rejoin {
             new ServerIdentity(config.cluster(), id),
             members.getEpoch(),
             byItself);
-    LOG.warn("{} comes back as {}, in the place of {}", config.id(), id, replaced);
+    LOG.warn("{} is rejoining as {}, replacing {}", config.id(), id, replaced);
     aside.ifPresent(path -> LOG.warn("its old data was moved to {}", path));
     return aside;
   }
@@ -211,7 +210,7 @@ public final class Rejoin {
     while (!failed.getAsBoolean()) {
       Leader leader = leader();
       if (ids(leader.members()).contains(self.id())) {
-        LOG.info("{} is a member, and votes", self.id());
+        LOG.info("{} is now a voting member", self.id());
         return;
       }
       ClusterMember.Builder member =
@@ -221,7 +220,7 @@ public final class Rejoin {
               .setRaftEndpoint(self.raft().toString());
       String replaced = replaced(leader.members(), self.id());
       try {
-        LOG.info("{} receives the data, to take the place of {}", self.id(), replaced);
+        LOG.info("{} is catching up to replace {}", self.id(), replaced);
         peers.add(
             leader.endpoint(),
             AddMemberRequest.newBuilder().setMember(member).setReplaced(replaced).build(),
@@ -271,6 +270,6 @@ public final class Rejoin {
   }
 
   private MemberDataLostException cannot(String why) {
-    return new MemberDataLostException(config.id() + " can't come back: " + why);
+    return new MemberDataLostException(config.id() + " cannot rejoin: " + why);
   }
 }

@@ -362,7 +362,7 @@ public final class RatisRaft implements Raft {
       return Refusals.notLeader(raft);
     }
     if (cause instanceof ResourceUnavailableException) {
-      return Refusals.of(Code.OVERLOADED, "Raft has too much pending");
+      return Refusals.of(Code.OVERLOADED, "too many log entries are pending");
     }
     LOG.warn("Raft rejected an entry", cause);
     return Refusals.of(Code.UNAVAILABLE, "Raft rejected the entry");

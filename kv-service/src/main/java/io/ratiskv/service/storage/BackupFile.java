@@ -62,7 +62,7 @@ public final class BackupFile {
   public static void refuseExisting(Path file) throws IOException {
     Path parent = file.toAbsolutePath().getParent();
     if (parent == null || !Files.isDirectory(parent)) {
-      throw new NoSuchFileException(String.valueOf(parent), null, "there is no such folder");
+      throw new NoSuchFileException(String.valueOf(parent), null, "no such directory");
     }
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       throw exists(file);

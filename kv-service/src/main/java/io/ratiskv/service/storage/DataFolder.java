@@ -101,9 +101,9 @@ public final class DataFolder implements AutoCloseable {
     if (!data.isEmpty() && !Files.exists(folder.resolve(Incarnation.FILE_NAME))) {
       throw new DataFolderException(
           folder,
-          "an empty folder, or a data folder with its " + Incarnation.FILE_NAME,
+          "an empty directory, or a data directory with its " + Incarnation.FILE_NAME,
           data.get(0).getFileName() + " and no " + Incarnation.FILE_NAME,
-          "name another folder; if this one was a server's, restore the file from a copy");
+          "choose another directory; if a server has used this one, run 'kv rejoin'");
     }
   }
 
@@ -131,11 +131,11 @@ public final class DataFolder implements AutoCloseable {
     } catch (FileSystemException e) {
       throw new DataFolderException(
           folder,
-          "a folder that only its owner can enter",
-          open + ", and it belongs to somebody else",
-          "name a folder in it, which the server creates: " + folder.resolve("kv"));
+          "a directory that only its owner can access",
+          open + ", and it belongs to another user",
+          "use a subdirectory, which the server creates: " + folder.resolve("kv"));
     }
-    LOG.warn("{} was open to others ({}): only its owner can enter it now", folder, open);
+    LOG.warn("{} was accessible to other users ({}); restricted it to its owner", folder, open);
   }
 
   private static Incarnation openLocked(Path folder, ServerIdentity server) throws IOException {
@@ -159,7 +159,7 @@ public final class DataFolder implements AutoCloseable {
         folder,
         "the data of " + expected,
         "the data of " + found.server(),
-        "start the server with its own data folder, or with an absent or empty one");
+        "start the server with its own data directory, or with an absent or empty one");
   }
 
   static boolean isAbsentOrEmpty(Path folder) throws IOException {
@@ -177,9 +177,10 @@ public final class DataFolder implements AutoCloseable {
         ? known
         : new IOException(
             folder
-                + ": expected a folder that this server can read and write, found "
+                + ": expected a directory that this server can read and write, found "
                 + failure
-                + "; check that it is a folder, that its owner and permissions are right, and that"
+                + "; check that it is a directory, that its owner and permissions are right, and"
+                + " that"
                 + " the disk is neither full nor failing",
             failure);
   }

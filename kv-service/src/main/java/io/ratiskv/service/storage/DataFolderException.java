@@ -35,8 +35,8 @@ public class DataFolderException extends IOException {
             + expected
             + ", found "
             + found
-            + "; nothing was changed. What this server has acknowledged or promised may be missing:"
-            + " put its files back if they were moved, or let it rejoin the cluster",
+            + "; nothing was changed. Acknowledged writes or votes may be missing. If the files"
+            + " were moved, move them back; otherwise let it rejoin the cluster",
         true);
   }
 

@@ -82,9 +82,9 @@ final class FolderLock implements Closeable {
   private static DataFolderException inUse(Path folder, String found) {
     return new DataFolderException(
         folder,
-        "a data folder that no other server uses",
+        "a data directory that no other server uses",
         found,
-        "stop that server, or give each server a data folder of its own");
+        "stop that server, or give each server its own data directory");
   }
 
   /** Releases the lock. A second call does nothing. */

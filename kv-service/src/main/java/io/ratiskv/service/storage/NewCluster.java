@@ -167,7 +167,7 @@ public final class NewCluster {
   public static void refuseUsed(Path into) throws IOException {
     if (!DataFolder.isAbsentOrEmpty(into)) {
       throw new DataFolderException(
-          into, "a folder that is absent or empty", "one with files", "name another");
+          into, "an absent or empty directory", "one with files", "choose another directory");
     }
   }
 }

@@ -79,9 +79,9 @@ public final class OfflineData implements AutoCloseable {
       if (incarnation == null) {
         throw new DataFolderException(
             folder,
-            "the data folder of a server",
-            Files.isDirectory(folder) ? "no " + Incarnation.FILE_NAME : "no folder",
-            "name the folder that the server has as --data");
+            "the data directory of a server",
+            Files.isDirectory(folder) ? "no " + Incarnation.FILE_NAME : "no directory",
+            "specify the server's --data directory");
       }
       return new OfflineData(folder, lock, incarnation);
     } catch (IOException | RuntimeException e) {
@@ -193,7 +193,7 @@ public final class OfflineData implements AutoCloseable {
                 raft.log(),
                 "entries that can be applied",
                 "entry " + entry.getIndex() + ": " + e.getMessage(),
-                "a newer Ratis KV may have written it; if not, its data can't be used");
+                "a newer Ratis KV may have written it; if not, its data is unusable");
         failure.initCause(e);
         throw failure;
       }

@@ -169,8 +169,8 @@ public record RaftFolder(Path path, Incarnation owner) {
     if (data > heapBytes) {
       throw new IOException(
           String.format(
-              "the snapshot has %s bytes of data, and the heap only %s bytes: give it more, with"
-                  + " -Xmx in KV_JAVA_OPTS",
+              "the snapshot has %s bytes of data, but the heap has only %s bytes. Raise -Xmx in"
+                  + " KV_JAVA_OPTS",
               data, heapBytes));
     }
   }
@@ -249,7 +249,7 @@ public record RaftFolder(Path path, Incarnation owner) {
     } catch (CorruptSnapshotException e) {
       throw DataFolderException.lost(
           snapshots.get(0).file(),
-          "a whole snapshot, since the log ends before it",
+          "an intact snapshot, since the log ends before it",
           String.valueOf(e.getMessage()));
     }
   }
@@ -265,8 +265,8 @@ public record RaftFolder(Path path, Incarnation owner) {
         ? Optional.empty()
         : Optional.of(
             String.format(
-                "%s is configured with the addresses %s/%s, but clients and the other servers look"
-                    + " for it at %s: configure those ports, or move it with 'kv rejoin'",
+                "%s is configured with the addresses %s/%s, but the cluster knows it as %s."
+                    + " Configure those ports, or change its address with 'kv rejoin'",
                 self.id(), self.client(), self.raft(), found));
   }
 }

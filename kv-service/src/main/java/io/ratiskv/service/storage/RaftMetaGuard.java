@@ -91,7 +91,7 @@ public final class RaftMetaGuard implements Fatal {
       keepReserves();
     } catch (IOException e) {
       IOException failure =
-          new IOException("can't reserve space in the data folder: " + e.getMessage(), e);
+          new IOException("cannot reserve space in the data directory: " + e.getMessage(), e);
       fatal.halt(Reason.LOG_FAILED, String.valueOf(failure.getMessage()), failure);
       throw failure;
     }
@@ -179,7 +179,7 @@ public final class RaftMetaGuard implements Fatal {
     try {
       // No term is below 0: that a vote is outdated means here that it is damaged.
       if (watched.getInfo().isCandidate() && isVoteOutdated(0)) {
-        String message = "it can't write its vote, perhaps because the disk is full";
+        String message = "cannot write the vote; the disk may be full";
         halt(Reason.LOG_FAILED, message, new IOException(message));
         return;
       }
@@ -230,7 +230,7 @@ public final class RaftMetaGuard implements Fatal {
   private void warn(IOException cause) {
     if (!failing) {
       failing = true;
-      LOG.warn("can't check or restore the files with the vote and the members", cause);
+      LOG.warn("Cannot check or restore raft-meta and raft-meta.conf", cause);
     }
   }
 
@@ -277,8 +277,8 @@ public final class RaftMetaGuard implements Fatal {
     hadFailed |= restoreMembers();
     if (hadFailed) {
       LOG.warn(
-          "{}: Ratis has not written its vote or the members, perhaps because the disk is full or"
-              + " slow; they were put back, in term {}",
+          "{}: Ratis failed to write the vote or the membership; the disk may be full or slow."
+              + " Restored them in term {}",
           server,
           term.getAsLong());
     }

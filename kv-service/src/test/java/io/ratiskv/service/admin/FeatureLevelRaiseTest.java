@@ -78,7 +78,7 @@ class FeatureLevelRaiseTest {
     raise.check();
     assertThat(fatals)
         .containsExactly(
-            "APPLY_FAILED: the cluster has the feature level 4, this server knows up to 3: run a"
-                + " version at least as new as the leader's");
+            "APPLY_FAILED: the cluster is at feature level 4, but this server supports at most 3."
+                + " Upgrade it to the leader's version");
   }
 }

@@ -122,7 +122,7 @@ class FirstStartTest {
     assertThat(answer).isNotNull();
     answers.put("n2", answer.toBuilder().clearFeatureLevel().build());
     assertThatThrownBy(this::ask)
-        .hasMessageEndingWith("n2 knows the feature level 1, n1 knows " + FeatureLevel.NEWEST);
+        .hasMessageEndingWith("n2 supports feature level 1, n1 supports " + FeatureLevel.NEWEST);
   }
 
   private void answer(

@@ -68,7 +68,7 @@ class BackupFileTest {
   void aMissingFolderIsNamed() {
     Path nowhere = folder.resolve("nowhere");
     assertThatThrownBy(() -> BackupFile.refuseExisting(nowhere.resolve("backup")))
-        .hasMessage(nowhere + ": there is no such folder");
+        .hasMessage(nowhere + ": no such directory");
   }
 
   @Test

@@ -83,7 +83,7 @@ class DataFolderTest {
     ServerConfig config = ServerConfig.builder("orders", "s1", members, root).build();
     try (DataFolder folder = DataFolder.open(root, S1)) {
       assertThatThrownBy(() -> folder.prepareRaft(config))
-          .hasMessageContaining("put its files back if they were moved");
+          .hasMessageContaining("If the files were moved, move them back");
     }
     assertThat(root.resolve("raft")).doesNotExist();
   }
@@ -154,7 +154,8 @@ class DataFolderTest {
         .isInstanceOf(DataFolderException.class)
         .hasMessageStartingWith(
             root
-                + ": expected an empty folder, or a data folder with its identity.properties, found"
+                + ": expected an empty directory, or a data directory with its"
+                + " identity.properties, found"
                 + " ")
         .hasMessageContaining(name + " and no identity.properties");
     try (var files = Files.list(root)) {
@@ -195,10 +196,10 @@ class DataFolderTest {
             .isInstanceOf(DataFolderException.class)
             .hasMessage(
                 root
-                    + ": expected a data folder that no other server uses, found process "
+                    + ": expected a data directory that no other server uses, found process "
                     + other.pid()
-                    + " has locked it; stop that server, or give each server a data folder of its"
-                    + " own");
+                    + " has locked it; stop that server, or give each server its own data"
+                    + " directory");
       }
       other.kill();
     }
@@ -215,7 +216,8 @@ class DataFolderTest {
     Files.writeString(root, "a file");
     assertThatThrownBy(() -> DataFolder.open(root, S1))
         .isNotInstanceOf(DataFolderException.class)
-        .hasMessageStartingWith(root + ": expected a folder that this server can read and write");
+        .hasMessageStartingWith(
+            root + ": expected a directory that this server can read and write");
     assertThatThrownBy(() -> DataFolder.open(root.resolve("below"), S1))
         .isInstanceOf(IOException.class);
   }

@@ -227,7 +227,7 @@ class OfflineDataTest {
     try (OfflineData folder = open()) {
       assertThatThrownBy(folder::state)
           .isInstanceOf(DataFolderException.class)
-          .hasMessageStartingWith(newest + ": expected a whole snapshot, since the log ends");
+          .hasMessageStartingWith(newest + ": expected an intact snapshot, since the log ends");
     }
   }
 
@@ -264,6 +264,6 @@ class OfflineDataTest {
     assertThatThrownBy(() -> OfflineData.open(temporary))
         .hasMessageContaining("no identity.properties");
     assertThatThrownBy(() -> OfflineData.open(temporary.resolve("none")))
-        .hasMessageContaining("no folder");
+        .hasMessageContaining("no directory");
   }
 }

@@ -73,7 +73,7 @@ class SmallHeapTest {
     assertThatThrownBy(() -> raft.checkHeap(DATA - 1))
         .isInstanceOf(IOException.class)
         .hasMessage(
-            "the snapshot has 1101 bytes of data, and the heap only 1100 bytes: give it more, with"
+            "the snapshot has 1101 bytes of data, but the heap has only 1100 bytes. Raise"
                 + " -Xmx in KV_JAVA_OPTS");
   }
 }

@@ -123,7 +123,7 @@ class SpoiledRaftMetaTest {
 
     assertThatThrownBy(() -> watch.reserve())
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("can't reserve space in the data folder");
+        .hasMessageContaining("cannot reserve space in the data directory");
     assertThat(ends).singleElement().asString().startsWith("LOG_FAILED");
   }
 
