@@ -32,7 +32,20 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
 
   /** A majority of those that were asked agrees on a leader, and no two differ. */
   boolean isHealthy() {
-    return oneOfMajority().isPresent() && differences().isEmpty() && !isSplit();
+    return oneOfMajority().isPresent()
+        && differences().isEmpty()
+        && !isSplit()
+        && !isLeaderStalled();
+  }
+
+  /**
+   * Returns whether the agreed leader reports that it is not ready. Release 0.1.0 reports nothing.
+   */
+  boolean isLeaderStalled() {
+    String leader = oneOfMajority().map(one -> one.raft().leader()).orElse("");
+    return statuses.stream()
+        .anyMatch(
+            each -> each.server().equals(leader) && !each.ready() && !each.readiness().isEmpty());
   }
 
   /** Returns whether servers of one cluster name have different epochs, so share no data. */

@@ -37,7 +37,8 @@ import picocli.CommandLine.Option;
     description = {
       "The table shows the servers of --endpoints and all other members, so one endpoint is"
           + " enough. --json and the exit code cover only the servers of --endpoints: the exit code"
-          + " is 0 if a majority of them responds and agrees on a leader, and all have one epoch.",
+          + " is 0 if a majority of them responds and agrees on a leader that is ready, and all"
+          + " have one epoch.",
       "With --wait, both cover all members. The exit code is 0 if all follow one leader that"
           + " accepts writes, and none lags far behind or is still being added.",
       "",
@@ -201,7 +202,9 @@ public final class StatusCommand implements Callable<Integer> {
       all.addAll(otherMembers(named));
     }
     var unused = show(all, news);
-    return ClusterView.of(named).isHealthy() ? ExitCode.DONE : ExitCode.UNHEALTHY;
+    return ClusterView.of(named).isHealthy() && !ClusterView.of(all).isLeaderStalled()
+        ? ExitCode.DONE
+        : ExitCode.UNHEALTHY;
   }
 
   private List<ServerAnswer> otherMembers(List<ServerAnswer> named) {

@@ -28,6 +28,7 @@ class StatusWaitTest {
   private String followerAt = "";
   private volatile boolean takesWrites = true;
   private volatile long followerEpoch;
+  private volatile String stall = "";
 
   @BeforeEach
   void start() throws IOException {
@@ -86,6 +87,14 @@ class StatusWaitTest {
     }
   }
 
+  @Test
+  void aLeaderThatIsNotReadyIsAnError() {
+    stall = "has committed nothing for 9 s";
+    Run run = Run.kv("status", "--endpoints", leaderAt + "," + followerAt);
+    assertThat(run.exitCode()).isEqualTo(6);
+    assertThat(run.out()).contains("n1 " + stall);
+  }
+
   private final class Admin extends AdminGrpc.AdminImplBase {
     private final String id;
 
@@ -102,7 +111,8 @@ class StatusWaitTest {
               .setLeader("n1")
               .setLeaderEndpoint(leaderAt)
               .setEpoch(id.equals("n1") ? 0 : followerEpoch)
-              .setReady(true)
+              .setReady(stall.isEmpty())
+              .setReadiness(stall)
               .build());
       answer.onCompleted();
     }
