@@ -82,7 +82,7 @@ public record FormerCluster(String sender, List<Member> members) {
       throws IOException {
     BlockingQueue<FormerCluster> found = new ArrayBlockingQueue<>(1);
     NettyServerBuilder builder =
-        NettyServerBuilder.forAddress(config.self().raft().address())
+        NettyServerBuilder.forAddress(config.peerListener().address())
             .maxInboundMessageSize(2 * RaftSettings.MAX_LOG_ENTRY_BYTES)
             .addService(new RaftServerProtocolServiceGrpc.RaftServerProtocolServiceImplBase() {})
             .intercept(new Rejection(request -> of(request, config).ifPresent(found::offer)));

@@ -1,5 +1,6 @@
 package io.ratiskv.service.raft;
 
+import io.ratiskv.statemachine.KvStateMachine;
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -8,6 +9,7 @@ import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -15,6 +17,7 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.util.AwaitForSignal;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +66,7 @@ public final class PeerRpcType implements RpcType {
 
   private static final class Appender extends GrpcLogAppender {
     private final AwaitForSignal signal = new KeptSignal(this);
+    private final SnapshotChunks chunks = new SnapshotChunks();
     private final PeerLink link;
     private final long heartbeatMillis;
 
@@ -116,6 +120,22 @@ public final class PeerRpcType implements RpcType {
       return !heartbeat && isWindowFull() && getHeartbeatWaitTimeMs() > 0
           ? null
           : super.newAppendEntriesRequest(id, heartbeat);
+    }
+
+    @Override
+    public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(
+        String requestId, SnapshotInfo snapshot) {
+      if (getServer().getStateMachine() instanceof KvStateMachine machine) {
+        machine.retention().hold(getFollowerId().toString(), () -> neededIndex(snapshot));
+      }
+      return chunks.of(super.newInstallSnapshotRequests(requestId, snapshot));
+    }
+
+    /** Includes the follower's last entry, whose term the next request has to name. */
+    private long neededIndex(SnapshotInfo sent) {
+      return isRunning()
+          ? Math.max(sent.getIndex(), getFollower().getMatchIndex())
+          : Long.MAX_VALUE;
     }
 
     private boolean isWindowFull() {

@@ -100,7 +100,7 @@ public final class RaftSettings {
     RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
     RaftServerConfigKeys.Snapshot.setTriggerWhenRemoveEnabled(properties, false);
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
-        properties, SizeInBytes.valueOf(1L << 20));
+        properties, SizeInBytes.valueOf(SnapshotChunks.CHUNK_BYTES));
   }
 
   private static void bounds(RaftProperties properties) {

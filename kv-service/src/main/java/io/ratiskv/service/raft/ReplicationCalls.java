@@ -7,6 +7,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.thirdparty.com.google.common.util.concurrent.MoreExecutors;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
@@ -53,7 +54,10 @@ final class ReplicationCalls implements ClientInterceptor {
     // bytes in flight itself, so it never has to wait.
     CallOptions unblocked =
         options.withOnReadyThreshold(Integer.MAX_VALUE).withExecutor(Runnable::run);
-    return new TrackedCall<>(next.newCall(method, unblocked), link);
+    ClientCall<Q, A> call = new TrackedCall<>(next.newCall(method, unblocked), link);
+    return method.equals(RaftServerProtocolServiceGrpc.getInstallSnapshotMethod())
+        ? new SnapshotCall<>(call)
+        : call;
   }
 
   /** Whether the current thread may pass a response to Ratis. */
