@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,6 +49,21 @@ class ManualIT {
     runCommands(page);
   }
 
+  @Test
+  void theRollingRestartStopsNoFurtherServerAfterOneHasFailed() throws Exception {
+    assumeThat(Programs.isThere("bash")).as("bash").isTrue();
+    String loop =
+        Manual.read(Files.readString(Path.of("..", "docs", "operations.md"))).commands().stream()
+            .map(Manual.Command::line)
+            .filter(line -> line.contains("stop $n; start $n"))
+            .findFirst()
+            .orElseThrow();
+
+    run("stop() { echo $1 >> stopped; }; start() { :; }; kv() { return 6; }\n" + loop);
+
+    assertThat(folder.resolve("stopped")).hasContent("n1");
+  }
+
   private void runCommands(String page) throws Exception {
     assumeThat(Programs.isThere("bash")).as("bash").isTrue();
     assumeThat(!page.equals("http.md") || Programs.isThere("curl")).as("curl").isTrue();
@@ -80,9 +96,12 @@ class ManualIT {
     return folder.resolve("printed." + command);
   }
 
-  /** All in one shell, which ends at the first command that fails. */
+  /**
+   * Runs all commands in one shell, and exits at the first that fails. Like a reader's shell it has
+   * no {@code set -e}, which would stop a loop that does not check for errors itself.
+   */
   private String script(Manual manual) throws IOException {
-    StringBuilder script = new StringBuilder("set -eu\n");
+    StringBuilder script = new StringBuilder("set -u\n");
     // The pages share a folder, with what the previous one left.
     script.append("rm -rf enough kv-data*\n");
     // A client that writes ends first: else it would wait for servers that are gone.
@@ -96,9 +115,10 @@ class ManualIT {
         script.append(elsewhere("export KV_ENDPOINTS=${KV_ENDPOINTS:-127.0.0.1:7001}\n", port));
       }
       script.append("{\n").append(elsewhere(line, port)).append("\n} > ").append(printed(i));
-      script.append(" 2>&1\n");
+      script.append(" 2>&1 || exit\n");
       if (line.startsWith("kv dev")) {
-        script.append("until kv status > status.txt 2>&1; do kill -0 $!; sleep 0.2; done\n");
+        script.append(
+            "until kv status > status.txt 2>&1; do kill -0 $! || exit; sleep 0.2; done\n");
       }
     }
     return script.toString();
