@@ -214,7 +214,7 @@ class KvTest {
         "increment k much | 'much'",
         "scan p --from a | a prefix cannot be combined with --from or --to",
         "watch p --from a | a prefix cannot be combined with --from or --to",
-        "scan --count --limit 1 | --count counts all keys",
+        "scan --count --limit 1 | --count cannot be combined",
         "scan --limit 0 | scan limit must be at least 1, got 0",
         "txn add k 1 | 'add' is not when, then, else, put, append, increment, delete, expire or"
             + " get",
