@@ -27,6 +27,7 @@
     </menu>
     <menu name="Operating">
       <item name="Operations" href="docs/operations.html"/>
+      <item name="Troubleshooting" href="docs/troubleshooting.html"/>
       <item name="Containers and Kubernetes" href="docs/kubernetes.html"/>
       <item name="Monitoring" href="docs/monitoring.html"/>
       <item name="Security" href="docs/security.html"/>
