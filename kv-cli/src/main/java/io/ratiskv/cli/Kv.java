@@ -31,6 +31,8 @@ import io.ratiskv.cli.server.EventLoops;
 import io.ratiskv.cli.server.RedisCommand;
 import io.ratiskv.cli.server.RejoinCommand;
 import io.ratiskv.cli.server.ServerCommand;
+import io.ratiskv.cli.transfer.ExportCommand;
+import io.ratiskv.cli.transfer.ImportCommand;
 import io.ratiskv.cli.x509.CertificateCommand;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
@@ -38,6 +40,7 @@ import io.ratiskv.protocol.TypedText;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,6 +50,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -64,23 +68,23 @@ import picocli.CommandLine.UnmatchedArgumentException;
 @Command(
     name = "kv",
     mixinStandardHelpOptions = true,
-    header = "A replicated key-value store on Apache Ratis.",
+    header = "A replicated, linearizable key-value store on Apache Ratis.",
     description = "%nStarts servers, and reads and writes their data.%n",
     commandListHeading = "%nCommands:%n",
     exitCodeListHeading = "%nExit codes:%n",
     footer = {
       "",
       "Examples:",
-      "  kv dev                              three servers to try it out",
+      "  kv dev                              start a local three-server cluster",
       "  kv put greeting hello               in another terminal",
       "  kv get greeting",
-      "  kv put --help                       the options of a command",
+      "  kv put --help                       show the options of a command",
       "",
       "Environment:",
-      "  KV_CONFIG      a file of settings; see 'kv help config'",
+      "  KV_CONFIG      a settings file; see 'kv help config'",
       "  KV_ENDPOINTS   the servers; every setting has such a variable",
       "  KV_DEBUG=1     show stack traces",
-      "  KV_JAVA_OPTS   further flags for Java, like -Xmx4g"
+      "  KV_JAVA_OPTS   additional JVM flags, such as -Xmx4g"
     })
 public final class Kv implements IExecutionExceptionHandler, IParameterExceptionHandler {
   /** These describe all other commands. */
@@ -104,6 +108,8 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     commands.put("watch", () -> new WatchCommand().in(shell, clients));
     commands.put("txn", () -> new TxnCommand().in(shell, clients));
     commands.put("lock", () -> new LockCommand().in(shell, clients));
+    commands.put("export", () -> new ExportCommand().in(shell, clients));
+    commands.put("import", () -> new ImportCommand().in(shell, clients));
     commands.put("shell", () -> new InteractiveCommand().in(shell, clients));
     commands.put("status", () -> new StatusCommand(shell));
     commands.put("snapshot", () -> new SnapshotCommand(shell));
@@ -151,7 +157,19 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
 
   /** As {@link #run(Shell, String...)}, with the client of an earlier command. */
   static int run(Shell shell, Clients clients, String... arguments) {
-    return new Kv(shell, clients).run(arguments);
+    return new Kv(shell, clients).run(withNestedHelp(arguments));
+  }
+
+  /** Picocli's help command knows one level, so "help member add" becomes "member add --help". */
+  private static String[] withNestedHelp(String... arguments) {
+    boolean isNested =
+        arguments.length > 2
+            && arguments[0].equals("help")
+            && Arrays.stream(arguments).noneMatch(word -> word.startsWith("-"));
+    return isNested
+        ? Stream.concat(Arrays.stream(arguments).skip(1), Stream.of("--help"))
+            .toArray(String[]::new)
+        : arguments;
   }
 
   private int run(String... arguments) {
@@ -204,7 +222,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     return OptionSpec.builder("-h", "--help")
         .usageHelp(true)
         .scopeType(ScopeType.INHERIT)
-        .description("Show this.")
+        .description("Show this help.")
         .build();
   }
 
@@ -259,7 +277,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     if (failure instanceof UnmatchedArgumentException unmatched) {
       unknown = unmatched.getUnmatched().get(0);
       if (command.parent() == null && !unknown.startsWith("-")) {
-        message = "there is no command '" + unknown + "'";
+        message = "unknown command '" + unknown + "'";
       }
     }
     // A wrong value may be from a variable or from the file.
@@ -288,7 +306,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     Suggestion.of(unknown, names)
         .ifPresent(near -> shell.note("Did you mean '" + before + near + "'?"));
     if (isOption && command.parent() != null) {
-      shell.note("Put -- before a key or a value that begins with a hyphen");
+      shell.note("Put -- before a key or a value that starts with a hyphen");
     }
   }
 }

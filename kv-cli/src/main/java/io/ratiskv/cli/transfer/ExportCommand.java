@@ -1,0 +1,98 @@
+package io.ratiskv.cli.transfer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ratiskv.cli.console.Count;
+import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.cli.data.DataCommand;
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.GetResult;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.service.monitor.Json;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code export}. */
+@Command(
+    name = "export",
+    header = "Writes keys, values and TTLs to standard output as JSON Lines.",
+    description = {
+      "The export is a consistent snapshot. Each line has key and value (keyBase64 or valueBase64"
+          + " if not UTF-8), and expiresAfterMillis if the key expires.",
+      "'kv import' reads the format. If the exit code is not 0, the output is incomplete."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  kv export > all.jsonl",
+      "  kv export config/ | gzip > config.jsonl.gz"
+    })
+public final class ExportCommand extends DataCommand {
+  /** Entries are printed in groups, which bounds the memory and detects a closed output. */
+  private static final int GROUP_KEYS = 200;
+
+  private static final int GROUP_BYTES = 1 << 20;
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "PREFIX",
+      description = "Export only the keys with this prefix.")
+  private String prefix = "";
+
+  @Override
+  protected int run(KvClient kv) {
+    Progress progress = new Progress(shell, keys -> "exported " + keys + " keys so far");
+    try (Stream<Entry> scan =
+        kv.scan(prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(prefix))) {
+      for (Iterator<Entry> entries = scan.iterator(); entries.hasNext(); ) {
+        List<Entry> group = nextGroup(entries);
+        List<Optional<Duration>> ttls = ttls(kv, group);
+        for (int i = 0; i < group.size(); i++) {
+          print(group.get(i), ttls.get(i));
+        }
+        shell.flush();
+        progress.add(group.size());
+      }
+    }
+    shell.note("exported " + Count.of(progress.count(), "key"));
+    return ExitCode.DONE.number();
+  }
+
+  private static List<Entry> nextGroup(Iterator<Entry> entries) {
+    List<Entry> group = new ArrayList<>();
+    long bytes = 0;
+    while (group.size() < GROUP_KEYS && bytes < GROUP_BYTES && entries.hasNext()) {
+      Entry entry = entries.next();
+      group.add(entry);
+      bytes += entry.value().length;
+    }
+    return group;
+  }
+
+  /** Servers before release 0.3.0 report no TTLs in a scan, so those are read separately. */
+  private static List<Optional<Duration>> ttls(KvClient kv, List<Entry> group) {
+    return group.get(0).isExpiryKnown()
+        ? group.stream().map(Entry::expiresAfter).toList()
+        : kv.getAllBinary(group.stream().map(Entry::key).toList()).stream()
+            .map(ExportCommand::ttl)
+            .toList();
+  }
+
+  /** A key that has vanished since the scan started must not become permanent. */
+  private static Optional<Duration> ttl(GetResult now) {
+    return now.found() ? now.expiresAfter() : Optional.of(Duration.ofMillis(1));
+  }
+
+  private void print(Entry entry, Optional<Duration> ttl) {
+    Json line = new Json().put("key", entry.key()).put("value", entry.value());
+    ttl.ifPresent(left -> line.put("expiresAfterMillis", left.toMillis()));
+    shell.out().writeBytes((line + "\n").getBytes(UTF_8));
+  }
+}

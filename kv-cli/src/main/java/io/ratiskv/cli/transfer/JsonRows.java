@@ -1,0 +1,241 @@
+package io.ratiskv.cli.transfer;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.core.io.JsonEOFException;
+import io.ratiskv.protocol.Limits;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the three JSON formats, one entry at a time. Each top-level value shows which it is.
+ *
+ * <ul>
+ *   <li>An object with {@code key} or {@code keyBase64} is a line of {@code kv export}.
+ *   <li>An object with {@code header} or {@code kvs} is the output of {@code etcdctl get -w json}.
+ *   <li>An array is the output of {@code consul kv export}.
+ * </ul>
+ */
+final class JsonRows {
+  private static final JsonFactory JSON =
+      JsonFactory.builder()
+          .streamReadConstraints(
+              StreamReadConstraints.builder().maxStringLength(2 * Limits.MAX_VALUE_BYTES).build())
+          .build();
+
+  /** The version is in the output of {@code kv scan --json}, and is ignored. */
+  private static final Set<String> OWN_FIELDS =
+      Set.of("key", "keyBase64", "value", "valueBase64", "expiresAfterMillis", "version");
+
+  private static final Set<String> ETCD_REPLY_FIELDS = Set.of("header", "kvs", "more", "count");
+  private static final Set<String> ETCD_FIELDS =
+      Set.of("key", "value", "lease", "version", "create_revision", "mod_revision");
+  private static final Set<String> CONSUL_FIELDS =
+      Set.of("key", "value", "flags", "namespace", "partition");
+
+  private final JsonParser parser;
+  private final Consumer<Row> rows;
+
+  private JsonRows(JsonParser parser, Consumer<Row> rows) {
+    this.parser = parser;
+    this.rows = rows;
+  }
+
+  /** Passes each entry to the consumer, in the order of the file. */
+  static void read(TextFile file, Consumer<Row> rows) throws IOException {
+    try (JsonParser parser = JSON.createParser(file.open())) {
+      JsonRows reader = new JsonRows(parser, rows);
+      try {
+        while (parser.nextToken() != null) {
+          reader.readTopLevel();
+        }
+      } catch (JsonProcessingException e) {
+        throw reader.syntaxError(e);
+      }
+    }
+  }
+
+  /** Jackson's own messages quote the input, which may be secret. */
+  private BadFileException syntaxError(JsonProcessingException e) {
+    JsonLocation at = e.getLocation() == null ? parser.currentLocation() : e.getLocation();
+    String cause;
+    if (e instanceof JsonEOFException) {
+      cause = "the file ends in the middle of a JSON value; it may be truncated";
+    } else if (e instanceof StreamConstraintsException) {
+      cause = "a JSON value is too large; the limit for values is 1 MiB";
+    } else {
+      cause = "invalid JSON at column " + at.getColumnNr();
+    }
+    return new BadFileException(at.getLineNr(), cause);
+  }
+
+  private void readTopLevel() throws IOException {
+    if (parser.currentToken() == JsonToken.START_ARRAY) {
+      while (parser.nextToken() != JsonToken.END_ARRAY) {
+        rows.accept(consulRow(readFields(startObject(), CONSUL_FIELDS)));
+      }
+      return;
+    }
+    long line = startObject();
+    if (parser.currentToken() == JsonToken.FIELD_NAME
+        && ETCD_REPLY_FIELDS.contains(parser.currentName())) {
+      readEtcdReply();
+    } else {
+      rows.accept(ownRow(readFields(line, OWN_FIELDS)));
+    }
+  }
+
+  private void readEtcdReply() throws IOException {
+    for (; parser.currentToken() == JsonToken.FIELD_NAME; parser.nextToken()) {
+      String name = parser.currentName();
+      JsonToken value = parser.nextToken();
+      if (!ETCD_REPLY_FIELDS.contains(name)) {
+        throw unknownField(name, ETCD_REPLY_FIELDS);
+      }
+      if (name.equals("kvs") && value != JsonToken.VALUE_NULL) {
+        require(JsonToken.START_ARRAY, "an array in \"kvs\"");
+        while (parser.nextToken() != JsonToken.END_ARRAY) {
+          rows.accept(etcdRow(readFields(startObject(), ETCD_FIELDS)));
+        }
+      } else {
+        parser.skipChildren();
+      }
+    }
+  }
+
+  /** Moves to the first field of an object, and returns the object's line. */
+  private long startObject() throws IOException {
+    require(JsonToken.START_OBJECT, "a JSON object");
+    long line = line();
+    parser.nextToken();
+    return line;
+  }
+
+  private void require(JsonToken token, String what) {
+    if (parser.currentToken() != token) {
+      throw new BadFileException(line(), "expected " + what);
+    }
+  }
+
+  private long line() {
+    return parser.currentTokenLocation().getLineNr();
+  }
+
+  private Fields readFields(long line, Set<String> known) throws IOException {
+    Fields fields = new Fields(line, new HashMap<>());
+    for (; parser.currentToken() == JsonToken.FIELD_NAME; parser.nextToken()) {
+      String name = parser.currentName();
+      if (!known.contains(name)) {
+        throw unknownField(name, known);
+      }
+      JsonToken type = parser.nextToken();
+      if (fields.byName.put(name, new Field(type, parser.getText())) != null) {
+        throw new BadFileException(line(), "the field \"" + name + "\" occurs twice");
+      }
+      parser.skipChildren();
+    }
+    return fields;
+  }
+
+  private BadFileException unknownField(String name, Set<String> known) {
+    return new BadFileException(
+        line(),
+        "unknown field \"%.40s\"; the fields here are %s"
+            .formatted(name, String.join(", ", known.stream().sorted().toList())));
+  }
+
+  private static Row ownRow(Fields fields) {
+    long ttl = fields.number("expiresAfterMillis");
+    if (fields.has("expiresAfterMillis") && (ttl < 1 || ttl > Limits.MAX_EXPIRY_MILLIS)) {
+      throw fields.bad(
+          "expiresAfterMillis must be from 1 to %d, got %d"
+              .formatted(Limits.MAX_EXPIRY_MILLIS, ttl));
+    }
+    return new Row(
+        fields.line, fields.textOrBase64("key"), fields.textOrBase64("value"), ttl, Row.Loss.NONE);
+  }
+
+  private static Row etcdRow(Fields fields) {
+    Row.Loss loss = fields.isSet("lease") ? Row.Loss.ETCD_LEASE : Row.Loss.NONE;
+    return new Row(fields.line, fields.base64("key"), fields.base64("value"), 0, loss);
+  }
+
+  private static Row consulRow(Fields fields) {
+    // Otherwise a plain value that happens to be valid Base64 would be decoded.
+    if (!fields.has("flags")) {
+      throw fields.bad(
+          "an array must be the output of 'consul kv export', whose entries have \"flags\"."
+              + " For other data, write one JSON object per line");
+    }
+    Row.Loss loss = fields.isSet("flags") ? Row.Loss.CONSUL_FLAGS : Row.Loss.NONE;
+    return new Row(
+        fields.line, Row.utf8(fields.line, fields.text("key")), fields.base64("value"), 0, loss);
+  }
+
+  private record Field(JsonToken type, String text) {}
+
+  /** The fields of one entry. A field that is null counts as absent. */
+  private record Fields(long line, Map<String, Field> byName) {
+    private @Nullable Field get(String name) {
+      Field field = byName.get(name);
+      return field == null || field.type == JsonToken.VALUE_NULL ? null : field;
+    }
+
+    boolean has(String name) {
+      return get(name) != null;
+    }
+
+    boolean isSet(String name) {
+      Field field = get(name);
+      return field != null && !field.text.equals("0");
+    }
+
+    /** Returns an empty text for an absent field. */
+    String text(String name) {
+      Field field = get(name);
+      if (field != null && field.type != JsonToken.VALUE_STRING) {
+        throw bad("\"" + name + "\" must be a JSON string");
+      }
+      return field == null ? "" : field.text;
+    }
+
+    /** Returns 0 for an absent field. */
+    long number(String name) {
+      Field field = get(name);
+      try {
+        return field == null ? 0 : Long.parseLong(field.text);
+      } catch (NumberFormatException e) {
+        throw bad("\"" + name + "\" must be a 64-bit integer");
+      }
+    }
+
+    byte[] base64(String name) {
+      try {
+        return Base64.getDecoder().decode(text(name));
+      } catch (IllegalArgumentException e) {
+        throw bad("\"" + name + "\" is not valid Base64");
+      }
+    }
+
+    byte[] textOrBase64(String name) {
+      if (has(name) == has(name + "Base64")) {
+        throw bad("expected exactly one of \"%s\" and \"%sBase64\"".formatted(name, name));
+      }
+      return has(name) ? Row.utf8(line, text(name)) : base64(name + "Base64");
+    }
+
+    BadFileException bad(String cause) {
+      return new BadFileException(line, cause);
+    }
+  }
+}

@@ -1,0 +1,33 @@
+package io.ratiskv.cli.transfer;
+
+import io.ratiskv.cli.console.Shell;
+import java.time.Duration;
+import java.util.function.LongFunction;
+
+/** Counts keys, and reports the count on standard error every few seconds. For one thread. */
+final class Progress {
+  private static final long PERIOD_NANOS = Duration.ofSeconds(2).toNanos();
+
+  private final Shell shell;
+  private final LongFunction<String> message;
+  private long reportedNanos = System.nanoTime();
+  private long count;
+
+  Progress(Shell shell, LongFunction<String> message) {
+    this.shell = shell;
+    this.message = message;
+  }
+
+  void add(long keys) {
+    count += keys;
+    long now = System.nanoTime();
+    if (now - reportedNanos >= PERIOD_NANOS) {
+      reportedNanos = now;
+      shell.note(message.apply(count));
+    }
+  }
+
+  long count() {
+    return count;
+  }
+}

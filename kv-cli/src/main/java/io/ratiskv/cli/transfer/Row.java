@@ -1,0 +1,45 @@
+package io.ratiskv.cli.transfer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ratiskv.protocol.Limits;
+
+/**
+ * One key to import. The constructor throws a {@link BadFileException} if the store would reject
+ * it.
+ *
+ * @param line where it starts in the file, from 1
+ * @param ttlMillis 0 if the key never expires
+ * @param loss what the source had for this key and the store cannot keep
+ */
+@SuppressWarnings("ArrayRecordComponent") // never compared
+record Row(long line, byte[] key, byte[] value, long ttlMillis, Loss loss) {
+  enum Loss {
+    NONE,
+    ETCD_LEASE,
+    CONSUL_FLAGS
+  }
+
+  Row {
+    if (key.length == 0) {
+      throw new BadFileException(line, "the key is empty");
+    }
+    checkLength(line, "key", key, Limits.MAX_KEY_BYTES);
+    checkLength(line, "value", value, Limits.MAX_VALUE_BYTES);
+  }
+
+  private static void checkLength(long line, String name, byte[] bytes, int limit) {
+    if (bytes.length > limit) {
+      throw new BadFileException(
+          line, "the %s has %d bytes, limit %d".formatted(name, bytes.length, limit));
+    }
+  }
+
+  /** Encodes text that was parsed at a line. */
+  static byte[] utf8(long line, String text) {
+    if (text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
+      throw new BadFileException(line, "the text has an unpaired surrogate, which is not Unicode");
+    }
+    return text.getBytes(UTF_8);
+  }
+}

@@ -1,0 +1,116 @@
+package io.ratiskv.cli.transfer;
+
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.channels.ReadableByteChannel;
+import java.nio.charset.Charset;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CoderResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** A text file that can be read several times. Malformed bytes are errors, never replaced. */
+record TextFile(Path path, Charset charset) {
+  private static final char BOM = '\uFEFF';
+  private static final int BUFFER = 1 << 16;
+
+  /**
+   * Detects the encoding and checks the whole file against it.
+   *
+   * @param given the encoding of a file without a byte order mark; null for UTF-8 or UTF-16
+   * @throws BadFileException if the file is not text in that encoding
+   */
+  static TextFile of(Path path, @Nullable Charset given) throws IOException {
+    TextFile file = new TextFile(path, detect(path, given));
+    file.checkEncoding();
+    return file;
+  }
+
+  private static Charset detect(Path path, @Nullable Charset given) throws IOException {
+    byte[] start;
+    try (InputStream in = Files.newInputStream(path)) {
+      start = in.readNBytes(4);
+    }
+    if (startsWith(start, 0x1F, 0x8B) || startsWith(start, 'P', 'K', 3, 4)) {
+      throw new BadFileException(
+          1, "the file is compressed or a workbook. Decompress it, or save it as CSV");
+    }
+    for (Charset charset : new Charset[] {UTF_8, UTF_16LE, UTF_16BE}) {
+      byte[] mark = String.valueOf(BOM).getBytes(charset);
+      if (Arrays.equals(mark, Arrays.copyOf(start, mark.length))) {
+        return charset;
+      }
+    }
+    if (given != null) {
+      return given;
+    }
+    if (start.length >= 2 && (start[0] == 0) != (start[1] == 0)) {
+      return start[0] == 0 ? UTF_16BE : UTF_16LE;
+    }
+    return UTF_8;
+  }
+
+  private static boolean startsWith(byte[] bytes, int... start) {
+    for (int i = 0; i < start.length; i++) {
+      if (i >= bytes.length || bytes[i] != (byte) start[i]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** A reader decodes ahead, so its exception would not tell the line. */
+  private void checkEncoding() throws IOException {
+    CharsetDecoder decoder = charset.newDecoder();
+    ByteBuffer bytes = ByteBuffer.allocate(BUFFER);
+    CharBuffer chars = CharBuffer.allocate(2 * BUFFER);
+    long line = 1;
+    char previous = 0;
+    try (ReadableByteChannel in = Files.newByteChannel(path)) {
+      for (boolean isEnd = false; !isEnd; bytes.compact()) {
+        isEnd = in.read(bytes) < 0;
+        CoderResult result = decoder.decode(bytes.flip(), chars.clear(), isEnd);
+        for (chars.flip(); chars.hasRemaining(); ) {
+          char next = chars.get();
+          line += next == '\r' || (next == '\n' && previous != '\r') ? 1 : 0;
+          previous = next;
+        }
+        if (result.isError()) {
+          throw new BadFileException(
+              line,
+              "the text is not valid "
+                  + charset
+                  + ". Save the file as UTF-8, or name its encoding: --encoding windows-1252");
+        }
+      }
+    }
+  }
+
+  /** Opens the text after its byte order mark. */
+  BufferedReader open() throws IOException {
+    BufferedReader reader = Files.newBufferedReader(path, charset);
+    reader.mark(1);
+    if (reader.read() != BOM) {
+      reader.reset();
+    }
+    return reader;
+  }
+
+  /** Returns the first characters, at most a few thousand. */
+  String start() throws IOException {
+    try (BufferedReader reader = open()) {
+      CharBuffer start = CharBuffer.allocate(4_096);
+      int unused = reader.read(start);
+      return start.flip().toString();
+    }
+  }
+}
