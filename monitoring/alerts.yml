@@ -7,19 +7,25 @@ groups:
         for: 15s
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.job }}: no server leads, so nothing is written or read"
+          summary: "{{ $labels.job }}: no leader; reads and writes fail"
       - alert: RatisKvServerDown
         expr: up{job=~"ratis-kv.*"} == 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is not responding"
       - alert: RatisKvNotReady
         expr: ratiskv_ready == 0
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} knows no leader, is far behind it, or is being added"
+          summary: "{{ $labels.instance }} is not ready: no leader, stalled, far behind, or joining"
+      - alert: RatisKvStalled
+        expr: ratiskv_apply_delay_seconds > 5
+        for: 15s
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: commits or replication have been stalled for {{ $value }} s"
       - alert: RatisKvLag
         expr: ratiskv_lag_entries > 1000
         for: 2m
@@ -30,19 +36,19 @@ groups:
         expr: increase(ratiskv_term[15m]) > 5
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: the leader changes again and again"
+          summary: "{{ $labels.instance }}: frequent leader elections"
       - alert: RatisKvOverloaded
         expr: sum by (job) (rate(ratiskv_requests_total{outcome="overloaded"}[5m])) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.job }} refuses requests, as too many are pending"
+          summary: "{{ $labels.job }} is overloaded and rejects requests"
       - alert: RatisKvSlowDisk
         expr: histogram_quantile(0.99, sum by (le, instance) (rate(ratis_log_worker_sync_seconds_bucket[5m]))) > 0.1
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: one fsync in a hundred takes {{ $value }} s"
+          summary: "{{ $labels.instance }}: the 99th percentile of fsync latency is {{ $value }} s"
       - alert: RatisKvDiskFull
         expr: ratiskv_disk_free_bytes < 3 * (ratiskv_log_bytes + ratiskv_snapshot_bytes) or ratiskv_disk_free_bytes < 2e9
         for: 5m
@@ -54,7 +60,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: the data has {{ $value }} bytes; soon the cluster refuses what makes it larger"
+          summary: "{{ $labels.instance }}: the store holds {{ $value }} bytes, over 80 % of max-data"
       - alert: RatisKvSnapshotsFail
         expr: increase(ratiskv_snapshots_total{outcome="failed"}[1h]) > 0
         labels: {severity: ticket}
@@ -65,15 +71,15 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} sessions; no new ones are opened at the limit"
+          summary: "{{ $labels.instance }}: {{ $value }} sessions; over 80 % of the limit"
       - alert: RatisKvLeases
         expr: ratiskv_leases > 0.8 * ratiskv_leases_limit
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} leases; no new ones are opened at the limit"
+          summary: "{{ $labels.instance }}: {{ $value }} leases; over 80 % of the limit"
       - alert: RatisKvCertificate
         expr: ratiskv_certificate_expires_timestamp_seconds - time() < 7 * 86400
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: the certificate that it shows {{ $labels.port }} ends in {{ $value }} s"
+          summary: "{{ $labels.instance }}: the certificate for {{ $labels.port }} expires in {{ $value }} s"

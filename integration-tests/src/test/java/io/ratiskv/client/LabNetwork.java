@@ -8,6 +8,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 
 /**
  * A bad network between clients and servers, with the figures of the lab: each message takes 0 to
@@ -38,6 +39,7 @@ public final class LabNetwork implements AutoCloseable {
 
   private volatile boolean bad = true;
   private volatile boolean deaf;
+  private volatile Predicate<String> blocked = endpoint -> false;
   private volatile Observer observer = new Unobserved();
 
   /** All that is sent or received passes through this one thread, so streams need no locks. */
@@ -76,6 +78,15 @@ public final class LabNetwork implements AutoCloseable {
   /** Whether all answers are lost from now on, also with the faults off. */
   public void setDeaf(boolean nowDeaf) {
     deaf = nowDeaf;
+  }
+
+  /** Refuses connections to these endpoints from now on. */
+  public void block(Predicate<String> endpoints) {
+    blocked = endpoints;
+  }
+
+  boolean isBlocked(String endpoint) {
+    return blocked.test(endpoint);
   }
 
   public void observe(Observer newObserver) {

@@ -4,7 +4,6 @@ import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Channels;
 import io.ratiskv.client.internal.net.Endpoint;
-import io.ratiskv.client.internal.net.GrpcTransport;
 import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Hello;
@@ -32,10 +31,11 @@ final class LabTransport implements Transport {
   private static final long GHOST_MICROS = 2_000_000;
 
   private final LabNetwork network;
-  private final GrpcTransport grpc = new GrpcTransport(Channels.PLAIN);
+  private final Transport grpc;
 
   LabTransport(LabNetwork network) {
     this.network = network;
+    this.grpc = new Firewall(Channels.PLAIN, network::isBlocked);
   }
 
   @Override
@@ -52,6 +52,11 @@ final class LabTransport implements Transport {
   @Override
   public Stream<WatchRequest> watch(Endpoint endpoint, Listener<WatchReply> listener) {
     return grpc.watch(endpoint, listener);
+  }
+
+  @Override
+  public void reset() {
+    grpc.reset();
   }
 
   @Override

@@ -37,6 +37,7 @@ final class KeptLease implements Lease {
 
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private final Runnable ending = this::closeSoon;
+  private final Runnable reset = this::lose;
 
   /** Guarded by this object, as all below. */
   private State state = State.HELD;
@@ -98,6 +99,7 @@ final class KeptLease implements Lease {
   /** It is open, by a request that was sent then: keeps it alive from now on. */
   void opened(long sentNanos) {
     extended(sentNanos);
+    calls.engine().atReset(reset);
     calls.engine().atClose(ending);
   }
 
@@ -142,6 +144,7 @@ final class KeptLease implements Lease {
 
   private void lose() {
     calls.engine().forget(ending);
+    calls.engine().forget(reset);
     synchronized (this) {
       if (state == State.CLOSED) {
         return;
@@ -178,6 +181,7 @@ final class KeptLease implements Lease {
       isTold = true;
     }
     calls.engine().forget(ending);
+    calls.engine().forget(reset);
     lost.cancel(false);
     return Optional.of(call);
   }

@@ -89,6 +89,13 @@ public final class KeyRange {
     return from(Calls.utf8(key, "key"));
   }
 
+  /** Returns the range of exactly one key. */
+  static KeyRange only(byte[] key) {
+    KeyRange rest = from(key).after(ByteString.copyFrom(key));
+    return new KeyRange(
+        ByteString.copyFrom(key), rest.end.isEmpty() ? rest.from : ByteString.EMPTY);
+  }
+
   boolean contains(ByteString key) {
     return ORDER.compare(key, from) >= 0 && isBeforeEnd(key);
   }

@@ -36,11 +36,13 @@ import java.util.function.Function;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Administers a cluster. Each call goes to the one server that it names, on a connection of its
- * own, waits for the answer, and throws a {@link KvException} if it fails. Thread-safe.
+ * Administers a cluster. Each call connects to the server that it names, waits for the response,
+ * and throws a {@link KvException} if it fails. A follower relays the calls that need the leader;
+ * before release 0.3.0 it rejects them. Thread-safe.
  */
 public final class KvAdmin implements AutoCloseable {
   private final long timeoutNanos;
@@ -120,7 +122,7 @@ public final class KvAdmin implements AutoCloseable {
    * Changes, on all servers, how long a session may be silent before it expires. If the outcome is
    * unknown, calling again does no harm.
    *
-   * @param endpoint {@code host:port} of the leader
+   * @param endpoint {@code host:port} of any server
    * @param ttl from one second to thirty days, in milliseconds
    * @return the time that holds now
    * @throws IllegalArgumentException if {@code ttl} is out of bounds
@@ -137,8 +139,8 @@ public final class KvAdmin implements AutoCloseable {
   /**
    * Returns the members.
    *
-   * @param endpoint {@code host:port} of the leader
-   * @throws UnavailableException if the server isn't the leader
+   * @param endpoint {@code host:port} of any server
+   * @throws UnavailableException if the server cannot reach a leader
    */
   public ClusterMembers members(String endpoint) {
     return membersOf(
@@ -149,9 +151,10 @@ public final class KvAdmin implements AutoCloseable {
    * Adds a server that was started to join, and waits until it has caught up and votes. Calling
    * again does no harm.
    *
-   * @param endpoint {@code host:port} of the leader
+   * @param endpoint {@code host:port} of any server
    * @throws RefusedException if the id was used before, or the new server can't be reached
-   * @throws UnavailableException if the server isn't the leader, or another change is under way
+   * @throws UnavailableException if the server cannot reach a leader, or another change is under
+   *     way
    */
   public ClusterMembers addMember(String endpoint, ClusterMembers.Member member) {
     AddMemberRequest request =
@@ -169,9 +172,10 @@ public final class KvAdmin implements AutoCloseable {
    * Removes a server from the cluster for good: no server can join under its id again. Calling
    * again does no harm.
    *
-   * @param endpoint {@code host:port} of the leader
+   * @param endpoint {@code host:port} of any server
    * @throws RefusedException if there is no such member, or the running others aren't a majority
-   * @throws UnavailableException if the server isn't the leader, or another change is under way
+   * @throws UnavailableException if the server cannot reach a leader, or another change is under
+   *     way
    */
   public ClusterMembers removeMember(String endpoint, String id) {
     RemoveMemberRequest request =
@@ -183,10 +187,11 @@ public final class KvAdmin implements AutoCloseable {
    * Transfers the leadership to another member, and waits until it leads. Calling again does no
    * harm.
    *
-   * @param endpoint {@code host:port} of the leader
+   * @param endpoint {@code host:port} of any server
    * @param id of the new leader
    * @throws RefusedException if there is no such member
-   * @throws UnavailableException if the server isn't the leader, or the other one didn't take over
+   * @throws UnavailableException if the server cannot reach a leader, or the other one didn't take
+   *     over
    */
   public void transferLeadership(String endpoint, String id) {
     TransferLeadershipRequest request =
@@ -198,16 +203,28 @@ public final class KvAdmin implements AutoCloseable {
    * Writes a backup to {@code out}, with every write that was acknowledged before the call. Check
    * the backup before you rely on it.
    *
-   * @param endpoint {@code host:port} of the leader
+   * @param endpoint {@code host:port} of any server
    * @param out isn't closed; after a failure it may have a part of the backup
    * @return the number of bytes
-   * @throws UnavailableException if the server isn't the leader, or is making another backup
+   * @throws UnavailableException if the server cannot reach a leader, or is making another backup
    * @throws IOException if {@code out} throws it
    */
   public long backup(String endpoint, OutputStream out) throws IOException {
+    return backup(parse(endpoint).relay(), BackupRequest.getDefaultInstance(), out);
+  }
+
+  /**
+   * Writes a backup of one server's local state, which needs no quorum. Acknowledged writes may be
+   * missing; the backup records the version that it has. Otherwise as {@link #backup}.
+   */
+  public long staleBackup(String endpoint, OutputStream out) throws IOException {
+    return backup(parse(endpoint), BackupRequest.newBuilder().setStale(true).build(), out);
+  }
+
+  private long backup(Endpoint server, BackupRequest request, OutputStream out) throws IOException {
     requireNonNull(out, "out");
     try {
-      return ask(endpoint, stub -> receive(stub.backup(BackupRequest.getDefaultInstance()), out));
+      return ask(server, stub -> receive(stub.backup(request), out));
     } catch (UncheckedIOException e) {
       throw requireNonNull(e.getCause());
     }
@@ -241,20 +258,28 @@ public final class KvAdmin implements AutoCloseable {
   }
 
   private <R> R ask(String endpoint, Function<AdminBlockingStub, R> question) {
-    Endpoint server = Endpoint.parse(requireNonNull(endpoint, "endpoint"));
+    return ask(parse(endpoint).relay(), question);
+  }
+
+  private static Endpoint parse(String endpoint) {
+    return Endpoint.parse(requireNonNull(endpoint, "endpoint"));
+  }
+
+  private <R> R ask(Endpoint server, Function<AdminBlockingStub, R> question) {
     if (closed) {
-      throw KvException.of(endpoint, new Failure(Kind.CLOSED, "the client is closed"), null);
+      throw KvException.of(
+          server.toString(), new Failure(Kind.CLOSED, "the client is closed"), null);
     }
     NetworkThreads.join();
     try {
-      return ask(server, question);
+      return call(server, question);
     } finally {
       NetworkThreads.leave();
       NetworkThreads.forgetThisThread();
     }
   }
 
-  private <R> R ask(Endpoint server, Function<AdminBlockingStub, R> question) {
+  private <R> R call(Endpoint server, Function<AdminBlockingStub, R> question) {
     ManagedChannel channel;
     try {
       channel = channels.open(server, NetworkThreads.next());
@@ -264,7 +289,9 @@ public final class KvAdmin implements AutoCloseable {
     }
     try {
       return question.apply(
-          AdminGrpc.newBlockingStub(channel).withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS));
+          AdminGrpc.newBlockingStub(channel)
+              .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(server.headers()))
+              .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS));
     } catch (StatusRuntimeException e) {
       throw KvException.of(server.toString(), failure(e), null);
     } finally {

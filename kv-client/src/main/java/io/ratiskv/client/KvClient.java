@@ -256,6 +256,11 @@ public final class KvClient implements AutoCloseable {
         .onClose(call::close);
   }
 
+  /** Returns a view for reads that need no quorum and may return stale data. */
+  public StaleReads stale() {
+    return new StaleReads(calls);
+  }
+
   /** Counts the keys in a consistent snapshot of a range, without transferring them. */
   public long count(KeyRange range) {
     ScanCall call = calls.scan(Scan.of(range).countOnly());

@@ -24,6 +24,7 @@ public final class KvClientBuilder {
 
   private List<Endpoint> endpoints = List.of();
   private String cluster = "";
+  private boolean rejectsReset;
   private long timeoutNanos = Duration.ofSeconds(10).toNanos();
   private long closeTimeoutNanos = Duration.ofSeconds(5).toNanos();
   private int maxPendingOperations = 16_384;
@@ -53,6 +54,17 @@ public final class KvClientBuilder {
   /** The cluster's name; other clusters are refused. Default: the first server's cluster. */
   public KvClientBuilder cluster(String name) {
     cluster = TypedText.clean("the cluster's name", requireNonNull(name, "name"));
+    return this;
+  }
+
+  /**
+   * Sets what the client does when it finds that its cluster was reinitialized or restored from a
+   * backup, so that data may be missing and versions may repeat. If true, calls fail with {@link
+   * WrongClusterException}. Default: false; the client logs a warning, reports its leases as lost,
+   * and continues.
+   */
+  public KvClientBuilder rejectClusterReset(boolean rejects) {
+    rejectsReset = rejects;
     return this;
   }
 
@@ -147,7 +159,13 @@ public final class KvClientBuilder {
     Executor callbacks = callbackExecutor == null ? new ClientThreads() : callbackExecutor;
     ClientSettings settings =
         new ClientSettings(
-            endpoints, cluster, maxPendingOperations, maxPendingBytes, callbacks, tuning);
+            endpoints,
+            cluster,
+            rejectsReset,
+            maxPendingOperations,
+            maxPendingBytes,
+            callbacks,
+            tuning);
     Engine engine = new Engine(settings, transport.get());
     Calls calls = new Calls(engine, callListener, timeoutNanos, false);
     return new AsyncKvClient(calls, closeTimeoutNanos);

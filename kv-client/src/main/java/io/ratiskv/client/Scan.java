@@ -72,6 +72,11 @@ public final class Scan {
     return with(options.toBuilder().setCountOnly(true));
   }
 
+  /** The same from one server's local state. */
+  Scan stale() {
+    return with(options.toBuilder().setStale(true));
+  }
+
   ScanRequest request() {
     KeyRange rest = range;
     if (!after.isEmpty()) {

@@ -225,7 +225,7 @@ class WatchTest {
       Endpoint leader = transport.welcome().endpoint();
       assertThat(leader).isNotEqualTo(first.endpoint());
       callbacks.remove().run();
-      assertThat(transport.acceptWatch().endpoint()).isEqualTo(leader);
+      assertThat(transport.acceptWatch().endpoint().direct()).isEqualTo(leader);
     }
   }
 

@@ -20,6 +20,9 @@ public final class FeatureLevel {
   /** The leader may refuse single operations of a batch for other reasons than the access rules. */
   public static final int REFUSALS = 2;
 
+  /** The leader applies the access rules of a relayed call to its original caller. */
+  public static final int RELAY = 4;
+
   /** Conditions on the number that a value shows. */
   public static final int NUMBER_CONDITIONS = 3;
 

@@ -32,6 +32,7 @@ import io.ratiskv.service.raft.Snapshots;
 import io.ratiskv.service.raft.StalledCommit;
 import io.ratiskv.service.readindex.PeerHandler;
 import io.ratiskv.service.readindex.ReadIndex;
+import io.ratiskv.service.relay.Relay;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.DaemonThreads;
@@ -46,6 +47,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -172,12 +174,14 @@ public final class KvService implements AutoCloseable {
             recent::measure,
             featureLevel::check,
             check);
+    Relay relay = new Relay(raft, asking, reachable, metrics);
     server =
         ClientPort.open(address, security)
             // Event loops only check, queue and submit requests. Another thread would cost more.
             .directExecutor()
-            .addService(clients)
-            .addService(admin)
+            .addTransportFilter(relay)
+            .addService(ServerInterceptors.intercept(clients, relay))
+            .addService(ServerInterceptors.intercept(admin, relay))
             .addService(new PeerHandler(raft, reachable))
             .build();
   }

@@ -37,6 +37,18 @@ class ChaosIT {
     run(5, Duration.ofSeconds(12), false);
   }
 
+  @Test
+  void distantServersAndRelayedClientsStayLinearizable() throws Exception {
+    long seed = Long.getLong("seed", new Random().nextInt(1_000_000_000));
+    LOG.warn("distant servers: -Dseed={}", seed);
+    ChaosReport report =
+        new ChaosRun(ProxiedCluster.target(), seed, Duration.ofSeconds(10))
+            .withEveryFault()
+            .requiring(EnumSet.of(Event.LEADER_CHANGE, Event.RESTART))
+            .run();
+    LOG.warn("distant servers: {} {}", report, report.faults());
+  }
+
   private static void run(int servers, Duration duration, boolean everyFault) throws Exception {
     long seed = Long.getLong("seed", new Random().nextInt(1_000_000_000));
     LOG.warn("{} servers: -Dseed={}", servers, seed);

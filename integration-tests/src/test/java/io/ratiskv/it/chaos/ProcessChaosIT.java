@@ -27,6 +27,12 @@ class ProcessChaosIT {
     run(ProcessTargets.links(), EnumSet.of(Event.LEADER_CHANGE));
   }
 
+  @Test
+  void serversWhoseDisksHangOrAreLostStayLinearizable() throws Exception {
+    Tool.STRACE.require();
+    run(ProcessTargets.dyingDisks(), EnumSet.of(Event.LEADER_CHANGE, Event.RESTART));
+  }
+
   private static void run(ChaosTarget target, EnumSet<Event> required) throws Exception {
     long seed = Long.getLong("seed", new Random().nextInt(1_000_000_000));
     LOG.warn("{}: -Dseed={}", target.name(), seed);

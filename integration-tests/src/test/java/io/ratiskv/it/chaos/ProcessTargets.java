@@ -25,6 +25,10 @@ final class ProcessTargets {
     return target("processes-disks", BadDisks::new);
   }
 
+  static ChaosTarget dyingDisks() {
+    return target("processes-dying-disks", DyingDisks::new);
+  }
+
   static ChaosTarget links() {
     return target("processes-network", BadLinks::new);
   }
@@ -38,6 +42,7 @@ final class ProcessTargets {
     List<ChaosTarget> targets = new ArrayList<>();
     targets.add(plain());
     addIf(Tool.TMPFS, disks(), targets);
+    addIf(Tool.STRACE, dyingDisks(), targets);
     addIf(Tool.NETWORK, links(), targets);
     addIf(Tool.FAKETIME, clocks(), targets);
     return targets;

@@ -11,6 +11,7 @@ final class SoakTargets {
     List<ChaosTarget> targets = new ArrayList<>();
     targets.add(JvmCluster.target(3));
     targets.add(JvmCluster.target(5));
+    targets.add(ProxiedCluster.target());
     targets.addAll(ProcessTargets.possible());
     return targets;
   }

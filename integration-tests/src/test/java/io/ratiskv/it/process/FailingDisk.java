@@ -26,6 +26,16 @@ public final class FailingDisk implements AutoCloseable {
         server, "-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:error=EIO:when=1");
   }
 
+  /** Each fsync hangs until this is closed. */
+  public static FailingDisk hanging(ServerProcess server) throws IOException {
+    return start(
+        server,
+        "-e",
+        "trace=fsync,fdatasync",
+        "-e",
+        "inject=fsync,fdatasync:delay_enter=600000000");
+  }
+
   /** As on a full disk, what is written to this file fails; it may not be there yet. */
   public static FailingDisk withoutRoomFor(ServerProcess server, Path file) throws IOException {
     return start(

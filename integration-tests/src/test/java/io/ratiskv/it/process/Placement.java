@@ -42,6 +42,13 @@ public record Placement(
     return new Placement("127.0.0.1", data, List.of(), Map.of(), arguments, operator);
   }
 
+  /** The same with further arguments. */
+  public Placement withArguments(List<String> more) {
+    List<String> both = new ArrayList<>(arguments);
+    both.addAll(more);
+    return new Placement(host, data, prefix, environment, both, operator);
+  }
+
   Placement at(String otherHost, List<String> runner) {
     List<String> both = new ArrayList<>(runner);
     both.addAll(prefix);

@@ -43,6 +43,14 @@ public enum Tool {
       }
     }
   },
+  /** A TCP load balancer. */
+  HAPROXY("haproxy") {
+    @Override
+    boolean look() {
+      return Shell.succeeds(program("haproxy"), "-v");
+    }
+  },
+
   /** Clocks that jump. */
   FAKETIME("libfaketime") {
     @Override
@@ -90,9 +98,18 @@ public enum Tool {
     }
   }
 
-  /** Skips the running test with a notice if the tool is missing. */
+  /** Finds a program that may be installed outside an ordinary user's PATH. */
+  public static String program(String name) {
+    Path system = Path.of("/usr/sbin", name);
+    return Files.isExecutable(system) ? system.toString() : name;
+  }
+
+  /** Skips the running test with a notice if the tool is missing; with CI=true, fails it. */
   public void require() {
     if (!isHere()) {
+      if ("true".equals(System.getenv("CI"))) {
+        throw new AssertionError("CI=true allows no skipped test, but this machine lacks " + need);
+      }
       String notice = "SKIPPED: this machine lacks " + need;
       LOG.warn(notice);
       Assumptions.abort(notice);

@@ -113,6 +113,16 @@ final class TlsServers implements AutoCloseable {
     return found;
   }
 
+  /** Asks the server at an endpoint to make {@code next} the leader; returns whether it is. */
+  boolean transfer(String endpoint, ServerProcess next) {
+    try (KvAdmin ops = admin(admin)) {
+      ops.transferLeadership(endpoint, next.id());
+      return true;
+    } catch (KvException e) {
+      return false;
+    }
+  }
+
   ServerProcess leader() {
     return processes.get(leadership().leader());
   }

@@ -46,6 +46,13 @@ public final class BackupCommand implements Callable<Integer> {
       description = "Timeout for the whole backup. Default: 10m.")
   private Duration timeout = Duration.ofMinutes(10);
 
+  @Option(
+      names = "--stale",
+      description =
+          "Back up the local state of the first server in --endpoints. This needs no quorum,"
+              + " but acknowledged writes may be missing.")
+  private boolean stale;
+
   @Option(names = "--json", description = "Print a JSON object.")
   private boolean json;
 
@@ -57,7 +64,7 @@ public final class BackupCommand implements Callable<Integer> {
   public Integer call() {
     try (LeaderCalls leader = new LeaderCalls(connection.endpoints(), timeout, connection.tls())) {
       BackupFile.refuseExisting(file);
-      SnapshotSummary summary = leader.ask((admin, endpoint) -> write(file, admin, endpoint));
+      SnapshotSummary summary = stale ? leader.askFirst(this::write) : leader.ask(this::write);
       shell.say(
           json
               ? OfflineReport.json(file, summary).toString()
@@ -74,9 +81,13 @@ public final class BackupCommand implements Callable<Integer> {
     }
   }
 
-  private static SnapshotSummary write(Path file, KvAdmin admin, String endpoint) {
+  private SnapshotSummary write(KvAdmin admin, String endpoint) {
     try {
-      return BackupFile.write(file, out -> admin.backup(endpoint, out));
+      return BackupFile.write(
+          file,
+          out -> {
+            var unused = stale ? admin.staleBackup(endpoint, out) : admin.backup(endpoint, out);
+          });
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -56,6 +56,11 @@ public final class LeaderCalls implements AutoCloseable {
     return ask(question, false);
   }
 
+  /** Calls the first endpoint once, whether or not it is the leader. */
+  public <R> R askFirst(BiFunction<KvAdmin, String, R> question) {
+    return question.apply(admin, endpoints.iterator().next());
+  }
+
   private <R> R ask(BiFunction<KvAdmin, String, R> question, boolean repeatedly) {
     long start = System.nanoTime();
     KvException unknown = null;
@@ -97,7 +102,9 @@ public final class LeaderCalls implements AutoCloseable {
         unknown);
   }
 
+  /** Returns the leader, or else a follower that can relay to it; null if there is neither. */
   private @Nullable String leader() {
+    String follower = null;
     List<String> candidates = new ArrayList<>(endpoints);
     for (int i = 0; i < candidates.size(); i++) {
       try {
@@ -105,6 +112,7 @@ public final class LeaderCalls implements AutoCloseable {
         if (raft.role() == ServerStatus.Role.LEADER) {
           return candidates.get(i);
         }
+        follower = raft.leaderEndpoint().isEmpty() ? follower : candidates.get(i);
         if (!raft.leaderEndpoint().isEmpty() && !candidates.contains(raft.leaderEndpoint())) {
           candidates.add(raft.leaderEndpoint());
         }
@@ -112,7 +120,17 @@ public final class LeaderCalls implements AutoCloseable {
         // Another may answer.
       }
     }
-    return null;
+    return follower != null && relays(follower) ? follower : null;
+  }
+
+  /** A follower also names a leader that has just failed, so this tries a harmless call. */
+  private boolean relays(String follower) {
+    try {
+      var unused = quick.members(follower);
+      return true;
+    } catch (KvException e) {
+      return e instanceof AccessDeniedException;
+    }
   }
 
   private static void pause() {

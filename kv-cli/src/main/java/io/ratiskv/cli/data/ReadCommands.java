@@ -13,6 +13,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Scan;
+import io.ratiskv.client.StaleReads;
 import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
 import io.ratiskv.service.monitor.Json;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +36,10 @@ import picocli.CommandLine.Parameters;
 public final class ReadCommands {
   /** A flush tells whether anybody still reads. */
   private static final int LINES_BETWEEN_FLUSHES = 1000;
+
+  private static final String STALE =
+      "Read from the first endpoint that responds, without a quorum. The data may be out of date;"
+          + " that server's store version is printed on standard error.";
 
   private ReadCommands() {}
 
@@ -51,6 +57,11 @@ public final class ReadCommands {
     boolean json;
 
     private int printed;
+
+    void noteStale(long storeVersion) {
+      shell.flush();
+      shell.note("stale read at store version " + storeVersion);
+    }
 
     void print(byte[] key, byte @Nullable [] value, long version) {
       print(key, value, version, object -> {});
@@ -109,12 +120,15 @@ public final class ReadCommands {
         description = "Print the value's length and version on standard error.")
     private boolean verbose;
 
+    @Option(names = "--stale", description = STALE)
+    private boolean stale;
+
     @Parameters(arity = "1..*", paramLabel = "KEY", description = KEY)
     private List<String> keys = List.of();
 
     @Override
     protected int run(KvClient kv) {
-      List<GetResult> results = keys.size() == 1 ? List.of(kv.get(keys.get(0))) : kv.getAll(keys);
+      List<GetResult> results = read(kv);
       int exitCode = ExitCode.DONE.number();
       for (int i = 0; i < keys.size(); i++) {
         if (results.get(i).found()) {
@@ -125,6 +139,19 @@ public final class ReadCommands {
       }
       shell.flush();
       return exitCode;
+    }
+
+    private List<GetResult> read(KvClient kv) {
+      if (!stale) {
+        return keys.size() == 1 ? List.of(kv.get(keys.get(0))) : kv.getAll(keys);
+      }
+      if (keys.size() > 1) {
+        throw usage(
+            "--stale reads one key, got " + keys.size() + "; use 'kv scan --stale' for more");
+      }
+      StaleReads.Result result = kv.stale().get(keys.get(0));
+      noteStale(result.storeVersion());
+      return List.of(result.value());
     }
 
     private void print(String key, GetResult result) {
@@ -177,6 +204,9 @@ public final class ReadCommands {
     @Option(names = "--descending", description = "Start with the last key.")
     private boolean descending;
 
+    @Option(names = "--stale", description = STALE)
+    private boolean stale;
+
     @Parameters(arity = "0..1", paramLabel = "PREFIX", description = PREFIX)
     private @Nullable String prefix;
 
@@ -186,6 +216,12 @@ public final class ReadCommands {
       if (count && limit != null) {
         throw usage("--count cannot be combined with --limit");
       }
+      if (count && stale) {
+        LongAdder found = new LongAdder();
+        noteStale(kv.stale().scan(Scan.of(keys).keysOnly(), entry -> found.increment()));
+        shell.say(found.toString());
+        return ExitCode.DONE.number();
+      }
       if (count) {
         shell.say(Long.toString(kv.count(keys)));
         return ExitCode.DONE.number();
@@ -193,17 +229,23 @@ public final class ReadCommands {
       Scan scan = limit == null ? Scan.of(keys) : Scan.of(keys).limit(limit);
       scan = descending ? scan.descending() : scan;
       scan = keysOnly ? scan.keysOnly() : scan;
-      try (Stream<Entry> entries = kv.scan(scan)) {
-        entries.forEach(
-            entry ->
-                print(
-                    entry.key(),
-                    keysOnly ? null : entry.value(),
-                    entry.version(),
-                    object -> putExpiry(object, entry.expiresAfter())));
+      if (stale) {
+        noteStale(kv.stale().scan(scan, this::print));
+      } else {
+        try (Stream<Entry> entries = kv.scan(scan)) {
+          entries.forEach(this::print);
+        }
       }
       shell.flush();
       return ExitCode.DONE.number();
+    }
+
+    private void print(Entry entry) {
+      print(
+          entry.key(),
+          keysOnly ? null : entry.value(),
+          entry.version(),
+          object -> putExpiry(object, entry.expiresAfter()));
     }
   }
 

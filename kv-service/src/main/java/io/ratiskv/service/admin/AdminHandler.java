@@ -20,6 +20,7 @@ import io.ratiskv.protocol.v1.TakeSnapshotReply;
 import io.ratiskv.protocol.v1.TakeSnapshotRequest;
 import io.ratiskv.protocol.v1.TransferLeadershipReply;
 import io.ratiskv.protocol.v1.TransferLeadershipRequest;
+import io.ratiskv.service.commit.Background;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.raft.AdminFailures;
 import io.ratiskv.service.raft.LeadershipTransfer;
@@ -111,9 +112,8 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
     // The first step takes a log entry. So every write that was answered before is in the snapshot.
     backups.send(
         () ->
-            parameters
-                .current()
-                .thenComposeAsync(current -> snapshots.take())
+            (request.getStale() ? CompletableFuture.completedFuture(request) : parameters.current())
+                .thenComposeAsync(current -> snapshots.take(), Background.THREADS)
                 .thenApply(index -> status.raft().snapshotFile().orElseThrow()),
         (ServerCallStreamObserver<BackupPart>) out);
   }

@@ -1,6 +1,7 @@
 package io.ratiskv.service.client;
 
 import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.v1.Progress;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.service.config.ServiceLimits;
@@ -23,6 +24,8 @@ import org.slf4j.LoggerFactory;
  */
 final class ClientStream {
   private static final Logger LOG = LoggerFactory.getLogger(ClientStream.class);
+  private static final ServerMessage WORKING =
+      ServerMessage.newBuilder().setProgress(Progress.getDefaultInstance()).build();
 
   private final ServerCallStreamObserver<ServerMessage> out;
   final String principal;
@@ -42,6 +45,10 @@ final class ClientStream {
   private int unanswered;
   private boolean awaitingMessage;
   private boolean ended;
+  private boolean wantsProgress;
+
+  /** Whether requests were pending at the last progress check, and nothing was sent since. */
+  private boolean isQuiet;
 
   /** Makes a stream that hasn't started. While it is open, {@code open} has it. */
   ClientStream(
@@ -93,8 +100,17 @@ final class ClientStream {
   }
 
   /** The client was told the cluster's feature level. */
-  synchronized void welcomed(int told) {
+  synchronized void welcomed(int told, boolean asksForProgress) {
     featureLevel = told;
+    wantsProgress = asksForProgress;
+  }
+
+  /** Sends a sign of life if a request has been waiting since the previous call of this method. */
+  synchronized void reportProgress() {
+    if (wantsProgress && isQuiet && unanswered > 0 && out.isReady()) {
+      send(WORKING);
+    }
+    isQuiet = unanswered > 0;
   }
 
   /**
@@ -155,6 +171,7 @@ final class ClientStream {
   }
 
   private void send(ServerMessage message) {
+    isQuiet = false;
     if (!ended) {
       out.onNext(message);
     }

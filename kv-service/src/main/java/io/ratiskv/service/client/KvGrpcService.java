@@ -178,13 +178,14 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
         return;
       }
       int featureLevel = committer.clock().featureLevel();
-      stream.welcomed(featureLevel);
+      stream.welcomed(featureLevel, hello.getWantsProgress());
       Welcome.Builder welcome =
           Welcome.newBuilder()
               .setProtocolVersion(PROTOCOL_VERSION)
               .setCluster(identity.cluster())
               .setServer(identity.server())
               .setEpoch(committer.raft().state().clusterEpoch())
+              .setMembers(committer.raft().size())
               .setFeatureLevel(featureLevel);
       Leader leader = committer.raft().leader();
       if (leader != null) {

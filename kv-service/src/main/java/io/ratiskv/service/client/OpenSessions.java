@@ -76,6 +76,10 @@ public final class OpenSessions {
     ServerMessage comeAgain =
         ServerMessage.newBuilder().setRefusal(Refusals.notLeader(committer.raft())).build();
     streams.forEach(stream -> stream.dismiss(isLeader, now.featureLevel(), comeAgain));
+    if (committer.raft().hasQuorum()) {
+      // A slow disk or link is no reason for clients to reconnect; a partitioned leader is.
+      streams.forEach(ClientStream::reportProgress);
+    }
     if (isLeader) {
       expire(now);
     } else {

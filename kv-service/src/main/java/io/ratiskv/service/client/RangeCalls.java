@@ -96,7 +96,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
   final void begin(C call, Authorizer access) {
     Refusal.Builder refusal = refusal(call.range, access);
     if (refusal == null) {
-      refusal = committer.offerAndSubmit(call);
+      refusal = call.range.getStale() ? committer.offerStale(call) : committer.offerAndSubmit(call);
     }
     if (refusal != null) {
       call.refused(refusal);

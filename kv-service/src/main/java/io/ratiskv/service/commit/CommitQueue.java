@@ -21,10 +21,12 @@ import org.jspecify.annotations.Nullable;
  * when only reads wait, a leadership check begins for them.
  *
  * <p>An entry costs much the same whatever it holds. So one entry is in flight while the next one
- * fills. More are in flight only when many bytes wait.
+ * fills. More are in flight when many bytes wait, or when the followers are distant: then an entry
+ * mostly waits for the network, and entries leave at short, even intervals.
  *
  * <p>Reads without a write take an entry, which is then empty, only if the leadership check fails.
- * One check is under way at a time, for the reads that came before it.
+ * A check covers the reads that came before it. With distant followers, checks overlap too, and
+ * reads between writes take an entry instead of waiting for those in flight.
  *
  * <p>Any thread may call. Locks are taken in this order: the state machine's, a {@link
  * PendingEntry}'s or a peer stream's, and this object's last. So no method here answers or refuses
@@ -42,10 +44,21 @@ final class CommitQueue {
   /** With so many bytes waiting, an entry doesn't wait until the one in flight is applied. */
   private static final long MANY_BYTES = 256 << 10;
 
-  /** A leadership check that takes longer has failed, and so would others in the next second. */
+  /** A check fails after this long plus two round trips; so would others in the next second. */
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Above this round-trip time the followers are distant. On one machine it is far lower. */
+  private static final long DISTANT_NANOS = TimeUnit.MICROSECONDS.toNanos(1500);
+
+  /** The most entries and checks in flight to distant followers. */
+  private static final int MAX_PIPELINED = 32;
+
+  /** How many of them leave in a round trip; the rest is reserve for the time on disk. */
+  private static final int STEPS_PER_ROUND_TRIP = 24;
+
+  private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** Stands for "until woken", and is far from overflowing the clock. */
   private static final long LONG_NANOS = TimeUnit.HOURS.toNanos(1);
@@ -66,8 +79,11 @@ final class CommitQueue {
   private long waitingBytes;
   private final CommitDelay commitDelay = new CommitDelay();
 
-  /** Null if none is under way. */
-  private @Nullable Check check;
+  /** The checks in flight, oldest first. */
+  private final ArrayDeque<Check> checks = new ArrayDeque<>();
+
+  /** How many requests have ever left {@link #waiting}. */
+  private long removed;
 
   /** The last check failed, so the reads that wait need an entry. */
   private boolean needsEntry;
@@ -77,6 +93,15 @@ final class CommitQueue {
 
   /** When the last entry was taken. */
   private long takenNanos;
+
+  /** When the last check began. */
+  private long checkedNanos;
+
+  /** When the last write arrived. */
+  private long writtenNanos;
+
+  /** When the last entry finished, or the first of those in flight was taken. */
+  private long progressNanos;
 
   /** A thread has taken an entry and not submitted it yet. Until then no other may take one. */
   private boolean submitting;
@@ -93,11 +118,13 @@ final class CommitQueue {
 
   /** A leadership check for the oldest reads. It is void once they are in an entry. */
   static final class Check implements Step {
-    private final int reads;
+    /** The value of {@link CommitQueue#removed} once its reads have left the queue. */
+    private final long upTo;
+
     private final long endNanos;
 
-    private Check(int reads, long endNanos) {
-      this.reads = reads;
+    private Check(long upTo, long endNanos) {
+      this.upTo = upTo;
       this.endNanos = endNanos;
     }
   }
@@ -107,6 +134,7 @@ final class CommitQueue {
     this.raft = raft;
     this.nanoTime = nanoTime;
     this.noCheckBeforeNanos = nanoTime.getAsLong();
+    this.writtenNanos = noCheckBeforeNanos - LONG_NANOS;
   }
 
   /** Counts a request until its {@link #release}; or returns why there is no room for it. */
@@ -147,11 +175,12 @@ final class CommitQueue {
       }
       waiting.add(request);
       waitingBytes += request.bytes();
+      long now = nanoTime.getAsLong();
       if (request instanceof Request.Write) {
         waitingWrites++;
+        writtenNanos = now;
       }
       commitDelay.arrived();
-      long now = nanoTime.getAsLong();
       if (maySubmit && waitNanos(now) <= 0 && isEntryWanted(now)) {
         return takeEntry(now);
       }
@@ -168,6 +197,7 @@ final class CommitQueue {
       synchronized (this) {
         thread = Thread.currentThread();
         long now = nanoTime.getAsLong();
+        Check check = checks.peek();
         if (check != null && now - check.endNanos >= 0) {
           checkFailed(check);
           noCheckBeforeNanos = now + PAUSE_NANOS;
@@ -191,23 +221,55 @@ final class CommitQueue {
     if (submitting) {
       return LONG_NANOS;
     }
+    long roundTrip = distance();
+    long interval = Math.max(MIN_INTERVAL_NANOS, roundTrip / STEPS_PER_ROUND_TRIP);
     if (isEntryWanted(now)) {
-      return commitDelay.waitNanos(now);
-    }
-    if (check != null) {
-      return check.endNanos - now;
+      if (roundTrip == 0) {
+        return commitDelay.waitNanos(now);
+      }
+      return entriesInFlight == 0 || waitingBytes >= MANY_BYTES ? 0 : takenNanos + interval - now;
     }
     // While an entry is in flight, it may hold what the client of a read wrote before.
-    return waiting.isEmpty() || entriesInFlight > 0 ? LONG_NANOS : 0;
+    boolean mayCheck = !waiting.isEmpty() && waitingWrites == 0 && entriesInFlight == 0;
+    if (checks.isEmpty()) {
+      return mayCheck ? 0 : LONG_NANOS;
+    }
+    long timeout = checks.getFirst().endNanos - now;
+    boolean overlaps =
+        roundTrip > 0 && checks.size() < MAX_PIPELINED && checks.getLast().upTo < checkable();
+    return mayCheck && overlaps ? Math.min(timeout, checkedNanos + interval - now) : timeout;
+  }
+
+  /** The round-trip time to the followers if they are distant, else 0. */
+  private long distance() {
+    long roundTrip = raft.roundTripNanos();
+    return roundTrip >= DISTANT_NANOS ? roundTrip : 0;
   }
 
   /** Whether there is a reason for an entry, and room for it in flight. */
   private boolean isEntryWanted(long now) {
+    long roundTrip = distance();
+    // If nothing commits, more entries only pile up, and keep a partitioned leader from stepping
+    // down.
+    boolean isPipelining =
+        roundTrip > 0
+            && entriesInFlight > 0
+            && entriesInFlight < MAX_PIPELINED
+            && now - progressNanos < CHECK_NANOS + 2 * roundTrip;
+    boolean isBetweenWrites = isPipelining && now - writtenNanos < 4 * roundTrip;
     boolean forReads =
-        !waiting.isEmpty() && check == null && (needsEntry || now - noCheckBeforeNanos < 0);
+        !waiting.isEmpty()
+            && checks.isEmpty()
+            && (needsEntry || isBetweenWrites || now - noCheckBeforeNanos < 0);
     return (waitingWrites > 0 || forReads)
         && (entriesInFlight == 0
+            || isPipelining
             || (entriesInFlight < limits.entriesInFlight() && waitingBytes >= MANY_BYTES));
+  }
+
+  /** Up to where a check that begins now would cover the reads. */
+  private long checkable() {
+    return removed + Math.min(waiting.size(), MAX_ENTRY_REQUESTS);
   }
 
   /**
@@ -219,7 +281,9 @@ final class CommitQueue {
   }
 
   private Check beginCheck(long now) {
-    check = new Check(Math.min(waiting.size(), MAX_ENTRY_REQUESTS), now + CHECK_NANOS);
+    Check check = new Check(checkable(), now + CHECK_NANOS + 2 * raft.roundTripNanos());
+    checks.add(check);
+    checkedNanos = now;
     return check;
   }
 
@@ -236,8 +300,9 @@ final class CommitQueue {
       }
       entry.add(remove());
     }
-    check = null;
+    checks.clear();
     needsEntry = false;
+    progressNanos = entriesInFlight == 0 ? now : progressNanos;
     commitDelay.submitted();
     takenNanos = now;
     submitting = true;
@@ -247,6 +312,7 @@ final class CommitQueue {
 
   private Request remove() {
     Request first = waiting.remove();
+    removed++;
     waitingBytes -= first.bytes();
     if (first instanceof Request.Write) {
       waitingWrites--;
@@ -275,6 +341,7 @@ final class CommitQueue {
     synchronized (this) {
       entriesInFlight--;
       long now = nanoTime.getAsLong();
+      progressNanos = now;
       commitDelay.answered(entry.size(), now - takenNanos, now);
       sleeper = sleeper(now);
       notifyAll();
@@ -284,14 +351,15 @@ final class CommitQueue {
 
   /** A check has succeeded: takes out its reads; none if it is void. */
   List<Request.ReadOnly> takeReads(Check confirmed) {
-    List<Request.ReadOnly> reads = new ArrayList<>(confirmed.reads);
+    List<Request.ReadOnly> reads = new ArrayList<>();
     Thread sleeper;
     synchronized (this) {
-      if (check != confirmed) {
+      if (!checks.contains(confirmed)) {
         return reads;
       }
-      check = null;
-      while (reads.size() < confirmed.reads) {
+      // It also covers the reads of earlier checks.
+      checks.removeIf(check -> check.upTo <= confirmed.upTo);
+      while (removed < confirmed.upTo) {
         reads.add((Request.ReadOnly) remove());
       }
       sleeper = sleeper(nanoTime.getAsLong());
@@ -302,8 +370,8 @@ final class CommitQueue {
 
   /** A check has failed: its reads take an entry, unless it is void. */
   synchronized void checkFailed(Check failed) {
-    if (check == failed) {
-      check = null;
+    if (checks.contains(failed)) {
+      checks.clear();
       needsEntry = true;
       LockSupport.unpark(thread);
     }
@@ -326,7 +394,7 @@ final class CommitQueue {
     waiting.clear();
     waitingWrites = 0;
     waitingBytes = 0;
-    check = null;
+    checks.clear();
     return rest;
   }
 

@@ -121,6 +121,30 @@ public final class Committer {
     return null;
   }
 
+  /**
+   * Takes a read that is answered from this server's state as it is, without a leadership check.
+   * Never blocks.
+   *
+   * @return why the read is refused; null if it was taken
+   */
+  public Refusal.@Nullable Builder offerStale(Request.ReadOnly read) {
+    Refusal.Builder refusal = queue.admit(read);
+    if (refusal == null) {
+      Background.THREADS.execute(
+          () -> {
+            queue.release(read);
+            // A server that is still joining would report every key as missing.
+            KvState state = raft.state();
+            boolean hasData = state.clusterEpoch() != 0 || state.version() > 0;
+            if (!hasData || !raft.readAt(0, read::answered)) {
+              read.refused(
+                  Refusals.of(Code.UNAVAILABLE, "this server has not received the data yet"));
+            }
+          });
+    }
+    return refusal;
+  }
+
   private static Refusal.Builder stopping() {
     return Refusals.of(Code.UNAVAILABLE, "the server is stopping");
   }

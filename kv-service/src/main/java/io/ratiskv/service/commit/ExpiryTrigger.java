@@ -64,7 +64,7 @@ public final class ExpiryTrigger {
         last = committer.submitEmpty(FeatureLevel.BASIC);
       }
       // Not on the thread that applies entries, which must not wait for Raft's lock.
-      var unused = last.thenAcceptAsync(this::ended);
+      var unused = last.thenAcceptAsync(this::ended, Background.THREADS);
     }
   }
 

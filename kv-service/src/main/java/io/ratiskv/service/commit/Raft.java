@@ -38,4 +38,13 @@ public interface Raft {
 
   /** See {@link KvStateMachine#readAt}. */
   boolean readAt(long index, Consumer<KvState> reader);
+
+  /** The number of voting members. */
+  int size();
+
+  /** Whether this server is the leader, and a quorum responded within the election timeout. */
+  boolean hasQuorum();
+
+  /** The recent network round-trip time from this leader to a quorum; 0 if it is not known. */
+  long roundTripNanos();
 }

@@ -32,8 +32,8 @@ public interface Request {
   /**
    * A command that the service itself submits.
    *
-   * @param reply completed on the future's default executor: a thread that applies entries must not
-   *     run what depends on it
+   * @param reply completed by {@link Background}: a thread that applies entries must not run what
+   *     depends on it
    */
   record OwnWrite(Command command, int bytes, CompletableFuture<Reply> reply) implements Write {
     public static OwnWrite of(Command.Builder command) {
@@ -43,13 +43,13 @@ public interface Request {
 
     @Override
     public void replied(Reply applied) {
-      reply.defaultExecutor().execute(() -> reply.complete(applied));
+      Background.THREADS.execute(() -> reply.complete(applied));
     }
 
     @Override
     public void refused(Refusal.Builder refusal) {
       RefusedException refused = new RefusedException(refusal.build());
-      reply.defaultExecutor().execute(() -> reply.completeExceptionally(refused));
+      Background.THREADS.execute(() -> reply.completeExceptionally(refused));
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.ratiskv.service.grpc;
 
+import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.PeerGrpc;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Identifies the caller by the certificate of its connection, and checks that its role may call the
  * method. The service Kv is for everybody; a method of another one that isn't named here is for
- * administrators.
+ * administrators. A server that relays a call names the caller in a header.
  */
 public final class Authentication implements ServerInterceptor {
   private static final Context.Key<Principal> CALLER =
@@ -49,8 +50,16 @@ public final class Authentication implements ServerInterceptor {
       return next.startCall(call, headers);
     }
     Optional<Principal> caller = caller(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+    String relayed = headers.get(Headers.CALLER);
+    boolean isFromPeer = caller.isPresent() && caller.get().role() == Role.PEER;
+    if (relayed != null && isFromPeer) {
+      caller = Principal.ofId(relayed);
+    }
     Status refusal = null;
-    if (caller.isEmpty()) {
+    if (relayed != null && !isFromPeer) {
+      refusal =
+          Status.PERMISSION_DENIED.withDescription("only a server may call on behalf of a client");
+    } else if (caller.isEmpty()) {
       refusal =
           Status.UNAUTHENTICATED.withDescription(
               "the certificate has no role: it must have exactly one URI ratiskv://ROLE/NAME as a"

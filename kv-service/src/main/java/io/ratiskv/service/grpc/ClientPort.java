@@ -28,6 +28,7 @@ public final class ClientPort {
   /** Creates a port without services; without {@code security} in plain text. */
   public static NettyServerBuilder open(InetSocketAddress address, @Nullable Security security) {
     ClientLimits limits = security == null ? ClientLimits.DEFAULT : security.config().limits();
+    UploadProgress uploads = new UploadProgress();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
@@ -43,6 +44,8 @@ public final class ClientPort {
             .keepAliveTime(30, TimeUnit.SECONDS)
             .keepAliveTimeout(10, TimeUnit.SECONDS)
             .addTransportFilter(new Connections(limits.connections()))
+            .addStreamTracerFactory(uploads)
+            .intercept(uploads)
             .intercept(new Authentication(security));
     Credentials credentials = security == null ? null : security.clients();
     return credentials == null ? builder : builder.sslContext(credentials.listening());

@@ -93,7 +93,7 @@ public record ServerGauges(
     out.add(
         "ratiskv_quorum_round_trip_seconds",
         "The network round-trip time from the leader to a quorum; 0 on other servers.",
-        server.health().roundTripNanos() / 1e9);
+        server.raft().roundTripNanos() / 1e9);
     out.add(
         "ratiskv_member",
         "1 if the server counts in elections; 0 while it is being added.",

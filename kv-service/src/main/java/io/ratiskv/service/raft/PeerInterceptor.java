@@ -13,6 +13,7 @@ import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -163,7 +164,10 @@ final class PeerInterceptor implements ServerInterceptor {
       } else if (!closed && message instanceof AppendEntriesRequestProto append) {
         led = led == null ? division(request.getRaftGroupId()) : led;
         if (led != null) {
-          leaderProgress.accumulateAndGet(append.getLeaderCommit(), Math::max);
+          // The field leaderCommit is capped at the entries of the message.
+          for (CommitInfoProto commit : append.getCommitInfosList()) {
+            leaderProgress.accumulateAndGet(commit.getCommitIndex(), Math::max);
+          }
         }
         if (append.getEntriesCount() > 0) {
           appending.add(this);

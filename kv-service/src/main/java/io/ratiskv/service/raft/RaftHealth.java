@@ -25,8 +25,6 @@ public final class RaftHealth {
   private final Delay flushing = new Delay();
 
   private volatile Progress progress = new Progress(false, Duration.ZERO, false);
-  private volatile long roundTripNanos;
-  private volatile boolean hasQuorum;
 
   /**
    * How well a server keeps up with the log.
@@ -78,10 +76,9 @@ public final class RaftHealth {
             .sorted(Comparator.comparingLong(PeerLink::roundTripNanos))
             .toList();
     // The followers that make a quorum together with this server.
-    int needed = division.getRaftConf().getCurrentPeers().size() / 2;
-    roundTripNanos =
+    int needed = raft.size() / 2;
+    raft.roundTripNanos =
         needed == 0 || voters.size() < needed ? 0 : voters.get(needed - 1).roundTripNanos();
-    hasQuorum = raft.isHere() && raft.present(timeouts.election()).size() > needed;
 
     long now = System.nanoTime();
     RaftLog log = division.getRaftLog();
@@ -109,23 +106,13 @@ public final class RaftHealth {
   }
 
   /** Counts the followers that write much faster. If all disks are slow, a transfer is useless. */
-  private static long fasterThan(Duration flush, List<PeerLink> voters) {
+  static long fasterThan(Duration flush, List<PeerLink> voters) {
     long limit = flush.toNanos() / 4;
     return voters.stream().filter(link -> link.writeNanos() < limit).count();
   }
 
-  /** As of the last check. Any thread may call, also the methods below. */
+  /** As of the last check. Any thread may call. */
   public Progress progress() {
     return progress;
-  }
-
-  /** The network round-trip time from this leader to a quorum; 0 if it is not known. */
-  public long roundTripNanos() {
-    return roundTripNanos;
-  }
-
-  /** Whether this server is the leader, and a quorum responded within the election timeout. */
-  public boolean hasQuorum() {
-    return hasQuorum;
   }
 }

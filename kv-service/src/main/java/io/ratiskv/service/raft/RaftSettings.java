@@ -111,6 +111,9 @@ public final class RaftSettings {
     // streams.
     RaftServerConfigKeys.Write.setElementLimit(properties, 64);
     RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(128L << 20));
+    // A thread that submits an entry, often an event loop, would wait for the disk if this were
+    // full.
+    RaftServerConfigKeys.Log.setQueueByteLimit(properties, SizeInBytes.valueOf(128L << 20));
     SizeInBytes appender = SizeInBytes.valueOf(MAX_LOG_ENTRY_BYTES);
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, appender);
     // Has to hold the largest entry and its frame.

@@ -59,6 +59,9 @@ public final class RatisRaft implements Raft {
   /** For the classes of this package. */
   final RaftServer.Division division;
 
+  /** Measured by {@link RaftHealth}. */
+  volatile long roundTripNanos;
+
   /** For a division with a {@link KvStateMachine}. */
   public RatisRaft(RaftServer.Division division) {
     this.division = division;
@@ -87,6 +90,21 @@ public final class RatisRaft implements Raft {
   @Override
   public long term() {
     return division.getInfo().getCurrentTerm();
+  }
+
+  @Override
+  public int size() {
+    return division.getRaftConf().getCurrentPeers().size();
+  }
+
+  @Override
+  public boolean hasQuorum() {
+    return isHere() && present(Timeouts.of(division).election()).size() > size() / 2;
+  }
+
+  @Override
+  public long roundTripNanos() {
+    return roundTripNanos;
   }
 
   @Override

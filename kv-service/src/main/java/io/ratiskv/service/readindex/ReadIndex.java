@@ -46,7 +46,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReadIndex.class);
 
   /** The limit of unanswered questions. A server that hangs gets no more. */
-  private static final int MAX_UNANSWERED = 16;
+  private static final int MAX_UNANSWERED = 64;
 
   /** How long a server is not asked again after its stream failed. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

@@ -46,6 +46,11 @@ public record Principal(Role role, String name) {
     return uris.size() == 1 ? parse(uris.get(0)) : Optional.empty();
   }
 
+  /** Parses what {@link #id} returns; empty if it is invalid or anonymous. */
+  public static Optional<Principal> ofId(String id) {
+    return parse(SCHEME + id);
+  }
+
   private static Optional<Principal> parse(String uri) {
     Matcher matcher = URI.matcher(uri);
     if (!matcher.matches() || !isName(matcher.group(2))) {

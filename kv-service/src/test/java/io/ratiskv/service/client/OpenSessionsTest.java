@@ -126,7 +126,7 @@ class OpenSessionsTest {
   /** Otherwise it would never use the new operations. */
   @Test
   void aClientThatWasToldALowerFeatureLevelConnectsAnew() {
-    stream("").welcomed(FeatureLevel.BASIC);
+    stream("").welcomed(FeatureLevel.BASIC, false);
     sessions.check();
     assertThat(call.sent()).isEmpty();
 

@@ -306,4 +306,22 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
         RaftClientReply.newBuilder().setRequest(request(message)).setMessage(Message.EMPTY);
     return failure == null ? reply.setSuccess().build() : reply.setException(failure).build();
   }
+
+  @Override
+  public int size() {
+    return 3;
+  }
+
+  @Override
+  public boolean hasQuorum() {
+    return isHere();
+  }
+
+  /** The distance to the followers. */
+  public volatile long roundTripNanos;
+
+  @Override
+  public long roundTripNanos() {
+    return roundTripNanos;
+  }
 }

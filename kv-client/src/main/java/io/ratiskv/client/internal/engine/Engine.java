@@ -64,6 +64,9 @@ public final class Engine implements Connection.Owner {
   /** What ends the leases. */
   private final Set<Runnable> endings = ConcurrentHashMap.newKeySet();
 
+  /** What reports the leases as lost. */
+  private final Set<Runnable> resets = ConcurrentHashMap.newKeySet();
+
   /** New calls are refused. Written under the lock. */
   private volatile boolean closing;
 
@@ -82,7 +85,7 @@ public final class Engine implements Connection.Owner {
             settings.callbackExecutor(),
             () -> step(now -> {}));
     this.calls = new PendingCalls(completions, tuning);
-    this.leader = new LeaderConnection(settings, transport, this);
+    this.leader = new LeaderConnection(settings, transport, this, this::clusterReset);
   }
 
   /**
@@ -137,9 +140,22 @@ public final class Engine implements Connection.Owner {
     }
   }
 
-  /** Takes back a task of {@link #atClose}. */
+  /** Has a short task run whenever the client finds that its cluster was replaced. */
+  public void atReset(Runnable task) {
+    resets.add(task);
+  }
+
+  /** The tasks take locks of their own, so they do not run under the engine's. */
+  private void clusterReset() {
+    for (Runnable task : resets) {
+      var unused = ticker.runAt(System.nanoTime(), task);
+    }
+  }
+
+  /** Takes back a task of {@link #atClose} or {@link #atReset}. */
   public void forget(Runnable task) {
     endings.remove(task);
+    resets.remove(task);
   }
 
   public void execute(Runnable callback) {
@@ -287,7 +303,7 @@ public final class Engine implements Connection.Owner {
       next = now + QUIET_SWEEPS * tuning.sweepNanos();
     }
     if (connection != null) {
-      return connection.isReady() ? calls.pauseEndOr(next) : next;
+      return connection.isReady() ? calls.pauseEndOr(next, now) : next;
     }
     return needsConnection() ? leader.connectAtOr(next) : next;
   }
@@ -300,14 +316,11 @@ public final class Engine implements Connection.Owner {
     long end = System.nanoTime() + timeoutNanos;
     step(now -> closing = true);
     endings.forEach(Runnable::run);
-    boolean interrupted = false;
-    try {
-      if (await(() -> completions.unsettled() == 0, end)) {
-        step(now -> calls.closeSession(leader.connection()));
-        await(calls::isSessionClosed, Math.min(end, System.nanoTime() + CLOSE_SESSION_NANOS));
-      }
-    } catch (InterruptedException e) {
-      interrupted = true;
+    Patience patience = new Patience(end);
+    if (await(() -> completions.unsettled() == 0, patience)) {
+      step(now -> calls.closeSession(leader.connection()));
+      patience.shorten();
+      await(calls::isSessionClosed, patience);
     }
     step(
         now -> {
@@ -315,24 +328,46 @@ public final class Engine implements Connection.Owner {
           calls.fail(call -> CLOSED, leader.connection());
           leader.close();
         });
+    // The rest waits for threads, which an interrupt would cut short.
+    patience.wasInterrupted |= Thread.interrupted();
     ticker.stop();
     streams.forEach(StreamCall::close);
     transport.close();
     completions.finish();
-    if (interrupted) {
+    if (patience.wasInterrupted) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private boolean await(BooleanSupplier condition, long end) throws InterruptedException {
-    lock.lockInterruptibly();
+  /** The deadline of a close. An interrupt only shortens it, so that leases are still released. */
+  private static final class Patience {
+    private long endNanos;
+    private boolean wasInterrupted;
+
+    Patience(long endNanos) {
+      this.endNanos = endNanos;
+    }
+
+    void shorten() {
+      long soon = System.nanoTime() + CLOSE_SESSION_NANOS;
+      endNanos = soon - endNanos < 0 ? soon : endNanos;
+    }
+  }
+
+  private boolean await(BooleanSupplier condition, Patience patience) {
+    lock.lock();
     try {
       while (!closed && !condition.getAsBoolean()) {
-        long left = end - System.nanoTime();
+        long left = patience.endNanos - System.nanoTime();
         if (left <= 0) {
           return false;
         }
-        changed.awaitNanos(left);
+        try {
+          changed.awaitNanos(left);
+        } catch (InterruptedException e) {
+          patience.wasInterrupted = true;
+          patience.shorten();
+        }
       }
       return true;
     } finally {

@@ -58,8 +58,9 @@ final class PendingCalls {
   }
 
   /** When the next pause ends; the given moment if that is earlier. */
-  long pauseEndOr(long moment) {
-    return resolves.pauseEndOr(reads.pause.endOr(writes.pause.endOr(moment)));
+  long pauseEndOr(long moment, long now) {
+    long paced = reads.queue.dueOr(writes.queue.dueOr(moment, now), now);
+    return resolves.pauseEndOr(reads.pause.endOr(writes.pause.endOr(paced)));
   }
 
   /** Whether enough calls wait to be sent without gathering more. */
@@ -123,7 +124,7 @@ final class PendingCalls {
       case READ -> reads.answered(message.getRead(), from);
       case CLOSED -> sessionClosed = true;
       case REFUSAL -> refused(message.getRefusal(), from, now);
-      case WELCOME, KIND_NOT_SET -> {
+      case WELCOME, PROGRESS, KIND_NOT_SET -> {
         // It is about no request, or of a kind that only a newer client knows.
       }
     }

@@ -77,7 +77,7 @@ final class Reads {
   void pump(Connection to, Writes writes, long now) {
     while (!pause.isOn(now)
         && unanswered.size() < MAX_IN_FLIGHT
-        && queue.isDue(unanswered.size())
+        && queue.isDue(unanswered.size(), to.latencyNanos(), now)
         && writes.areUnderWay(to)) {
       List<PendingRead> reads = queue.take(read -> !writes.holdBack(read));
       if (reads.isEmpty()) {

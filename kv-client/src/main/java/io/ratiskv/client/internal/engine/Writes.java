@@ -147,7 +147,7 @@ final class Writes {
       }
     }
     while (session.nextSequence - session.firstUnanswered() < Limits.SESSION_WINDOW
-        && queue.isDue(session.unanswered.size())) {
+        && queue.isDue(session.unanswered.size(), to.latencyNanos(), now)) {
       List<PendingWrite> writes = queue.take(write -> true);
       writes.removeIf(write -> failsBelow(to.featureLevel(), write));
       if (!writes.isEmpty()) {

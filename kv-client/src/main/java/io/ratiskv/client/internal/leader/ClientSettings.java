@@ -8,10 +8,12 @@ import java.util.concurrent.Executor;
  * The settings of one client.
  *
  * @param cluster empty for any
+ * @param rejectsReset whether calls fail once the cluster has another epoch
  */
 public record ClientSettings(
     List<Endpoint> endpoints,
     String cluster,
+    boolean rejectsReset,
     int maxPendingOperations,
     long maxPendingBytes,
     Executor callbackExecutor,

@@ -4,10 +4,12 @@ import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.RecentMinimum;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.Welcome;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -41,6 +43,9 @@ public final class Connection implements Transport.Listener<ServerMessage> {
 
   private volatile long receivedNanos;
 
+  /** When bytes of a large message last moved, in either direction. */
+  private volatile long transferNanos;
+
   /** A question was sent since the last message. */
   private volatile boolean asked;
 
@@ -50,6 +55,7 @@ public final class Connection implements Transport.Listener<ServerMessage> {
    */
   private final Map<Object, Long> unanswered = new LinkedHashMap<>(16, 0.75f, true);
 
+  private final RecentMinimum latency = new RecentMinimum(Duration.ofSeconds(2));
   private boolean ready;
   private Welcome welcome = Welcome.getDefaultInstance();
 
@@ -57,6 +63,7 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     this.endpoint = endpoint;
     this.owner = owner;
     this.receivedNanos = now;
+    this.transferNanos = now;
     this.stream = transport.connect(endpoint, this);
   }
 
@@ -102,7 +109,16 @@ public final class Connection implements Transport.Listener<ServerMessage> {
 
   /** The request was answered or refused, or nobody needs it any more. */
   public void end(Object request) {
-    unanswered.remove(request);
+    Long sentNanos = unanswered.remove(request);
+    if (sentNanos != null) {
+      long now = System.nanoTime();
+      latency.add(now - sentNanos, now);
+    }
+  }
+
+  /** How long the fastest recent requests took; 0 before the first. */
+  public long latencyNanos() {
+    return latency.get();
   }
 
   /** Whether the server has to say something. */
@@ -110,9 +126,11 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     return !ready || !unanswered.isEmpty();
   }
 
-  /** For how long the oldest request is unanswered. */
+  /** For how long the oldest request is unanswered, not counting the time of slow transfers. */
   long stalledNanos(long now) {
-    return unanswered.isEmpty() ? 0 : now - unanswered.values().iterator().next();
+    return unanswered.isEmpty()
+        ? 0
+        : Math.min(now - unanswered.values().iterator().next(), now - transferNanos);
   }
 
   /** How long the server has been silent; 0 while the client is slow to consume its messages. */
@@ -139,6 +157,9 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   public void onMessage(ServerMessage message, Runnable consumed) {
     receivedNanos = System.nanoTime();
     asked = false;
+    if (message.getProgress().getReceiving()) {
+      onProgress();
+    }
     unconsumed.incrementAndGet();
     owner.received(
         this,
@@ -148,6 +169,12 @@ public final class Connection implements Transport.Listener<ServerMessage> {
           unconsumed.decrementAndGet();
           consumed.run();
         });
+  }
+
+  @Override
+  public void onProgress() {
+    receivedNanos = System.nanoTime();
+    transferNanos = receivedNanos;
   }
 
   @Override

@@ -13,6 +13,9 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.Refusal.SubjectCase;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.Welcome;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,9 +27,13 @@ import org.slf4j.LoggerFactory;
 public final class LeaderConnection {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderConnection.class);
   private static final int PROTOCOL_VERSION = 1;
+  private static final long MAX_PROBE_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final Failure OTHERS_ANSWERED =
-      new Failure(Kind.UNAVAILABLE, "the server answers other requests");
+      new Failure(Kind.UNAVAILABLE, "the server responds to other requests");
+  private static final Failure WORKING =
+      new Failure(
+          Kind.UNAVAILABLE, "the leader is responsive, but the network or its disks are slow");
 
   private record Past(Failure failure, long nanos) {
     static @Nullable Failure since(long nanos, @Nullable Past past) {
@@ -38,6 +45,21 @@ public final class LeaderConnection {
   private final Tuning tuning;
   private final Connection.Owner owner;
   private final LeaderFinder finder;
+  private final EpochGuard epochs;
+  private final List<Endpoint> configured;
+
+  /** The index of the endpoint that serves stale reads. */
+  private final AtomicInteger staleIndex = new AtomicInteger();
+
+  /** How many connections to a leader have fallen silent. */
+  private final AtomicInteger outages = new AtomicInteger();
+
+  /** While the connection is relayed: the leader's own address, and the attempts to reach it. */
+  private @Nullable Endpoint behindRelay;
+
+  private @Nullable Probe directProbe;
+  private long probeAtNanos;
+  private long probePauseNanos;
 
   /**
    * The cluster's name. If the user names none it is that of the first server, since a session of
@@ -52,7 +74,7 @@ public final class LeaderConnection {
   private volatile @Nullable Endpoint endpoint;
 
   /** Why calls have no answer, for error messages. */
-  private volatile Failure trouble = new Failure(Kind.UNAVAILABLE, "no server has answered yet");
+  private volatile Failure trouble = new Failure(Kind.UNAVAILABLE, "no server has responded yet");
 
   /** What the leader has refused last, though it may succeed later. */
   private volatile @Nullable Past refusal;
@@ -60,7 +82,13 @@ public final class LeaderConnection {
   /** The last failure that another attempt won't mend. */
   private volatile @Nullable Past hopeless;
 
-  public LeaderConnection(ClientSettings settings, Transport transport, Connection.Owner owner) {
+  /**
+   * @param onReset run under the engine's lock when the client finds its cluster replaced
+   */
+  public LeaderConnection(
+      ClientSettings settings, Transport transport, Connection.Owner owner, Runnable onReset) {
+    this.configured = settings.endpoints();
+    this.epochs = new EpochGuard(settings, this::probe, onReset);
     this.transport = transport;
     this.tuning = settings.tuning();
     this.owner = owner;
@@ -90,6 +118,22 @@ public final class LeaderConnection {
     return endpoint;
   }
 
+  /** The server for stale reads. Any thread may call, also the next two methods. */
+  public Endpoint staleEndpoint() {
+    return configured.get(staleIndex.get());
+  }
+
+  /** A stale read has failed at this server, so later ones use the next. */
+  public void staleFailed(Endpoint server) {
+    staleIndex.compareAndSet(
+        configured.indexOf(server), (configured.indexOf(server) + 1) % configured.size());
+  }
+
+  /** Changes when the leader's connection falls silent; other connections may be dead too. */
+  public int outages() {
+    return outages.get();
+  }
+
   /** How a call fails that has waited for the leader since then; null if it may go on. */
   public @Nullable Failure hopelessSince(long nanos) {
     return Past.since(nanos, hopeless);
@@ -113,15 +157,41 @@ public final class LeaderConnection {
     if (connectAtNanos - now > 0) {
       return;
     }
-    Hello hello =
-        Hello.newBuilder().setProtocolVersion(PROTOCOL_VERSION).setCluster(cluster).build();
+    if (epochs.isVerifying()) {
+      if (!epochs.isDone(now)) {
+        connectAtNanos = now + tuning.sweepNanos();
+        return;
+      }
+      Failure conflict = epochs.finish();
+      if (conflict != null) {
+        LOG.error("{}", conflict.text());
+        finder.prefer(finder.inTurn(now));
+        giveUp(conflict, now);
+        return;
+      }
+    }
+    ClientMessage hello = hello();
     try {
       connection = new Connection(finder.next(now), transport, owner, now);
-      connection.send(() -> ClientMessage.newBuilder().setHello(hello).build());
+      connection.send(() -> hello);
     } catch (RuntimeException | Error e) {
       // For example, no memory for a thread.
-      lost(new Failure(Kind.UNAVAILABLE, "can't connect: " + e, e), now);
+      lost(new Failure(Kind.UNAVAILABLE, "cannot connect: " + e, e), now);
     }
+  }
+
+  private ClientMessage hello() {
+    return ClientMessage.newBuilder()
+        .setHello(
+            Hello.newBuilder()
+                .setProtocolVersion(PROTOCOL_VERSION)
+                .setCluster(cluster)
+                .setWantsProgress(true))
+        .build();
+  }
+
+  private Probe probe(Endpoint server) {
+    return new Probe(transport, server, hello(), System.nanoTime() + tuning.silenceNanos());
   }
 
   /**
@@ -131,6 +201,8 @@ public final class LeaderConnection {
   public boolean received(Connection from, ServerMessage message, long now) {
     if (message.hasRefusal()) {
       refused(from, message.getRefusal(), now);
+    } else if (message.hasProgress()) {
+      trouble = WORKING;
     } else if (!message.hasWelcome()) {
       finder.found();
       trouble = OTHERS_ANSWERED;
@@ -144,22 +216,69 @@ public final class LeaderConnection {
   private void welcomed(Connection by, Welcome welcome, long now) {
     finder.reached();
     if (welcome.getProtocolVersion() != PROTOCOL_VERSION) {
-      String text = by.endpoint() + " speaks version " + welcome.getProtocolVersion();
+      String text =
+          by.endpoint() + " uses the unsupported protocol version " + welcome.getProtocolVersion();
       giveUp(new Failure(Kind.PROTOCOL, text), now);
     } else if (!cluster.isEmpty() && !cluster.equals(welcome.getCluster())) {
       String text =
-          by.endpoint() + " is of cluster " + welcome.getCluster() + ", not of " + cluster;
+          by.endpoint() + " belongs to the cluster " + welcome.getCluster() + ", not to " + cluster;
       giveUp(new Failure(Kind.WRONG_CLUSTER, text), now);
     } else {
       cluster = welcome.getCluster();
-      if (welcome.hasLeader() && welcome.getLeader().getServer().equals(welcome.getServer())) {
-        by.setReady(welcome);
-        refusal = null;
-        endpoint = by.endpoint();
+      if (isLeader(welcome)) {
+        reachedLeader(by, welcome, now);
       } else {
         redirected(by, welcome.getLeader(), now);
       }
     }
+  }
+
+  private void reachedLeader(Connection by, Welcome welcome, long now) {
+    Failure rejection = epochs.rejection(by.endpoint(), welcome);
+    if (rejection != null) {
+      giveUp(rejection, now);
+      return;
+    }
+    if (!epochs.admits(by.endpoint(), welcome)) {
+      finder.prefer(by.endpoint());
+      leave(
+          new Failure(Kind.UNAVAILABLE, "checking that all endpoints belong to one cluster"), now);
+      return;
+    }
+    by.setReady(welcome);
+    refusal = null;
+    Endpoint advertised = endpoint(welcome.getLeader());
+    // Another address may be a load balancer, whose next connection leads to a follower.
+    boolean isOwn = advertised == null || advertised.equals(by.endpoint());
+    endpoint = isOwn ? by.endpoint() : by.endpoint().relay();
+    behindRelay = by.endpoint().isRelay() ? advertised : null;
+    probePauseNanos = tuning.silenceNanos() / 2;
+    probeAtNanos = now + probePauseNanos;
+  }
+
+  /** Replaces a relayed connection as soon as the leader can be reached directly. */
+  private void tryDirect(Endpoint leader, long now) {
+    if (directProbe == null) {
+      directProbe = now - probeAtNanos >= 0 ? probe(leader) : null;
+    } else if (directProbe.isDone(now)) {
+      Welcome welcome = directProbe.finish();
+      directProbe = null;
+      probePauseNanos = Math.min(2 * probePauseNanos, MAX_PROBE_PAUSE_NANOS);
+      probeAtNanos = now + probePauseNanos;
+      if (welcome != null
+          && isLeader(welcome)
+          && connection != null
+          && welcome.getEpoch() == connection.epoch()) {
+        finder.prefer(leader);
+        leave(new Failure(Kind.UNAVAILABLE, "connecting to the leader directly"), now);
+      } else {
+        finder.unreachable(leader, now);
+      }
+    }
+  }
+
+  private static boolean isLeader(Welcome welcome) {
+    return welcome.hasLeader() && welcome.getLeader().getServer().equals(welcome.getServer());
   }
 
   private void refused(Connection by, Refusal why, long now) {
@@ -183,7 +302,12 @@ public final class LeaderConnection {
 
   private void redirected(Connection by, Leader leader, long now) {
     Endpoint next = endpoint(leader);
-    long pause = next == null ? finder.failed() : finder.redirected(next);
+    // A server that was asked to relay and redirects instead cannot relay.
+    boolean hasDeclined = by.endpoint().isRelay() && !by.isReady();
+    long pause =
+        next == null
+            ? finder.leaderless()
+            : finder.redirected(next, hasDeclined ? null : by.endpoint(), now);
     leave(new Failure(Kind.UNAVAILABLE, by.endpoint() + " " + named(next)), now + pause);
   }
 
@@ -199,11 +323,14 @@ public final class LeaderConnection {
 
   /** What a server has said that doesn't lead. */
   public static String named(@Nullable Endpoint leader) {
-    return leader == null ? "knows no leader" : "says that " + leader + " leads";
+    return leader == null ? "knows no leader" : "redirects to the leader at " + leader;
   }
 
   public void closed(Connection by, Failure why, long now) {
     Failure failure = why.behind(by.endpoint() + ": ");
+    if (!by.isReady()) {
+      finder.unreachable(by.endpoint(), now);
+    }
     if (why.kind() == Kind.DENIED || finder.isHopeless(why)) {
       giveUp(failure, now);
     } else {
@@ -224,11 +351,21 @@ public final class LeaderConnection {
     LOG.debug("Connection closed: {}", why.text());
     trouble = why;
     connectAtNanos = nextAtNanos;
-    close();
+    disconnect();
   }
 
   public void close() {
+    epochs.close();
+    disconnect();
+  }
+
+  private void disconnect() {
     endpoint = null;
+    behindRelay = null;
+    if (directProbe != null) {
+      var unused = directProbe.finish();
+      directProbe = null;
+    }
     if (connection != null) {
       connection.close();
       connection = null;
@@ -242,6 +379,9 @@ public final class LeaderConnection {
    *     it is quiet, to find out whether it still leads
    */
   public void check(boolean isFollowed, long now) {
+    if (behindRelay != null) {
+      tryDirect(behindRelay, now);
+    }
     if (connection == null) {
       return;
     }
@@ -255,7 +395,13 @@ public final class LeaderConnection {
     long allowed = connection.isReady() ? tuning.silenceNanos() : finder.firstAnswerNanos();
     if (silent > allowed || (silent > 0 && connection.stalledNanos(now) > tuning.stallNanos())) {
       finder.silent(connection.endpoint(), now);
-      lost(new Failure(Kind.UNAVAILABLE, connection.endpoint() + " doesn't answer"), now);
+      if (connection.isReady()) {
+        outages.incrementAndGet();
+        transport.reset();
+      } else {
+        finder.unreachable(connection.endpoint(), now);
+      }
+      lost(new Failure(Kind.UNAVAILABLE, connection.endpoint() + " is not responding"), now);
     }
   }
 }

@@ -3,6 +3,7 @@ package io.ratiskv.client.internal.leader;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.net.Endpoint;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the server to try next, and the pause before. Follows what servers say about the leader;
- * if they say nothing, tries the server that was tried the longest ago. Guarded by the engine's
- * lock.
+ * if they say nothing, tries the server that was tried the longest ago. If the leader cannot be
+ * reached, asks the server that named it to relay. Guarded by the engine's lock.
  */
 public final class LeaderFinder {
   /** Most endpoints that are remembered, including those that the user named. */
@@ -30,6 +31,20 @@ public final class LeaderFinder {
   /** The first attempts wait once, twice and three times as long for a server's first words. */
   public static final int MAX_TIMES = 3;
 
+  /** How long a failed connection attempt makes the client prefer a relay to that server. */
+  private static final long UNREACHABLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** The same for an address that only a server named: it may never be reachable from here. */
+  private static final long UNREACHABLE_HINT_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /** After so many responses without a leader, some seconds, these servers may be a minority. */
+  private static final int MAX_LEADERLESS = 60;
+
+  private final List<Endpoint> configured;
+
+  /** Known servers to which no connection could be made, and until when that counts. */
+  private final Map<Endpoint, Long> unreachableUntil = new HashMap<>();
+
   /** The one that was tried last is the last. */
   private final List<Endpoint> known;
 
@@ -43,6 +58,7 @@ public final class LeaderFinder {
   private final Backoff backoff;
   private @Nullable Endpoint hint;
   private int redirects;
+  private int leaderless;
 
   /** Calls of {@link #next} since a server last answered. */
   private int tries;
@@ -51,6 +67,7 @@ public final class LeaderFinder {
   private boolean reachedBefore;
 
   LeaderFinder(List<Endpoint> endpoints, Tuning tuning) {
+    configured = endpoints;
     known = new ArrayList<>(endpoints);
     this.tuning = tuning;
     backoff = new Backoff(tuning);
@@ -60,18 +77,63 @@ public final class LeaderFinder {
     tries++;
     Endpoint next = hint == null ? inTurn(now) : hint;
     hint = null;
-    if (known.remove(next)) {
-      known.add(next);
+    if (known.remove(next.direct())) {
+      known.add(next.direct());
     }
     return next;
   }
 
-  private Endpoint inTurn(long now) {
+  Endpoint inTurn(long now) {
     silentUntil.values().removeIf(until -> until - now <= 0);
-    return known.stream()
-        .filter(server -> !silentUntil.containsKey(server))
-        .findFirst()
-        .orElse(known.get(0));
+    // Each unreachable address costs a timeout, so those come last: when nothing else has
+    // responded.
+    boolean isDesperate = tries > 3 * configured.size() || leaderless > MAX_LEADERLESS;
+    Endpoint next =
+        known.stream()
+            .filter(
+                server -> configured.contains(server) || isDesperate || !isUnreachable(server, now))
+            .min(Comparator.comparing(silentUntil::containsKey))
+            .orElseThrow();
+    leaderless = configured.contains(next) ? leaderless : 0;
+    return next;
+  }
+
+  private boolean isUnreachable(Endpoint server, long now) {
+    unreachableUntil.values().removeIf(until -> until - now <= 0);
+    return unreachableUntil.containsKey(server);
+  }
+
+  /** A connection attempt has ended without any response. */
+  void unreachable(Endpoint server, long now) {
+    if (known.contains(server)) {
+      unreachableUntil.put(
+          server, now + (configured.contains(server) ? UNREACHABLE_NANOS : UNREACHABLE_HINT_NANOS));
+    }
+  }
+
+  /** This server has responded to a probe, so it is tried next. */
+  void prefer(Endpoint server) {
+    unreachableUntil.remove(server);
+    hint = server;
+  }
+
+  /** A server that knows no leader has responded. Returns the pause in nanoseconds. */
+  long leaderless() {
+    leaderless++;
+    return failed();
+  }
+
+  /**
+   * A server has named the leader. Returns the pause in nanoseconds.
+   *
+   * @param relay that server, if it may be asked to relay
+   */
+  long redirected(Endpoint leader, @Nullable Endpoint relay, long now) {
+    if (relay == null || !isUnreachable(leader, now)) {
+      return redirected(leader);
+    }
+    hint = relay.relay();
+    return ++redirects <= PROMPT_REDIRECTS ? 0 : failed();
   }
 
   /**
@@ -84,7 +146,7 @@ public final class LeaderFinder {
 
   /** The server said nothing for too long. It has {@link #failed} as well. */
   void silent(Endpoint server, long now) {
-    silentUntil.put(server, now + tuning.silenceNanos());
+    silentUntil.put(server.direct(), now + tuning.silenceNanos());
   }
 
   /** A server answered, even if it isn't the leader. */
@@ -120,5 +182,6 @@ public final class LeaderFinder {
   void found() {
     backoff.reset();
     redirects = 0;
+    leaderless = 0;
   }
 }

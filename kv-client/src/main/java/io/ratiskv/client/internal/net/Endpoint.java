@@ -1,16 +1,45 @@
 package io.ratiskv.client.internal.net;
 
+import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.TypedText;
 import java.util.regex.Pattern;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
 
-/** The address of a server's client port. */
-public record Endpoint(String host, int port) {
+/**
+ * The address of a server's client port.
+ *
+ * @param isRelay whether that server is asked to relay calls if it is not the leader
+ */
+public record Endpoint(String host, int port, boolean isRelay) {
   /** An IPv6 address stands in brackets. */
   private static final Pattern HOST_AND_PORT =
       Pattern.compile(
           "(\\[[^\\p{javaWhitespace}/\\[\\]]+]|[^\\p{javaWhitespace}/\\[\\]:]+):\\d{1,5}");
 
   private static final int MAX_PORT = 65_535;
+
+  public Endpoint(String host, int port) {
+    this(host, port, false);
+  }
+
+  /** Returns the same address as a relay. */
+  public Endpoint relay() {
+    return new Endpoint(host, port, true);
+  }
+
+  /** Returns the same address without relaying. */
+  public Endpoint direct() {
+    return new Endpoint(host, port);
+  }
+
+  /** Returns the request headers for a call to this endpoint. */
+  public Metadata headers() {
+    Metadata headers = new Metadata();
+    if (isRelay) {
+      headers.put(Headers.RELAY, "1");
+    }
+    return headers;
+  }
 
   /**
    * Reads {@code host:port}, or {@code [v6]:port}, perhaps between blanks.
@@ -35,7 +64,10 @@ public record Endpoint(String host, int port) {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof Endpoint that && port == that.port && host.equals(that.host);
+    return other instanceof Endpoint that
+        && port == that.port
+        && host.equals(that.host)
+        && isRelay == that.isRelay;
   }
 
   @Override

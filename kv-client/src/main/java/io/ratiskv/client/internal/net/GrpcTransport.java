@@ -3,6 +3,7 @@ package io.ratiskv.client.internal.net;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.SlowMessage;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.ScanReply;
@@ -19,6 +20,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ClientStreamTracer;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
@@ -86,9 +88,10 @@ public final class GrpcTransport implements Transport {
    * @param limit how many calls may use it at a time
    */
   private synchronized Link join(Endpoint endpoint, int limit) {
-    retire(link -> !link.endpoint.equals(endpoint));
+    // Stale reads may use another server than the other calls.
+    retire(link -> !link.endpoint.equals(endpoint) && !link.endpoint.equals(otherThan(endpoint)));
     for (Link link : links) {
-      if (link.limit == limit && link.calls < limit) {
+      if (link.endpoint.equals(endpoint) && link.limit == limit && link.calls < limit) {
         link.calls++;
         return link;
       }
@@ -98,12 +101,31 @@ public final class GrpcTransport implements Transport {
     return made;
   }
 
+  /** The server of the newest connection to another one; null if there is none. */
+  private @Nullable Endpoint otherThan(Endpoint endpoint) {
+    Endpoint other = null;
+    for (Link link : links) {
+      other = link.endpoint.equals(endpoint) ? other : link.endpoint;
+    }
+    return other;
+  }
+
+  @Override
+  public synchronized void reset() {
+    retire(link -> true);
+  }
+
   /** A call has ended. One unused connection of each kind stays open for the next. */
   private synchronized void leave(Link left, boolean isSound) {
     left.calls--;
     boolean isSpare =
         links.stream()
-            .anyMatch(link -> link != left && link.limit == left.limit && link.calls == 0);
+            .anyMatch(
+                link ->
+                    link != left
+                        && link.endpoint.equals(left.endpoint)
+                        && link.limit == left.limit
+                        && link.calls == 0);
     if (closed || !isSound || (left.calls == 0 && isSpare)) {
       links.remove(left);
     }
@@ -129,6 +151,34 @@ public final class GrpcTransport implements Transport {
     }
     // Waits for the network threads, on which streams end and need the lock.
     NetworkThreads.leave();
+  }
+
+  /** Reports the progress of messages that take long to arrive. */
+  private static final class Download extends ClientStreamTracer.Factory {
+    private final Listener<?> listener;
+
+    Download(Listener<?> listener) {
+      this.listener = listener;
+    }
+
+    @Override
+    public ClientStreamTracer newClientStreamTracer(
+        ClientStreamTracer.StreamInfo info, Metadata headers) {
+      SlowMessage message = new SlowMessage();
+      return new ClientStreamTracer() {
+        @Override
+        public void inboundMessage(int number) {
+          message.started();
+        }
+
+        @Override
+        public void inboundWireSize(long bytes) {
+          if (message.continued()) {
+            listener.onProgress();
+          }
+        }
+      };
+    }
   }
 
   private final class Link {
@@ -190,8 +240,12 @@ public final class GrpcTransport implements Transport {
       execute(
           () -> {
             receivedBefore = link.received;
-            ClientCall<M, A> started = link.channel().newCall(method, CallOptions.DEFAULT);
-            started.start(this, new Metadata());
+            ClientCall<M, A> started =
+                link.channel()
+                    .newCall(
+                        method,
+                        CallOptions.DEFAULT.withStreamTracerFactory(new Download(listener)));
+            started.start(this, link.endpoint.headers());
             started.request(window);
             call = started;
           });

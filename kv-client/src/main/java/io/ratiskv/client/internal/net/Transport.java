@@ -29,6 +29,9 @@ public interface Transport extends AutoCloseable {
   /** As {@link #connect}, for one watch. The number of its unhandled messages isn't bounded. */
   Stream<WatchRequest> watch(Endpoint endpoint, Listener<WatchReply> listener);
 
+  /** Makes later scans and watches use new connections, because the existing ones may be dead. */
+  default void reset() {}
+
   @Override
   void close();
 
@@ -53,6 +56,9 @@ public interface Transport extends AutoCloseable {
      *     transport bounds the number of unhandled messages where a stream has its connection alone
      */
     void onMessage(M message, Runnable consumed);
+
+    /** More bytes of a message have arrived that is taking long. */
+    default void onProgress() {}
 
     /**
      * The stream has ended; this is the last call.

@@ -68,6 +68,11 @@ public final class ScanCall extends StreamCall<ScanReply> {
   }
 
   @Override
+  boolean isStale() {
+    return request.getStale();
+  }
+
+  @Override
   boolean isBound() {
     return entries > 0;
   }

@@ -96,6 +96,11 @@ public abstract class StreamCall<A extends MessageLite> {
   /** Returns what the caller gets; null if more replies belong to it. */
   abstract @Nullable A arrived(A reply);
 
+  /** Whether any server may answer it, not only the leader. */
+  boolean isStale() {
+    return false;
+  }
+
   /** Whether it can't go on elsewhere if it loses its server now. */
   boolean isBound() {
     return false;
@@ -151,7 +156,7 @@ public abstract class StreamCall<A extends MessageLite> {
 
   /** Sends it to the leader, unless it is under way, pauses, or has replies to take. */
   public final synchronized void beginIfDue() {
-    Endpoint present = leader.endpoint();
+    Endpoint present = isStale() ? leader.staleEndpoint() : leader.endpoint();
     if (!pages.isEmpty()) {
       // When they are taken, another server may lead.
       named = null;
@@ -208,7 +213,7 @@ public abstract class StreamCall<A extends MessageLite> {
   }
 
   private Failure late() {
-    boolean hasLeader = leader.endpoint() != null && !lastFailure.isEmpty();
+    boolean hasLeader = (isStale() || leader.endpoint() != null) && !lastFailure.isEmpty();
     return Failure.late(
         timeoutNanos,
         hasLeader
@@ -286,6 +291,9 @@ public abstract class StreamCall<A extends MessageLite> {
       if (attempt != from) {
         return;
       }
+      if (isStale() && next == null) {
+        leader.staleFailed(from.server);
+      }
       if (!isBound()) {
         from.cancel();
         attempt = null;
@@ -336,7 +344,11 @@ public abstract class StreamCall<A extends MessageLite> {
     /** Where the client's connection was when this began. */
     private final Endpoint leaderThen;
 
-    private final long beganNanos = System.nanoTime();
+    private final int outagesThen = leader.outages();
+
+    /** When it began, or when bytes of a large reply last arrived. */
+    private volatile long activeNanos = System.nanoTime();
+
     private boolean isAnswered;
     private Transport.@Nullable Stream<?> stream;
 
@@ -360,11 +372,14 @@ public abstract class StreamCall<A extends MessageLite> {
     boolean isSilent(long now, long waited) {
       Endpoint present = leader.endpoint();
       boolean isReplaced =
-          present != null && !present.equals(server) && !present.equals(leaderThen);
+          present != null
+              && !isStale()
+              && (leader.outages() != outagesThen
+                  || (!present.equals(server) && !present.equals(leaderThen)));
       int times = isReplaced ? 1 : Math.min(tries, LeaderFinder.MAX_TIMES);
       long allowed =
           isAnswered && !isReplaced ? quietNanos : times * leader.tuning().silenceNanos();
-      return Math.min(waited, now - beganNanos) > allowed;
+      return Math.min(waited, now - activeNanos) > allowed;
     }
 
     @Override
@@ -374,12 +389,19 @@ public abstract class StreamCall<A extends MessageLite> {
         received(this, reply, consumed);
       } else if (refusal.getCode() == Code.NOT_LEADER) {
         Endpoint next = LeaderConnection.endpoint(refusal.getLeader());
-        lost(this, LeaderConnection.named(next), next, null);
+        // Through a relay, a first retry is faster than an address that may be unreachable.
+        lost(
+            this, LeaderConnection.named(next), server.isRelay() && isAnswered ? null : next, null);
       } else if (Refusals.isPassing(refusal.getCode())) {
         lost(this, Refusals.describe(refusal), null, null);
       } else {
         fail(this, Refusals.failure(refusal));
       }
+    }
+
+    @Override
+    public void onProgress() {
+      activeNanos = System.nanoTime();
     }
 
     @Override

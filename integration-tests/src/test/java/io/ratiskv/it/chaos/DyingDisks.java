@@ -1,0 +1,73 @@
+package io.ratiskv.it.chaos;
+
+import io.ratiskv.client.ServerStatus;
+import io.ratiskv.it.Eventually;
+import io.ratiskv.it.process.FailingDisk;
+import io.ratiskv.it.process.KvProcesses;
+import io.ratiskv.it.process.Placement;
+import io.ratiskv.it.process.ServerProcess;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Disks that hang, and disks that lose everything. The servers rejoin automatically. */
+final class DyingDisks implements ProcessSetting {
+  @Override
+  public Placement place(String id, Path folder) {
+    return Placement.plain(folder).withArguments(List.of("--auto-rejoin"));
+  }
+
+  @Override
+  public List<Fault> faults(ProcessCluster cluster) {
+    return List.of(hang(cluster), lose(cluster));
+  }
+
+  /** The disk hangs until another server has become the leader, however long that takes. */
+  private static Fault hang(ProcessCluster cluster) {
+    List<FailingDisk> hung = new ArrayList<>();
+    return new ScriptedFault(
+        "fsync-hangs-leader",
+        random -> {
+          ServerProcess leader = cluster.processes().leader();
+          hung.add(FailingDisk.hanging(leader));
+          Eventually.until(
+              "another server takes over from " + leader.id(),
+              () -> cluster.processes().leaderNow().filter(now -> now != leader).isPresent());
+          return leader.id();
+        },
+        () -> {
+          boolean wasHung = !hung.isEmpty();
+          hung.forEach(FailingDisk::close);
+          hung.clear();
+          return wasHung;
+        });
+  }
+
+  private static Fault lose(ProcessCluster cluster) {
+    List<ServerProcess> lost = new ArrayList<>();
+    return new ScriptedFault(
+        "disk-lost-any",
+        random -> {
+          ServerProcess server = cluster.any(random);
+          lost.add(server);
+          server.kill();
+          KvProcesses.delete(server.data());
+          return server.id();
+        },
+        () -> {
+          if (lost.isEmpty()) {
+            return false;
+          }
+          ServerProcess server = lost.remove(0);
+          cluster.start(server);
+          // Until then, a second fault would cost the quorum.
+          Eventually.until(
+              server.id() + " has rejoined",
+              () -> server.status().filter(ServerStatus::ready).isPresent());
+          return true;
+        });
+  }
+
+  @Override
+  public void close() {}
+}

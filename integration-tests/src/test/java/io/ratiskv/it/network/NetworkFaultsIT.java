@@ -1,0 +1,213 @@
+package io.ratiskv.it.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.client.DeadlineExceededException;
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.Firewall;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvAdmin;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvClientBuilder;
+import io.ratiskv.client.Mirror;
+import io.ratiskv.client.PutResult;
+import io.ratiskv.client.Scan;
+import io.ratiskv.client.StaleReads;
+import io.ratiskv.it.Eventually;
+import io.ratiskv.statemachine.SnapshotPolicy;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Firewalls, slow links, distance and load balancers. */
+class NetworkFaultsIT {
+  private static final byte[] MEGABYTE = new byte[1_000_000];
+  private static ProxiedServers servers;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws Exception {
+    servers = new ProxiedServers(directory, SnapshotPolicy.DEFAULT);
+  }
+
+  @AfterAll
+  static void stop() throws IOException {
+    servers.close();
+  }
+
+  @AfterEach
+  void heal() {
+    for (TcpProxy proxy : servers.proxies()) {
+      proxy.delay(Duration.ZERO);
+      proxy.throttle(Long.MAX_VALUE);
+    }
+    servers.awaitEqualDigests();
+  }
+
+  private static KvClientBuilder client() {
+    return KvClient.builder().endpoints(servers.advertised()).timeout(Eventually.TIMEOUT);
+  }
+
+  @Test
+  void writesScansAndMirrorsContinueAfterAllConnectionsAreSilentlyDropped() {
+    try (KvClient kv = client().build();
+        Mirror mirror = kv.mirror(KeyRange.prefix("dropped/"))) {
+      kv.put("dropped/1", "before");
+      assertThat(kv.count(KeyRange.prefix("dropped/"))).isEqualTo(1);
+
+      assertThat(servers.forgetAll()).isGreaterThan(6);
+
+      kv.put("dropped/2", "after");
+      assertThat(kv.count(KeyRange.prefix("dropped/"))).isEqualTo(2);
+      Eventually.until("the mirror has the write", () -> mirror.get("dropped/2").found());
+    }
+  }
+
+  @Test
+  void theFollowersElectALeaderEvenIfTheirIdleConnectionsWereDropped() throws IOException {
+    String leader = servers.leader();
+    servers.forgetAll();
+    servers.kill(leader);
+
+    try (KvClient kv = client().build()) {
+      assertThat(kv.put("elected", "yes").version()).isPositive();
+    } finally {
+      servers.start(leader);
+    }
+  }
+
+  @Test
+  void aCallThatTakesSecondsOnTheWireCompletesAndIsSentOnce() throws IOException {
+    try (TcpProxy link = new TcpProxy(List.of(servers.listener(servers.leader())));
+        KvClient kv = client().endpoints(link.endpoint().toString()).build()) {
+      link.throttle(300_000);
+
+      kv.put("slow", MEGABYTE);
+      assertThat(kv.get("slow").value()).isEqualTo(MEGABYTE);
+
+      assertThat(link.carried()).isBetween(2_000_000L, 2_100_000L);
+    }
+  }
+
+  @Test
+  void aFollowerOnASlowLinkReceivesWhatItMissedOnceAndIsNotReadyBefore() throws IOException {
+    String follower = servers.follower();
+    servers.kill(follower);
+
+    try (KvClient kv = client().build()) {
+      kv.put("missed/1", MEGABYTE);
+      kv.put("missed/2", MEGABYTE);
+      kv.put("missed/3", MEGABYTE);
+    }
+    long missed = servers.status(servers.leader()).orElseThrow().raft().commitIndex();
+    TcpProxy link = servers.peerProxy(follower);
+    // Longer than Ratis's timeout for a request.
+    link.throttle(600_000);
+    long before = link.carried();
+
+    servers.start(follower);
+
+    Eventually.until("the follower is ready", () -> servers.metric(follower, "ratiskv_ready") == 1);
+    assertThat(servers.status(follower).orElseThrow().raft().appliedIndex())
+        .isGreaterThanOrEqualTo(missed);
+    assertThat(link.carried() - before).isBetween(3_000_000L, 3_900_000L);
+  }
+
+  @Test
+  void aDistantLeaderSendsFurtherEntriesBeforeTheFirstIsCommitted() {
+    servers.proxies().forEach(proxy -> proxy.delay(Duration.ofMillis(200)));
+    Eventually.until(
+        "the leader has measured the distance",
+        () -> servers.metric(servers.leader(), "ratiskv_quorum_round_trip_seconds") >= 0.2);
+    String leader = servers.leader();
+
+    try (KvClient kv = client().endpoints(servers.listener(leader).toString()).build()) {
+      List<CompletableFuture<PutResult>> puts = new ArrayList<>();
+      Eventually.until(
+          "several small entries are in flight",
+          () ->
+              puts.add(kv.async().put("distant", "v" + puts.size()))
+                  && servers.metric(leader, "ratiskv_entries_in_flight") >= 3);
+
+      assertThat(puts.stream().map(put -> put.join().version()).toList()).isSorted();
+      assertThat(kv.get("distant").valueAsString()).isEqualTo("v" + (puts.size() - 1));
+    }
+  }
+
+  @Test
+  void aClientIsRelayedWhileItCannotReachTheLeaderAndConnectsDirectlyOnceItCan()
+      throws IOException {
+    String leader = servers.leader();
+    String follower = servers.follower();
+    Set<String> blocked = ConcurrentHashMap.newKeySet();
+    blocked.addAll(servers.advertised());
+    try (TcpProxy forward = new TcpProxy(List.of(servers.listener(follower)));
+        KvClient kv =
+            Firewall.around(client(), null, blocked::contains)
+                .endpoints(forward.endpoint().toString())
+                .build()) {
+      kv.put("relayed/1", MEGABYTE);
+      kv.put("relayed/2", MEGABYTE);
+      try (Stream<Entry> entries = kv.scan(KeyRange.prefix("relayed/"))) {
+        assertThat(entries.map(Entry::value)).containsExactly(MEGABYTE, MEGABYTE);
+      }
+      assertThat(forward.carried()).isGreaterThan(4_000_000);
+
+      blocked.clear();
+
+      Eventually.until(
+          "a write bypasses the relay",
+          () -> {
+            long relayed = forward.carried();
+            long direct = servers.clientProxy(leader).carried();
+            kv.put("direct", "v");
+            return forward.carried() == relayed && servers.clientProxy(leader).carried() > direct;
+          });
+    }
+  }
+
+  @Test
+  void staleReadsAndBackupsWorkWithoutAQuorumAndReportTheirVersion() throws IOException {
+    String survivor = servers.follower();
+    String endpoint = servers.listener(survivor).toString();
+    List<String> others = ProxiedServers.IDS.stream().filter(id -> !id.equals(survivor)).toList();
+    try (KvClient kv =
+            client().endpoints(servers.listener(others.get(0)).toString(), endpoint).build();
+        KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT)) {
+      kv.put("stale/a", "1");
+      long version = kv.put("stale/ab", "2").version();
+      servers.awaitEqualDigests();
+      for (String id : others) {
+        servers.kill(id);
+      }
+
+      StaleReads.Result result = kv.stale().get("stale/a");
+      assertThat(result.value().valueAsString()).isEqualTo("1");
+      assertThat(result.storeVersion()).isEqualTo(version);
+      assertThat(kv.stale().get("stale/").value().found()).isFalse();
+      List<Entry> entries = new ArrayList<>();
+      assertThat(kv.stale().scan(Scan.of(KeyRange.prefix("stale/")), entries::add))
+          .isEqualTo(version);
+      assertThat(entries).hasSize(2);
+      assertThat(admin.staleBackup(endpoint, OutputStream.nullOutputStream())).isPositive();
+      assertThatThrownBy(() -> kv.withTimeout(Duration.ofMillis(300)).get("stale/a"))
+          .isInstanceOf(DeadlineExceededException.class);
+    } finally {
+      for (String id : others) {
+        servers.start(id);
+      }
+    }
+  }
+}

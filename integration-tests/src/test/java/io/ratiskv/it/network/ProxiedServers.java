@@ -1,0 +1,185 @@
+package io.ratiskv.it.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.ratiskv.client.KvAdmin;
+import io.ratiskv.client.KvException;
+import io.ratiskv.client.ServerStatus;
+import io.ratiskv.it.Eventually;
+import io.ratiskv.service.KvServer;
+import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.statemachine.SnapshotPolicy;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+
+/**
+ * Three servers in this JVM. Each advertises the addresses of two proxies in front of its ports.
+ */
+public final class ProxiedServers implements AutoCloseable {
+  public static final String CLUSTER = "proxied";
+  public static final List<String> IDS = List.of("n1", "n2", "n3");
+
+  private final Path directory;
+  private final SnapshotPolicy snapshots;
+  private final Map<String, Ports> ports = new TreeMap<>();
+  private final Map<String, KvServer> running = new ConcurrentHashMap<>();
+  private final List<String> fatals = new CopyOnWriteArrayList<>();
+  private final KvAdmin admin = KvAdmin.withTimeout(Duration.ofSeconds(5));
+
+  private record Ports(
+      Member.Endpoint client, Member.Endpoint peer, TcpProxy clientProxy, TcpProxy peerProxy) {}
+
+  /** Starts the servers, and waits for a leader. */
+  public ProxiedServers(Path directory, SnapshotPolicy snapshots) throws Exception {
+    this.directory = directory;
+    this.snapshots = snapshots;
+    for (String id : IDS) {
+      Member.Endpoint client = new Member.Endpoint("127.0.0.1", FreePorts.next());
+      Member.Endpoint peer = new Member.Endpoint("127.0.0.1", FreePorts.next());
+      ports.put(
+          id, new Ports(client, peer, new TcpProxy(List.of(client)), new TcpProxy(List.of(peer))));
+    }
+    // The first start of each server waits for the others.
+    ExecutorService starting = Executors.newFixedThreadPool(IDS.size());
+    try {
+      List<Callable<KvServer>> starts = new ArrayList<>();
+      IDS.forEach(id -> starts.add(() -> start(id)));
+      for (Future<KvServer> started : starting.invokeAll(starts)) {
+        started.get();
+      }
+    } finally {
+      starting.shutdownNow();
+    }
+    leader();
+  }
+
+  /** Starts a server that is down. */
+  public KvServer start(String id) throws IOException {
+    List<Member> members =
+        IDS.stream()
+            .map(each -> new Member(each, clientProxy(each).endpoint(), peerProxy(each).endpoint()))
+            .toList();
+    ServerConfig config =
+        ServerConfig.builder(CLUSTER, id, members, directory.resolve(id))
+            .listenClient(listener(id))
+            .listenPeer(ports.get(id).peer())
+            .snapshots(snapshots)
+            .build();
+    KvServer server =
+        KvServer.start(config, (reason, message, cause) -> fatals.add(id + ": " + message));
+    running.put(id, server);
+    return server;
+  }
+
+  public void kill(String id) throws IOException {
+    running.remove(id).kill();
+  }
+
+  /** Where the client port really listens. No fault affects it. */
+  public Member.Endpoint listener(String id) {
+    return ports.get(id).client();
+  }
+
+  public TcpProxy clientProxy(String id) {
+    return ports.get(id).clientProxy();
+  }
+
+  public TcpProxy peerProxy(String id) {
+    return ports.get(id).peerProxy();
+  }
+
+  public List<TcpProxy> proxies() {
+    return IDS.stream().flatMap(id -> Stream.of(clientProxy(id), peerProxy(id))).toList();
+  }
+
+  /** The client addresses that the servers advertise. */
+  public List<String> advertised() {
+    return IDS.stream().map(id -> clientProxy(id).endpoint().toString()).toList();
+  }
+
+  /** Silently drops all open connections, and returns how many there were. */
+  public int forgetAll() {
+    return proxies().stream().mapToInt(TcpProxy::forget).sum();
+  }
+
+  public Optional<ServerStatus> status(String id) {
+    try {
+      return Optional.of(admin.status(listener(id).toString()));
+    } catch (KvException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** The leader of the highest term; empty while there is none. */
+  public Optional<String> leaderNow() {
+    return IDS.stream()
+        .flatMap(id -> status(id).stream().map(status -> Map.entry(id, status.raft())))
+        .filter(server -> server.getValue().role() == ServerStatus.Role.LEADER)
+        .max(Comparator.comparingLong(server -> server.getValue().term()))
+        .map(Map.Entry::getKey);
+  }
+
+  public String leader() {
+    List<String> found = new ArrayList<>();
+    Eventually.until("a leader", () -> leaderNow().map(found::add).isPresent());
+    return found.get(0);
+  }
+
+  public String follower() {
+    return IDS.get((IDS.indexOf(leader()) + 1) % IDS.size());
+  }
+
+  /** The value of a gauge without labels. */
+  public double metric(String id, String name) {
+    return running.get(id).metrics().scrape().stream()
+        .filter(metric -> metric.getMetadata().getName().equals(name))
+        .map(metric -> (GaugeDataPointSnapshot) metric.getDataPoints().get(0))
+        .findAny()
+        .orElseThrow()
+        .getValue();
+  }
+
+  /** Waits until all servers have applied the same entries, with the same result. */
+  public void awaitEqualDigests() {
+    Eventually.eventually(
+        "all servers have the same state",
+        () -> {
+          List<ServerStatus> all = IDS.stream().flatMap(id -> status(id).stream()).toList();
+          assertThat(all).hasSameSizeAs(IDS);
+          assertThat(
+                  all.stream()
+                      .map(each -> List.of(each.raft().appliedIndex(), each.data().digest()))
+                      .distinct())
+              .hasSize(1);
+        });
+  }
+
+  @Override
+  public void close() throws IOException {
+    List<String> failures = List.copyOf(fatals);
+    for (String id : List.copyOf(running.keySet())) {
+      kill(id);
+    }
+    for (TcpProxy proxy : proxies()) {
+      proxy.close();
+    }
+    assertThat(failures).as("fatal errors of servers").isEmpty();
+  }
+}

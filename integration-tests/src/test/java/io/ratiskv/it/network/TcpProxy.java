@@ -1,0 +1,172 @@
+package io.ratiskv.it.network;
+
+import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.statemachine.DaemonThreads;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+
+/** A loopback port that forwards connections to its targets in turn, as a load balancer does. */
+public final class TcpProxy implements AutoCloseable {
+  private static final int CHUNK_BYTES = 16 << 10;
+
+  private final ServerSocket port;
+  private final ExecutorService threads =
+      Executors.newCachedThreadPool(DaemonThreads.named("proxy"));
+  private final Set<Connection> open = ConcurrentHashMap.newKeySet();
+  private final AtomicLong carried = new AtomicLong();
+  private final List<Member.Endpoint> targets;
+  private volatile long delayNanos;
+  private volatile long bytesPerSecond = Long.MAX_VALUE;
+
+  /** Bytes and when they arrive; no bytes mark the end. */
+  @SuppressWarnings("ArrayRecordComponent") // Chunks are never compared.
+  private record Chunk(byte[] bytes, long dueNanos) {}
+
+  private interface Task {
+    void run() throws IOException, InterruptedException;
+  }
+
+  public TcpProxy(List<Member.Endpoint> targets) throws IOException {
+    this.targets = targets;
+    port = new ServerSocket(FreePorts.next(), 200, InetAddress.getLoopbackAddress());
+    threads.execute(this::accept);
+  }
+
+  public Member.Endpoint endpoint() {
+    return new Member.Endpoint("127.0.0.1", port.getLocalPort());
+  }
+
+  public void delay(Duration roundTrip) {
+    delayNanos = roundTrip.toNanos() / 2;
+  }
+
+  /** Limits each direction of each connection. */
+  public void throttle(long bytesEachSecond) {
+    bytesPerSecond = bytesEachSecond;
+  }
+
+  /**
+   * Silently discards everything on the open connections from now on, as a firewall that has lost
+   * its state does. New connections work. Returns how many were open.
+   */
+  public int forget() {
+    List<Connection> all = List.copyOf(open);
+    all.forEach(connection -> connection.isForgotten = true);
+    return all.size();
+  }
+
+  /** The bytes delivered so far, in both directions. */
+  public long carried() {
+    return carried.get();
+  }
+
+  private void accept() {
+    for (int turn = 0; !port.isClosed(); turn++) {
+      try {
+        Connection connection = new Connection(port.accept());
+        Member.Endpoint target = targets.get(turn % targets.size());
+        connection.run(() -> connection.connect(target));
+      } catch (IOException | RuntimeException e) {
+        // The proxy is closing.
+      }
+    }
+  }
+
+  private final class Connection {
+    private final Socket client;
+    private final Socket server = new Socket();
+    private volatile boolean isForgotten;
+
+    Connection(Socket client) {
+      this.client = client;
+      open.add(this);
+    }
+
+    void connect(Member.Endpoint target) throws IOException {
+      server.connect(target.address());
+      for (Socket from : List.of(client, server)) {
+        from.setTcpNoDelay(true);
+        BlockingQueue<Chunk> wire = new ArrayBlockingQueue<>(256);
+        run(() -> read(from, wire));
+        run(() -> write(wire, from == client ? server : client));
+      }
+    }
+
+    void run(Task task) {
+      threads.execute(
+          () -> {
+            try {
+              task.run();
+            } catch (IOException | InterruptedException | RuntimeException e) {
+              if (!isForgotten) {
+                close();
+              }
+            }
+          });
+    }
+
+    private void read(Socket from, BlockingQueue<Chunk> wire)
+        throws IOException, InterruptedException {
+      byte[] buffer = new byte[CHUNK_BYTES];
+      long due = System.nanoTime();
+      try {
+        for (int count; (count = from.getInputStream().read(buffer)) > 0; ) {
+          due =
+              Math.max(due, System.nanoTime() + delayNanos)
+                  + TimeUnit.SECONDS.toNanos(count) / bytesPerSecond;
+          wire.put(new Chunk(Arrays.copyOf(buffer, count), due));
+        }
+      } finally {
+        var unused = wire.offer(new Chunk(new byte[0], due), 1, TimeUnit.SECONDS);
+      }
+    }
+
+    private void write(BlockingQueue<Chunk> wire, Socket to)
+        throws IOException, InterruptedException {
+      for (Chunk chunk = wire.take(); chunk.bytes().length > 0; chunk = wire.take()) {
+        while (chunk.dueNanos() - System.nanoTime() > 0) {
+          LockSupport.parkNanos(chunk.dueNanos() - System.nanoTime());
+        }
+        if (!isForgotten) {
+          to.getOutputStream().write(chunk.bytes());
+          carried.addAndGet(chunk.bytes().length);
+        }
+      }
+      if (!isForgotten) {
+        close();
+      }
+    }
+
+    void close() {
+      open.remove(this);
+      try (client;
+          server) {
+        isForgotten = true;
+      } catch (IOException e) {
+        // Closed either way.
+      }
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    port.close();
+    List.copyOf(open).forEach(Connection::close);
+    threads.shutdownNow();
+  }
+}

@@ -1,0 +1,21 @@
+package io.ratiskv.protocol;
+
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+
+/** The gRPC request headers of the client protocol. */
+public final class Headers {
+  /** Sent by a client, with any value: a follower should relay this call to the leader. */
+  public static final Metadata.Key<String> RELAY = key("kv-relay");
+
+  /**
+   * Sent by a follower that relays a call: the principal of its client, as {@code role/name}. The
+   * leader accepts it only from a certificate with the role {@code peer}.
+   */
+  public static final Metadata.Key<String> CALLER = key("kv-caller");
+
+  private Headers() {}
+
+  private static Metadata.Key<String> key(String name) {
+    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+  }
+}

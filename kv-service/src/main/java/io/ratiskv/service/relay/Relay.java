@@ -1,0 +1,151 @@
+package io.ratiskv.service.relay;
+
+import io.prometheus.metrics.core.metrics.Counter;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.Headers;
+import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.ServerNames;
+import io.ratiskv.protocol.v1.AdminGrpc;
+import io.ratiskv.protocol.v1.Leader;
+import io.ratiskv.service.commit.Raft;
+import io.ratiskv.service.grpc.Authentication;
+import io.ratiskv.service.metrics.Metrics;
+import io.ratiskv.service.security.Credentials;
+import io.ratiskv.service.security.Principal;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.apache.ratis.thirdparty.io.grpc.Attributes;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the calls that have the header {@link Headers#RELAY} to the leader. Runs after
+ * authentication, and forwards the caller's identity but none of its headers. So a client cannot
+ * choose its identity, and a call is never relayed twice.
+ *
+ * <p>Each client connection gets its own connection to the leader, and closes it when it ends. The
+ * port's limits on connections and streams therefore also bound the relay. The relay keeps no other
+ * state: sessions, timeouts and failover work between the client and the leader.
+ */
+public final class Relay extends ServerTransportFilter implements ServerInterceptor {
+  private static final Attributes.Key<Upstream> UPSTREAM = Attributes.Key.create("kv-upstream");
+
+  /** These methods are about the server that is called. */
+  private static final Set<MethodDescriptor<?, ?>> LOCAL =
+      Set.of(
+          AdminGrpc.getGetStatusMethod(),
+          AdminGrpc.getTakeSnapshotMethod(),
+          AdminGrpc.getGetBootstrapStateMethod());
+
+  private final Raft raft;
+  private final @Nullable Credentials credentials;
+  private final Predicate<String> reachable;
+  private final Counter calls;
+
+  /**
+   * Creates the relay of one server.
+   *
+   * @param credentials for the leader's client port; null for plaintext
+   * @param reachable whether this server may communicate with another, by its id
+   */
+  public Relay(
+      Raft raft,
+      @Nullable Credentials credentials,
+      Predicate<String> reachable,
+      PrometheusRegistry metrics) {
+    this.raft = raft;
+    this.credentials = credentials;
+    this.reachable = reachable;
+    this.calls =
+        Metrics.counter(
+            metrics,
+            "ratiskv_relayed_calls_total",
+            "Client streams, scans, watches and admin calls that were relayed to the leader.");
+  }
+
+  @Override
+  public Attributes transportReady(Attributes connection) {
+    return connection.toBuilder().set(UPSTREAM, new Upstream()).build();
+  }
+
+  @Override
+  public void transportTerminated(@Nullable Attributes connection) {
+    Upstream upstream = connection == null ? null : connection.get(UPSTREAM);
+    if (upstream != null) {
+      upstream.close();
+    }
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    Upstream upstream = call.getAttributes().get(UPSTREAM);
+    boolean isWanted =
+        headers.containsKey(Headers.RELAY) && !LOCAL.contains(call.getMethodDescriptor());
+    Leader leader = isWanted && !raft.isHere() ? raft.leader() : null;
+    Principal caller = Authentication.caller();
+    if (upstream == null || leader == null || !mayRelay(leader, caller)) {
+      return next.startCall(call, headers);
+    }
+    calls.inc();
+    Metadata forwarded = new Metadata();
+    forwarded.put(Headers.CALLER, caller.id());
+    return RelayedCall.start(
+        call, upstream.newCall(leader, call.getMethodDescriptor()), forwarded, leader);
+  }
+
+  /** An older leader would ignore the caller's identity, and apply this server's permissions. */
+  private boolean mayRelay(Leader leader, Principal caller) {
+    return !leader.getEndpoint().isEmpty()
+        && reachable.test(leader.getServer())
+        && (caller.equals(Principal.NOBODY) || raft.state().featureLevel() >= FeatureLevel.RELAY);
+  }
+
+  /** The connection to the leader for one client connection. */
+  private final class Upstream {
+    private @Nullable ManagedChannel channel;
+    private Leader target = Leader.getDefaultInstance();
+
+    synchronized <Q, A> ClientCall<Q, A> newCall(Leader leader, MethodDescriptor<Q, A> method) {
+      if (channel == null || !leader.equals(target)) {
+        close();
+        channel = connect(leader.getEndpoint());
+        target = leader;
+      }
+      // A new call does not wait for the backoff after an earlier connection failure.
+      channel.resetConnectBackoff();
+      return channel.newCall(method, CallOptions.DEFAULT);
+    }
+
+    /** Calls in progress continue; those of a closed client connection are cancelled anyway. */
+    synchronized void close() {
+      if (channel != null) {
+        channel.shutdown();
+      }
+    }
+  }
+
+  private ManagedChannel connect(String endpoint) {
+    NettyChannelBuilder builder =
+        NettyChannelBuilder.forTarget(ServerNames.target(endpoint))
+            .directExecutor()
+            .disableRetry()
+            .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
+            .flowControlWindow(Limits.MAX_VALUE_BYTES)
+            .keepAliveTime(10, TimeUnit.SECONDS)
+            .keepAliveTimeout(5, TimeUnit.SECONDS);
+    return (credentials == null ? builder.usePlaintext() : builder.sslContext(credentials.asking()))
+        .build();
+  }
+}
