@@ -150,7 +150,8 @@ class ImportExportTest {
   }
 
   @Test
-  void whatTheStoreCannotKeepIsReported() {
+  void whatTheUserMayNotExpectIsReported() {
+    assertThat(importText("key, value\na, 1").err()).contains("1 key had a space");
     assertThat(importText("{\"kvs\":[{\"key\":\"YQ==\",\"lease\":7587}]}").err())
         .contains("1 key had an etcd lease");
   }

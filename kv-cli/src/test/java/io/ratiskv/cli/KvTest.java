@@ -89,7 +89,7 @@ class KvTest {
     Run run = Run.kv("apend", "k");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err())
-        .contains("no command 'apend'")
+        .contains("unknown command 'apend'")
         .contains("kv append")
         .contains("kv --help");
   }

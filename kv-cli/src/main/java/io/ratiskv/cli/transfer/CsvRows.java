@@ -103,9 +103,7 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
         if (isHeader(line, cells, isFirst)) {
           keyColumn = name(cells.get(1)).equals("key") ? 1 : 0;
         } else {
-          byte[] key = Row.utf8(line, cells.get(keyColumn));
-          rows.accept(
-              new Row(line, key, Row.utf8(line, cells.get(1 - keyColumn)), 0, Row.Loss.NONE));
+          rows.accept(row(line, cells.get(keyColumn), cells.get(1 - keyColumn)));
         }
         isFirst = false;
       }
@@ -115,6 +113,12 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
           "a quote is misplaced or not closed, or the row is larger than the largest value (1 MiB)."
               + " Inside a quoted cell, a quote must be doubled");
     }
+  }
+
+  private static Row row(long line, String key, String value) {
+    boolean hasSpace = key.startsWith(" ") || key.endsWith(" ") || value.startsWith(" ");
+    Row.Warning warning = hasSpace ? Row.Warning.SURROUNDING_SPACE : Row.Warning.NONE;
+    return new Row(line, Row.utf8(line, key), Row.utf8(line, value), 0, warning);
   }
 
   private static long lineCount(CsvRecord row) {

@@ -158,14 +158,17 @@ public final class ImportCommand extends DataCommand {
   /** Returns the number of rows. */
   private long validate(Source source) throws IOException {
     Progress progress = new Progress(shell, keys -> "validated " + keys + " keys so far");
-    Map<Row.Loss, Long> losses = new EnumMap<>(Row.Loss.class);
+    Map<Row.Warning, Long> warnings = new EnumMap<>(Row.Warning.class);
     source.read(
         row -> {
-          losses.merge(row.loss(), 1L, Long::sum);
+          warnings.merge(row.warning(), 1L, Long::sum);
           progress.add(1);
         });
-    warn(losses.get(Row.Loss.ETCD_LEASE), "had an etcd lease and will not expire here");
-    warn(losses.get(Row.Loss.CONSUL_FLAGS), "had Consul flags, which are not imported");
+    warn(warnings.get(Row.Warning.ETCD_LEASE), "had an etcd lease and will not expire here");
+    warn(warnings.get(Row.Warning.CONSUL_FLAGS), "had Consul flags, which are not imported");
+    warn(
+        warnings.get(Row.Warning.SURROUNDING_SPACE),
+        "had a space around the key or before the value, which is kept");
     return progress.count();
   }
 

@@ -162,12 +162,16 @@ final class JsonRows {
               .formatted(Limits.MAX_EXPIRY_MILLIS, ttl));
     }
     return new Row(
-        fields.line, fields.textOrBase64("key"), fields.textOrBase64("value"), ttl, Row.Loss.NONE);
+        fields.line,
+        fields.textOrBase64("key"),
+        fields.textOrBase64("value"),
+        ttl,
+        Row.Warning.NONE);
   }
 
   private static Row etcdRow(Fields fields) {
-    Row.Loss loss = fields.isSet("lease") ? Row.Loss.ETCD_LEASE : Row.Loss.NONE;
-    return new Row(fields.line, fields.base64("key"), fields.base64("value"), 0, loss);
+    Row.Warning warning = fields.isSet("lease") ? Row.Warning.ETCD_LEASE : Row.Warning.NONE;
+    return new Row(fields.line, fields.base64("key"), fields.base64("value"), 0, warning);
   }
 
   private static Row consulRow(Fields fields) {
@@ -177,9 +181,9 @@ final class JsonRows {
           "an array must be the output of 'consul kv export', whose entries have \"flags\"."
               + " For other data, write one JSON object per line");
     }
-    Row.Loss loss = fields.isSet("flags") ? Row.Loss.CONSUL_FLAGS : Row.Loss.NONE;
+    Row.Warning warning = fields.isSet("flags") ? Row.Warning.CONSUL_FLAGS : Row.Warning.NONE;
     return new Row(
-        fields.line, Row.utf8(fields.line, fields.text("key")), fields.base64("value"), 0, loss);
+        fields.line, Row.utf8(fields.line, fields.text("key")), fields.base64("value"), 0, warning);
   }
 
   private record Field(JsonToken type, String text) {}

@@ -10,14 +10,15 @@ import io.ratiskv.protocol.Limits;
  *
  * @param line where it starts in the file, from 1
  * @param ttlMillis 0 if the key never expires
- * @param loss what the source had for this key and the store cannot keep
+ * @param warning what the user may not expect of this row
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
-record Row(long line, byte[] key, byte[] value, long ttlMillis, Loss loss) {
-  enum Loss {
+record Row(long line, byte[] key, byte[] value, long ttlMillis, Warning warning) {
+  enum Warning {
     NONE,
     ETCD_LEASE,
-    CONSUL_FLAGS
+    CONSUL_FLAGS,
+    SURROUNDING_SPACE
   }
 
   Row {
