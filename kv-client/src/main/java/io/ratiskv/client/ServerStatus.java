@@ -3,16 +3,15 @@ package io.ratiskv.client;
 import java.time.Duration;
 
 /**
- * How one server sees itself and the cluster.
+ * The status of one server, and its view of the cluster.
  *
  * @param cluster the cluster's name
- * @param epoch the cluster's epoch; a restore from a backup begins a new one
- * @param featureLevel the cluster's feature level, which rises when all servers run a newer version
- * @param server the server's own name
- * @param uptime the time since its start
- * @param ready whether it leads, or follows a leader closely
- * @param readiness what it does or lacks, in a line for a person: for example that it knows no
- *     leader, and why it can't reach the others. Empty if the server is older
+ * @param epoch identifies the cluster's data; every bootstrap, restore and fork creates a new epoch
+ * @param featureLevel the cluster's feature level, which rises once all servers are upgraded
+ * @param server the server's id
+ * @param uptime the time since the server started
+ * @param ready whether the server is a working leader, or a follower that keeps up with one
+ * @param readiness a human-readable reason for {@code ready}; empty for release 0.1.0
  */
 public record ServerStatus(
     String cluster,
@@ -27,16 +26,16 @@ public record ServerStatus(
     Sessions sessions) {
 
   /**
-   * Its part in Raft. A log index is -1 for none.
+   * The server's Raft state. A log index of -1 means none.
    *
-   * @param role its role
-   * @param term its term
-   * @param leader the leader's name; empty if it knows none
-   * @param leaderEndpoint the leader's address for clients; empty if not known
-   * @param commitIndex the last log index that it knows to be committed
-   * @param appliedIndex the last log index that it has applied
-   * @param snapshotIndex the log index of its newest snapshot
-   * @param logBytes the size of the log on its disk
+   * @param role the server's role
+   * @param term the server's current term
+   * @param leader the leader's id; empty if the server knows no leader
+   * @param leaderEndpoint the leader's client address; empty if it is unknown
+   * @param commitIndex the highest log index that the server knows to be committed
+   * @param appliedIndex the highest log index that the server has applied
+   * @param snapshotIndex the log index of the newest snapshot
+   * @param logBytes the size of the log on disk
    */
   public record Raft(
       Role role,
@@ -49,21 +48,20 @@ public record ServerStatus(
       long logBytes) {}
 
   /**
-   * Its copy of the data.
+   * The server's replica of the data.
    *
    * @param keys the number of keys
-   * @param bytes the size of all keys and values
-   * @param digest a running hash of the state, equal on all servers at an equal {@code digestIndex}
-   * @param digestIndex the log index of the last entry in the digest; 0 for none. It may be lower
-   *     than {@code appliedIndex}, since Raft's own entries are not in it
-   * @param operations writes that it executed since its start, or since the leader last sent it a
-   *     snapshot; every server executes all writes
-   * @param keysRead keys that it read for clients since its start
-   * @param expiringKeys the number of keys that are deleted after a time, or with a lease
+   * @param bytes the total size of all keys and values
+   * @param digest a running hash of the state, equal on all servers at the same {@code digestIndex}
+   * @param digestIndex the log index of the last entry in the digest, or 0. It can be lower than
+   *     {@code appliedIndex}, because Raft's internal entries are not hashed
+   * @param operations the writes applied since the server started or last received a snapshot
+   * @param keysRead the keys read for clients since the server started
+   * @param expiringKeys the number of keys with a TTL or a lease
    * @param leases the number of open leases
-   * @param size the bytes of the data with what the store adds to each key
-   * @param sizeLimit the most that the size may be; what would make the data larger is refused. 0
-   *     if the server is older and has no limit
+   * @param size the estimated heap usage of the data in bytes, including per-key overhead
+   * @param sizeLimit the {@code max-data} setting, beyond which writes that increase {@code size}
+   *     are rejected; 0 if the server's release has no limit
    */
   public record Data(
       long keys,
@@ -78,24 +76,24 @@ public record ServerStatus(
       long sizeLimit) {}
 
   /**
-   * The clients' sessions.
+   * The client sessions.
    *
    * @param open the number of open sessions
-   * @param ttl how long a session may be silent before it expires
-   * @param expired sessions that expired since the server's start
-   * @param duplicates repeated batches that were answered from the session table, since its start
+   * @param ttl how long a session can be idle and disconnected before it expires
+   * @param expired the sessions that have expired since the server started
+   * @param duplicates the retried batches that were deduplicated since the server started
    */
   public record Sessions(long open, Duration ttl, long expired, long duplicates) {}
 
   /** A server's role in Raft. */
   public enum Role {
-    /** Answers clients. */
+    /** Replicates writes and serves linearizable reads. */
     LEADER,
     FOLLOWER,
     CANDIDATE,
     /** A follower without a vote. */
     LISTENER,
-    /** Still starting, or not known to this client. */
+    /** The server is starting, or has a role that this client does not know. */
     UNKNOWN
   }
 }

@@ -42,6 +42,10 @@ public final class MembershipWatch implements Closeable {
   private final RatisServer server;
   private final RatisRaft raft;
   private final PeerAdminClient peers;
+
+  /** A restore replaces the former cluster on purpose, and so does a server that joins another. */
+  private final boolean isBootstrapped;
+
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-membership"));
 
@@ -62,6 +66,8 @@ public final class MembershipWatch implements Closeable {
     this.server = server;
     this.raft = server.raft();
     this.peers = new PeerAdminClient(security.asking());
+    this.isBootstrapped =
+        folder.incarnation().status() == Incarnation.Status.INITIAL && !raft.state().isRestored();
   }
 
   /**
@@ -113,12 +119,9 @@ public final class MembershipWatch implements Closeable {
     }
   }
 
-  /** A restore replaces the former cluster on purpose, and so does a server that joins another. */
   private void checkFormerCluster() {
     FormerCluster former = server.formerCluster().orElse(null);
-    if (former != null
-        && folder.incarnation().status() == Incarnation.Status.INITIAL
-        && !raft.state().isRestored()) {
+    if (former != null && isBootstrapped) {
       halt(
           DataFolder.Block.SPLIT,
           String.format(
