@@ -87,8 +87,10 @@ class DataLimitTest {
               LimitExceededException.class,
               refused -> {
                 assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-                assertThat(refused).hasMessageContaining("bytes of all data");
-                assertThat(refused).hasMessageContaining(Long.toString(LIMIT));
+                assertThat(refused)
+                    .hasMessage(
+                        "Store is full: 1.15 MiB needed, limit 976.56 KiB. Delete keys or raise max-data. [NOT_APPLIED]");
+                assertThat(refused.limit()).isEqualTo(LIMIT);
               });
       assertThatThrownBy(() -> kv.append("a", LARGE)).isInstanceOf(LimitExceededException.class);
       assertThatThrownBy(() -> kv.put("d", LARGE, If.absent()))

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.client.CallListener.End;
 import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.LimitMessages;
 import io.ratiskv.client.internal.engine.BatchAnswer;
 import io.ratiskv.client.internal.engine.ClientThreads;
 import io.ratiskv.client.internal.engine.Engine;
@@ -16,6 +17,7 @@ import io.ratiskv.client.internal.engine.PendingWrite;
 import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.client.internal.stream.StreamCall;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.SelectorCost;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.Transaction;
@@ -93,14 +95,14 @@ final class Calls {
 
   KvFuture<List<GetResult>> getAll(List<byte[]> keys) {
     if (keys.size() > Limits.MAX_BATCH_OPERATIONS) {
-      throw new LimitExceededException("keys to get", keys.size(), Limits.MAX_BATCH_OPERATIONS);
+      throw new LimitExceededException(
+          LimitMessages.READ_KEYS, keys.size(), Limits.MAX_BATCH_OPERATIONS);
     }
     keys.forEach(key -> OperationFactory.checkKey(key, "key"));
     List<ByteString> copies = keys.stream().map(ByteString::copyFrom).toList();
     PendingRead call = new PendingRead(copies, timeoutNanos, direct);
     if (call.bytes() > Limits.MAX_BATCH_BYTES) {
-      throw new LimitExceededException(
-          "bytes of all keys to get", call.bytes(), Limits.MAX_BATCH_BYTES);
+      throw new LimitExceededException(LimitMessages.REQUEST, call.bytes(), Limits.MAX_BATCH_BYTES);
     }
     return submit(Kind.GET_ALL, call, all -> all.stream().map(GetResult::new).toList());
   }
@@ -158,13 +160,28 @@ final class Calls {
     Transaction parts = transaction.parts();
     BitSet then = gets(parts.getThenList());
     BitSet otherwise = gets(parts.getOtherwiseList());
-    return write(
+    long reserved = SelectorCost.of(parts);
+    if (reserved > Limits.MAX_TRANSACTION_READ_BYTES) {
+      throw new LimitExceededException(
+          LimitMessages.TRANSACTION_READ, reserved, Limits.MAX_TRANSACTION_READ_BYTES);
+    }
+    List<LeaseStep> leases = transaction.leaseSteps();
+    PendingWrite call = pendingWrite(operation(parts));
+    leases.forEach(step -> step.submitting(call));
+    return submit(
         Kind.TRANSACTION,
-        operation(parts),
-        (answer, i) -> {
+        call,
+        answer -> {
+          int i = call.position();
           boolean applied = answer.isApplied(i);
+          int executed = answer.transaction(i).getNumbersCount();
+          leases.forEach(step -> step.answered(call, applied, executed));
           return new TransactionResult(
-              applied, answer.version(i), answer.transaction(i), applied ? then : otherwise);
+              applied,
+              requireNonNull(call.id()).batch().epoch(),
+              answer.version(i),
+              answer.transaction(i),
+              applied ? then : otherwise);
         });
   }
 
@@ -194,7 +211,7 @@ final class Calls {
         transaction.getWhenCount() + transaction.getThenCount() + transaction.getOtherwiseCount();
     if (parts > Limits.MAX_BATCH_OPERATIONS) {
       throw new LimitExceededException(
-          "conditions and operations of a transaction", parts, Limits.MAX_BATCH_OPERATIONS);
+          LimitMessages.OPERATIONS, parts, Limits.MAX_BATCH_OPERATIONS);
     }
     return Operation.newBuilder()
         .setKind(Operation.Kind.TRANSACTION)
@@ -211,12 +228,16 @@ final class Calls {
   }
 
   private <R> KvFuture<R> write(Kind kind, Operation operation, Result<R> result) {
+    PendingWrite call = pendingWrite(operation);
+    return submit(kind, call, answer -> result.of(answer, call.position()));
+  }
+
+  private PendingWrite pendingWrite(Operation operation) {
     PendingWrite call = new PendingWrite(operation, timeoutNanos, direct);
     if (call.bytes() > Limits.MAX_BATCH_BYTES) {
-      throw new LimitExceededException(
-          "bytes of the write with its conditions", call.bytes(), Limits.MAX_BATCH_BYTES);
+      throw new LimitExceededException(LimitMessages.REQUEST, call.bytes(), Limits.MAX_BATCH_BYTES);
     }
-    return submit(kind, call, answer -> result.of(answer, call.position()));
+    return call;
   }
 
   KvFuture<Resolution> resolve(RequestId id) {
@@ -283,7 +304,7 @@ final class Calls {
     try {
       listener.ended(kind, end, System.nanoTime() - call.madeNanos());
     } catch (RuntimeException | Error e) {
-      LOG.warn("a CallListener failed", e);
+      LOG.warn("A CallListener threw an exception", e);
     }
   }
 
@@ -321,7 +342,8 @@ final class Calls {
     for (int i = 0; i < text.length(); i++) {
       if (Character.isSurrogate(text.charAt(i))) {
         if (Character.isBmpCodePoint(text.codePointAt(i))) {
-          throw new IllegalArgumentException(name + " has half a surrogate pair at " + i);
+          throw new IllegalArgumentException(
+              name + " is not valid Unicode: unpaired surrogate at index " + i);
         }
         i++;
       }

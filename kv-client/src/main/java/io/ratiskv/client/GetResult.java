@@ -63,6 +63,14 @@ public final class GetResult {
     return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
   }
 
+  /**
+   * Returns whether the key is attached to a {@link Lease}. Known only where {@link #expiresAfter}
+   * is. Servers before 0.3.0 report every expiring key as leased.
+   */
+  public boolean leased() {
+    return answer.getExpiresAfterMillis() != 0 && !answer.getHasTtl();
+  }
+
   @Override
   public String toString() {
     return found() ? answer.getValue().size() + " bytes, version " + version() : "not found";

@@ -1,10 +1,11 @@
 package io.ratiskv.client;
 
+import io.ratiskv.client.internal.LimitMessages;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Condition;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** What a write requires of its key, or a transaction of some key. Immutable. */
+/** A condition on a key, for a conditional write or a transaction. Immutable. */
 public final class If {
   private final Condition condition;
 
@@ -14,13 +15,13 @@ public final class If {
 
   private static If number(Condition.Kind kind, String name, long number) {
     if (number < 0) {
-      throw new IllegalArgumentException(name + " is " + number + ", at least 0");
+      throw new IllegalArgumentException(name + " must be at least 0, got " + number);
     }
     return new If(kind, number, ByteString.EMPTY);
   }
 
   /**
-   * The key has this version: nobody has written it since.
+   * Requires that the key has this version, which means that it was not written since.
    *
    * @param version 0 for a key that doesn't exist
    */
@@ -29,7 +30,7 @@ public final class If {
   }
 
   /**
-   * The key has another version.
+   * Requires that the key does not have this version.
    *
    * @param version 0 for a key that doesn't exist
    */
@@ -37,53 +38,53 @@ public final class If {
     return number(Condition.Kind.VERSION_IS_NOT, "version", version);
   }
 
-  /** The key exists; its value may be empty. */
+  /** Requires that the key exists; its value may be empty. */
   public static If exists() {
     return notVersion(0);
   }
 
-  /** The key doesn't exist. */
+  /** Requires that the key does not exist. */
   public static If absent() {
     return version(0);
   }
 
-  /** The key exists and has this value. */
+  /** Requires that the key exists and has this value. */
   public static If value(byte[] value) {
     OperationFactory.checkValue(value);
     return new If(Condition.Kind.VALUE_IS, 0, ByteString.copyFrom(value));
   }
 
-  /** As {@link #value(byte[])}, in UTF-8. */
+  /** Requires that the key exists and has this value, encoded as UTF-8. */
   public static If value(String value) {
     return value(Calls.utf8(value, "value"));
   }
 
   /**
-   * The value has this length in bytes. So an append goes where its caller thinks.
+   * Requires that the value has this length in bytes, for example to append at a known offset.
    *
    * @param bytes 0 also for a key that doesn't exist
    */
   public static If length(int bytes) {
     if (bytes > Limits.MAX_VALUE_BYTES) {
-      throw new LimitExceededException("bytes of the value", bytes, Limits.MAX_VALUE_BYTES);
+      throw new LimitExceededException(LimitMessages.VALUE, bytes, Limits.MAX_VALUE_BYTES);
     }
     return number(Condition.Kind.LENGTH_IS, "length", bytes);
   }
 
   /**
-   * The value is a number, and not less than this one. So stock is taken only while there is some.
+   * Requires that the value is an integer that is greater than or equal to this number.
    *
-   * <p>Numbers are those of {@code increment}: a key that doesn't exist has 0, and a value that
-   * isn't a whole number in decimal digits meets neither this nor {@link #atMost}.
+   * <p>Values are read as by {@code increment}: a missing key counts as 0, and a value that is not
+   * a decimal integer satisfies neither this condition nor {@link #atMost}.
    *
-   * <p>Until the servers of a cluster have all been upgraded to a version that knows it, a write
-   * with this condition fails with a {@link RefusedException} and changes nothing.
+   * <p>Needs feature level 3. Until all servers support it, a write with this condition fails with
+   * a {@link RefusedException} and changes nothing.
    */
   public static If atLeast(long number) {
     return new If(Condition.Kind.AT_LEAST, number, ByteString.EMPTY);
   }
 
-  /** The value is a number, and not greater than this one; otherwise as {@link #atLeast}. */
+  /** Requires that the value is an integer that is at most this number; see {@link #atLeast}. */
   public static If atMost(long number) {
     return new If(Condition.Kind.AT_MOST, number, ByteString.EMPTY);
   }

@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import io.ratiskv.client.internal.engine.PendingWrite;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Operation;
 import java.security.SecureRandom;
@@ -10,9 +11,10 @@ import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A lease that the client renews. The user has it from the moment on when it is open. */
+/** A lease that the client renews once it is open. */
 final class KeptLease implements Lease {
   private enum State {
+    UNOPENED,
     HELD,
     LOST,
     CLOSED
@@ -40,7 +42,10 @@ final class KeptLease implements Lease {
   private final Runnable reset = this::lose;
 
   /** Guarded by this object, as all below. */
-  private State state = State.HELD;
+  private State state = State.UNOPENED;
+
+  /** The transaction that may open it; null if there is none. */
+  private @Nullable PendingWrite opening;
 
   /** From then on, the servers may have ended it. */
   private long endNanos;
@@ -98,9 +103,48 @@ final class KeptLease implements Lease {
 
   /** It is open, by a request that was sent then: keeps it alive from now on. */
   void opened(long sentNanos) {
-    extended(sentNanos);
+    synchronized (this) {
+      if (state != State.UNOPENED) {
+        return;
+      }
+      state = State.HELD;
+      opening = null;
+      extended(sentNanos);
+    }
     calls.engine().atReset(reset);
     calls.engine().atClose(ending);
+  }
+
+  synchronized void openingBy(PendingWrite transaction) {
+    if (state != State.UNOPENED || mayBeOpening()) {
+      throw new IllegalStateException("the lease may already have been opened; use a new lease");
+    }
+    opening = transaction;
+  }
+
+  synchronized void notOpenedBy(PendingWrite transaction) {
+    if (transaction.equals(opening)) {
+      opening = null;
+    }
+  }
+
+  /** Returns whether a transaction that opens it is pending, or was sent and has no result. */
+  private boolean mayBeOpening() {
+    return opening != null && (opening.failure() == null || opening.id() != null);
+  }
+
+  void closedByTransaction() {
+    synchronized (this) {
+      if (state == State.LOST) {
+        return;
+      }
+      state = State.CLOSED;
+      isTold = true;
+      renewal.cancel(false);
+    }
+    calls.engine().forget(ending);
+    calls.engine().forget(reset);
+    lost.cancel(false);
   }
 
   /** A request that was first sent then has opened or renewed it. */
@@ -159,17 +203,27 @@ final class KeptLease implements Lease {
     closeSoon().ifPresent(KvFuture::awaitUninterruptibly);
   }
 
-  /** As {@link #close}, without waiting. Returns the call; empty if there is nothing to close. */
+  @Override
+  public void close(Duration maxWait) {
+    closeSoon().ifPresent(call -> call.awaitUninterruptibly(maxWait));
+  }
+
+  /** As {@link #close()}, without waiting. Returns the call; empty if there is nothing to close. */
   Optional<KvFuture<Long>> closeSoon() {
     boolean isLost;
+    boolean isKnownClosed;
     synchronized (this) {
-      if (isHeld()) {
+      isTold |= state == State.UNOPENED && !mayBeOpening();
+      if (isHeld() || state == State.UNOPENED) {
         state = State.CLOSED;
         renewal.cancel(false);
-      } else if (isTold) {
-        return Optional.empty();
       }
       isLost = state == State.LOST;
+      isKnownClosed = isTold;
+    }
+    if (isKnownClosed) {
+      lost.cancel(false);
+      return Optional.empty();
     }
     if (isLost) {
       lose();

@@ -18,7 +18,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Makes clients. Only {@link #endpoints} must be called. Not thread-safe. */
+/** Builds clients. Only {@link #endpoints} is required. Not thread-safe. */
 public final class KvClientBuilder {
   private static final Duration LONGEST = Duration.ofDays(365);
 
@@ -37,7 +37,7 @@ public final class KvClientBuilder {
   KvClientBuilder() {}
 
   /**
-   * Some servers of the cluster. One that can be reached is enough: it names the leader.
+   * Sets the addresses of some or all servers. One reachable server suffices to find the leader.
    *
    * @param hostAndPorts each {@code host:port} or {@code [v6]:port}
    */
@@ -45,13 +45,13 @@ public final class KvClientBuilder {
     return endpoints(List.of(hostAndPorts));
   }
 
-  /** As {@link #endpoints(String...)}. */
+  /** Sets the addresses of the servers; see {@link #endpoints(String...)}. */
   public KvClientBuilder endpoints(List<String> hostAndPorts) {
     endpoints = hostAndPorts.stream().map(Endpoint::parse).distinct().toList();
     return this;
   }
 
-  /** The cluster's name; other clusters are refused. Default: the first server's cluster. */
+  /** Sets the expected cluster name; others are rejected. Default: that of the first server. */
   public KvClientBuilder cluster(String name) {
     cluster = TypedText.clean("the cluster's name", requireNonNull(name, "name"));
     return this;
@@ -68,44 +68,45 @@ public final class KvClientBuilder {
     return this;
   }
 
-  /** Uses TLS with these files. Default: plain text. */
+  /** Uses TLS with these files. Default: plaintext. */
   public KvClientBuilder tls(Tls files) {
     Channels channels = new Channels(requireNonNull(files, "files").files());
     transport = () -> new GrpcTransport(channels);
     return this;
   }
 
-  /** How long a call may take. Default: 10 s. */
+  /** Sets the timeout of each call. Default: 10 s. */
   public KvClientBuilder timeout(Duration timeout) {
     timeoutNanos = positiveNanos(timeout, "timeout");
     return this;
   }
 
-  /** How long a close waits for pending calls. Default: 5 s. */
+  /** Sets how long {@code close} waits for pending calls. Default: 5 s. */
   public KvClientBuilder closeTimeout(Duration timeout) {
     closeTimeoutNanos = positiveNanos(timeout, "closeTimeout");
     return this;
   }
 
-  /** How many calls may be pending; one more fails at once. Default: 16,384. */
+  /** Sets the maximum number of pending calls; further calls fail immediately. Default: 16,384. */
   public KvClientBuilder maxPendingOperations(int operations) {
     if (operations < 1) {
-      throw new IllegalArgumentException("maxPendingOperations is " + operations + ", at least 1");
+      throw new IllegalArgumentException(
+          "maxPendingOperations must be at least 1, got " + operations);
     }
     maxPendingOperations = operations;
     return this;
   }
 
   /**
-   * How many bytes of keys and values pending calls may hold; a call that would exceed it fails at
-   * once. Default: 64 MiB.
+   * Sets the maximum size of the keys and values of pending calls. A call that would exceed it
+   * fails immediately. Default: 64 MiB.
    *
    * @param bytes enough for the largest write: a little over 1 MiB
    */
   public KvClientBuilder maxPendingBytes(long bytes) {
     if (bytes < Limits.MAX_BATCH_BYTES) {
       throw new IllegalArgumentException(
-          "maxPendingBytes is " + bytes + ", at least " + Limits.MAX_BATCH_BYTES);
+          "maxPendingBytes must be at least " + Limits.MAX_BATCH_BYTES + ", got " + bytes);
     }
     maxPendingBytes = bytes;
     return this;
@@ -119,16 +120,16 @@ public final class KvClientBuilder {
    * <p>Synchronous calls, leases and recipes do not depend on this executor, unless it leaves more
    * than {@link #maxPendingBytes} of asynchronously read values undelivered.
    *
-   * <p>Futures that are answered together are completed together, and calls that their callbacks
-   * make are sent together afterwards. If a callback waits for such a call by {@code get} or {@code
-   * join} of its own future, they are sent at once; if it waits in another way, some 20 ms later.
+   * <p>Futures whose results arrive together complete together, and the calls that their callbacks
+   * make are then sent as one batch. If a callback waits for such a call with {@code get} or {@code
+   * join} on the call's future, the batch is sent immediately; otherwise about 20 ms later.
    */
   public KvClientBuilder callbackExecutor(Executor executor) {
     callbackExecutor = requireNonNull(executor, "executor");
     return this;
   }
 
-  /** Is told of each call when it ends, for metrics. Default: none. */
+  /** Sets a listener that is notified when each call completes, for metrics. Default: none. */
   public KvClientBuilder callListener(CallListener listener) {
     callListener = requireNonNull(listener, "listener");
     return this;
@@ -146,15 +147,16 @@ public final class KvClientBuilder {
     return this;
   }
 
-  /** Makes a client, which connects when it is first used. */
+  /** Builds a client, which connects when it is first used. */
   public KvClient build() {
     return new KvClient(buildAsync());
   }
 
-  /** Makes a client, which connects when it is first used. */
+  /** Builds an asynchronous client, which connects when it is first used. */
   public AsyncKvClient buildAsync() {
     if (endpoints.isEmpty()) {
-      throw new IllegalStateException("endpoints() was not called, or with an empty list");
+      throw new IllegalStateException(
+          "no endpoints are set; call endpoints() with at least one host:port");
     }
     Executor callbacks = callbackExecutor == null ? new ClientThreads() : callbackExecutor;
     ClientSettings settings =
@@ -174,7 +176,7 @@ public final class KvClientBuilder {
   static long positiveNanos(Duration duration, String name) {
     requireNonNull(duration, name);
     if (duration.isZero() || duration.isNegative()) {
-      throw new IllegalArgumentException(name + " is " + duration + ", more than 0 is needed");
+      throw new IllegalArgumentException(name + " must be positive, got " + duration);
     }
     return duration.compareTo(LONGEST) > 0 ? LONGEST.toNanos() : duration.toNanos();
   }

@@ -7,6 +7,7 @@ import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.client.internal.engine.Engine;
 import io.ratiskv.client.internal.engine.PendingCall;
 import io.ratiskv.client.internal.engine.PendingWrite;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -16,7 +17,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The future of a write, which knows the write's request id.
+ * The future of a write, with access to the write's request ID.
  *
  * <p>Completing it yourself, as {@code orTimeout} does, does not affect the write.
  */
@@ -32,11 +33,11 @@ public final class KvFuture<T> extends CompletableFuture<T> {
   }
 
   /**
-   * The id for {@link AsyncKvClient#resolve}; empty as long as the write wasn't sent. If it is
-   * empty when the future is completed, or after a {@link #cancel}, the write never will be sent.
+   * Returns the ID for {@link AsyncKvClient#resolve}; empty until the write has been sent. If it is
+   * empty once the future has completed or was cancelled, the write will never be sent.
    *
-   * <p>A client that was asked for an id leaves its session to the servers when it closes, until it
-   * expires, so that the id can be resolved.
+   * <p>Once an ID has been requested, closing the client leaves its session on the servers until it
+   * expires, so that the ID can still be resolved.
    */
   public Optional<RequestId> requestId() {
     return call instanceof PendingWrite write
@@ -45,11 +46,11 @@ public final class KvFuture<T> extends CompletableFuture<T> {
   }
 
   /**
-   * Cancels the call. A write that wasn't sent yet is never applied. One that was sent may take
-   * effect, and can be resolved by its {@link #requestId}.
+   * Cancels the call. A write that has not been sent is never applied. A write that has been sent
+   * may take effect, and can be resolved by its {@link #requestId}.
    *
    * @param mayInterruptIfRunning has no effect
-   * @return false if the call was answered before
+   * @return false if the call had already completed
    */
   @Override
   public boolean cancel(boolean mayInterruptIfRunning) {
@@ -94,6 +95,28 @@ public final class KvFuture<T> extends CompletableFuture<T> {
     }
   }
 
+  /** As {@link #awaitUninterruptibly()}, but returns after {@code maxWait}; the call continues. */
+  void awaitUninterruptibly(Duration maxWait) {
+    long nanos = Math.max(0, TimeUnit.NANOSECONDS.convert(maxWait));
+    long start = System.nanoTime();
+    boolean interrupted = false;
+    for (long left = nanos; left > 0 && !isDone(); left = nanos - (System.nanoTime() - start)) {
+      try {
+        get(left, TimeUnit.NANOSECONDS);
+      } catch (InterruptedException e) {
+        interrupted = true;
+      } catch (ExecutionException | TimeoutException e) {
+        break;
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    if (isDone()) {
+      awaitUninterruptibly();
+    }
+  }
+
   /** Waits as the synchronous client does. An interrupt ends the wait, and the call. */
   T await() {
     try {
@@ -101,7 +124,8 @@ public final class KvFuture<T> extends CompletableFuture<T> {
         return get();
       } catch (InterruptedException e) {
         engine.abandon(
-            requireNonNull(call), new Failure(Kind.INTERRUPTED, "the caller was interrupted", e));
+            requireNonNull(call),
+            new Failure(Kind.INTERRUPTED, "the calling thread was interrupted", e));
         Thread.currentThread().interrupt();
         // It is settled now: by us, or by an answer that was quicker.
         return join();

@@ -1,8 +1,10 @@
 package io.ratiskv.client;
 
+import io.ratiskv.client.internal.LimitMessages;
+
 /**
- * Something is too large, such as a key, a value or a transaction, or a key is empty. The same call
- * will fail again.
+ * A key, a value or a transaction is too large, a key is empty, or the store is full. Retrying the
+ * call does not help unless the cause is removed.
  */
 public final class LimitExceededException extends KvException {
   private static final long serialVersionUID = 1;
@@ -15,21 +17,17 @@ public final class LimitExceededException extends KvException {
   }
 
   LimitExceededException(String what, long actual, long limit, Outcome outcome) {
-    super(
-        new Reason(
-            what + ": " + actual + (actual < limit ? ", at least " : ", at most ") + limit,
-            outcome,
-            null));
+    super(new Reason(LimitMessages.of(what, actual, limit), outcome, null));
     this.actual = actual;
     this.limit = limit;
   }
 
-  /** The actual size: bytes, or a count. */
+  /** Returns the actual quantity, in bytes or as a count. */
   public long actual() {
     return actual;
   }
 
-  /** The limit that it breaks. */
+  /** Returns the limit that was violated. */
   public long limit() {
     return limit;
   }

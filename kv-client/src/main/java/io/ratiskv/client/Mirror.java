@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.protocol.v1.WatchRequest;
-import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -17,13 +16,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of a range of keys in memory that keeps itself current. It follows the cluster by a
- * fraction of a second; while no server answers, it stays as it was. A reader sees each transaction
- * as a whole or not at all. Thread-safe.
+ * An in-memory copy of a key range that a watch keeps up to date. It lags the cluster by a fraction
+ * of a second, and becomes stale while no server is reachable. Readers see each transaction
+ * atomically. Thread-safe.
  *
- * <p>Reads wait for the first state, if it isn't there yet, and throw a {@link
- * DeadlineExceededException} after the client's timeout. If the servers refuse the mirror for good,
- * or after it was closed, they throw an {@link UnavailableException}.
+ * <p>Reads wait for the initial state, and throw a {@link DeadlineExceededException} after the
+ * client's timeout. Once the mirror is closed or the servers have rejected it permanently, reads
+ * throw an {@link UnavailableException}.
  */
 public final class Mirror implements AutoCloseable {
   /** Most writes show sooner. Afterwards the mirror asks how far the cluster is. */
@@ -31,6 +30,7 @@ public final class Mirror implements AutoCloseable {
 
   private final KeyRange range;
   private final List<Runnable> actions = new CopyOnWriteArrayList<>();
+  private final List<Runnable> signals = new CopyOnWriteArrayList<>();
   private final Executor callbacks;
   private final long timeoutNanos;
   private final OpenWatch watch;
@@ -91,8 +91,8 @@ public final class Mirror implements AutoCloseable {
   }
 
   /**
-   * Returns what the mirror has for a key. Two calls may be of two points of the log: read keys
-   * that belong together from {@link #entries}.
+   * Returns the mirror's value for a key. Two calls may see different versions; use {@link
+   * #entries} for a consistent view of several keys.
    *
    * @throws IllegalArgumentException if the key is not in the mirror's range
    */
@@ -108,12 +108,12 @@ public final class Mirror implements AutoCloseable {
     }
   }
 
-  /** As {@link #get(byte[])}, with the key in UTF-8. */
+  /** Returns the mirror's value for a key that is encoded as UTF-8. */
   public GetResult get(String key) {
     return get(Calls.utf8(key, "key"));
   }
 
-  /** All entries in the order of their keys, as they are at one point of the log. */
+  /** Returns a consistent view of all entries, in key order. */
   public List<Entry> entries() {
     synchronized (entries) {
       awaitState();
@@ -121,7 +121,7 @@ public final class Mirror implements AutoCloseable {
     }
   }
 
-  /** The mirror shows every write up to this version. */
+  /** Returns the version up to which the mirror reflects every write. */
   public long version() {
     synchronized (entries) {
       awaitState();
@@ -130,40 +130,28 @@ public final class Mirror implements AutoCloseable {
   }
 
   /**
-   * Waits until the mirror shows every write up to a version, and the actions have run. So after
-   * {@code mirror.awaitVersion(kv.put(key, value).version())} it has the new value. An action must
-   * not call this, since the mirror waits for it.
+   * Waits until the mirror reflects every write up to a version and its actions have run. After
+   * {@code mirror.awaitVersion(kv.put(key, value).version())}, it has the new value. An action must
+   * not call this method, because the mirror waits for the action.
    *
-   * @param wanted of any write or transaction, whether or not it has changed a key of the range
-   * @throws DeadlineExceededException after the client's timeout; the mirror goes on
+   * @param wanted the version of any write or transaction, inside or outside the range
+   * @throws DeadlineExceededException after the client's timeout; the mirror stays open
    */
   public void awaitVersion(long wanted) {
     long deadline = System.nanoTime() + timeoutNanos;
     long pause = FIRST_PAUSE_NANOS;
     while (!await(() -> told >= wanted, Math.min(pause, deadline - System.nanoTime()))) {
       if (deadline - System.nanoTime() <= 0) {
-        throw late("it shows version " + watch.version() + ", and not yet " + wanted);
+        throw late("timed out at version " + watch.version() + " while waiting for " + wanted);
       }
       watch.askHowFar();
       pause *= 2;
     }
   }
 
-  /**
-   * Waits until {@link #version} is greater than {@code seen}. Unlike {@link #awaitVersion}, this
-   * sends no request. The version also advances every few seconds if other keys are written.
-   *
-   * @return false if the timeout elapsed first
-   * @throws KvInterruptedException if the thread is interrupted
-   */
-  public boolean awaitChange(long seen, Duration timeout) {
-    long nanos = Math.max(0, TimeUnit.NANOSECONDS.convert(timeout));
-    return await(() -> version > seen, nanos);
-  }
-
   private void awaitState() {
     if (!await(() -> version >= 0, timeoutNanos)) {
-      throw late("no server has told the state of the range yet");
+      throw late("timed out waiting for the initial state");
     }
   }
 
@@ -194,15 +182,15 @@ public final class Mirror implements AutoCloseable {
 
   private void checkOpen() {
     if (end != null) {
-      String text = "it has ended: " + end.getMessage();
+      String text = "no longer updated: " + end.getMessage();
       throw KvException.of("mirror", new Failure(Kind.UNAVAILABLE, text, end), null);
     }
   }
 
   /**
-   * Has an action run after each change from now on, and after the first state if it isn't there
-   * yet. Actions run on the {@link KvClientBuilder#callbackExecutor callback executor}, one at a
-   * time; the mirror waits for them. If one throws, the mirror ends.
+   * Runs an action after each change, and after the initial state if it has not arrived yet.
+   * Actions run one at a time on the {@link KvClientBuilder#callbackExecutor callback executor},
+   * and the mirror waits for them. If an action throws, the mirror is closed.
    */
   public void onChange(Runnable action) {
     synchronized (actions) {
@@ -210,7 +198,19 @@ public final class Mirror implements AutoCloseable {
     }
   }
 
-  /** Ends it. */
+  /**
+   * Submits an action to an executor after each change, and after the first state if it has not
+   * arrived yet. Unlike with {@link #onChange(Runnable)}, the mirror does not wait for the action
+   * and does not depend on the callback executor. The executor is called on a network thread: it
+   * must not block, and if it throws, the mirror ends.
+   */
+  public void onChange(Runnable action, Executor executor) {
+    requireNonNull(action, "action");
+    requireNonNull(executor, "executor");
+    signals.add(() -> executor.execute(action));
+  }
+
+  /** Closes the mirror. */
   @Override
   public void close() {
     watch.close();
@@ -250,6 +250,7 @@ public final class Mirror implements AutoCloseable {
       }
       if (isNew) {
         isNew = false;
+        signals.forEach(Runnable::run);
         actions.forEach(Runnable::run);
       }
       synchronized (entries) {

@@ -60,7 +60,8 @@ final class OpenWatch implements Watch {
     }
     Matcher numbers = POSITION.matcher(position);
     if (!numbers.matches()) {
-      throw new IllegalArgumentException("not the position of a watch, such as 0-17");
+      throw new IllegalArgumentException(
+          "invalid watch position; expected a value from Watch.position(), such as 0-17");
     }
     return WatchRequest.newBuilder()
         .setStart(WatchRequest.Start.CHANGES)

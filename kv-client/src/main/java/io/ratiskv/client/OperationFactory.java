@@ -2,6 +2,7 @@ package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.client.internal.LimitMessages;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Operation;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
@@ -67,17 +68,17 @@ final class OperationFactory {
   static void checkKey(byte[] key, String name) {
     requireNonNull(key, name);
     if (key.length == 0) {
-      throw new LimitExceededException("bytes of the " + name, 0, 1);
+      throw new LimitExceededException(name + " size in bytes", 0, 1);
     }
     if (key.length > Limits.MAX_KEY_BYTES) {
-      throw new LimitExceededException("bytes of the " + name, key.length, Limits.MAX_KEY_BYTES);
+      throw new LimitExceededException(name + " size in bytes", key.length, Limits.MAX_KEY_BYTES);
     }
   }
 
   static void checkValue(byte[] value) {
     requireNonNull(value, "value");
     if (value.length > Limits.MAX_VALUE_BYTES) {
-      throw new LimitExceededException("bytes of the value", value.length, Limits.MAX_VALUE_BYTES);
+      throw new LimitExceededException(LimitMessages.VALUE, value.length, Limits.MAX_VALUE_BYTES);
     }
   }
 }

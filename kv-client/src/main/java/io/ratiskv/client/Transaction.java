@@ -1,34 +1,44 @@
 package io.ratiskv.client;
 
+import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Operations on any keys that take effect together, at one point of the log, or not at all. If all
- * conditions hold, those before {@link #otherwise} are executed, else those behind it.
+ * Operations on any keys that take effect atomically. If all conditions hold, the operations before
+ * {@link #otherwise} are executed; if not, those after it. Each operation sees the effects of the
+ * preceding ones.
  *
- * <p>Conditions and operations together are at most 1024, in about 1 MiB; gets read at most 64 KiB;
- * range deletions delete at most 10,000 keys. Each operation sees the effects of those before it.
+ * <p>A transaction has at most 1,024 conditions and operations and about 1 MiB. Its gets read at
+ * most 64 KiB in total: read a larger value with {@link KvClient#get}, and require its version with
+ * {@link If#version}. Its range deletions delete at most 10,000 keys.
  *
- * <p>{@link KvClient#commit} takes the transaction as it is then; it can be committed again. Not
- * thread-safe. Arrays are copied.
+ * <p>{@link KvClient#commit} takes a copy, so a transaction can be committed again. Arrays are
+ * copied. Not thread-safe.
  */
 public final class Transaction {
+  private static final Set<Operation.Kind> NOT_SUFFIXED =
+      Set.of(Operation.Kind.DELETE_RANGE, Operation.Kind.SELECT, Operation.Kind.CLOSE_LEASE);
+
   private final io.ratiskv.protocol.v1.Transaction.Builder parts =
       io.ratiskv.protocol.v1.Transaction.newBuilder();
+
+  private final List<LeaseStep> leaseSteps = new ArrayList<>();
 
   private boolean otherwise;
 
   /**
-   * Requires something of a key, whether or not an operation uses it. All conditions are about the
-   * state before the transaction, wherever they stand among the operations.
+   * Adds conditions on a key, which no operation needs to use. All conditions are evaluated before
+   * the first operation, wherever they are added.
    *
-   * @throws IllegalStateException behind {@link #otherwise}, since nothing is required there
+   * @throws IllegalStateException after {@link #otherwise}
    */
   public Transaction when(byte[] key, If... conditions) {
-    if (otherwise) {
-      throw new IllegalStateException("when() comes before otherwise()");
-    }
+    checkBeforeOtherwise();
     OperationFactory.checkKey(key, "key");
     ByteString copy = ByteString.copyFrom(key);
     for (If condition : conditions) {
@@ -37,9 +47,31 @@ public final class Transaction {
     return this;
   }
 
-  /** As {@link #when(byte[], If...)}, with the key in UTF-8. */
+  /** Adds conditions on a key. The key is encoded as UTF-8. */
   public Transaction when(String key, If... conditions) {
     return when(Calls.utf8(key, "key"), conditions);
+  }
+
+  /**
+   * Requires that a selector selects no key. With {@link KeySelector#skip}{@code (n)}, that means
+   * that at most {@code n} keys match.
+   *
+   * @throws IllegalStateException after {@link #otherwise}
+   */
+  public Transaction whenNone(KeySelector selector) {
+    checkBeforeOtherwise();
+    parts.addWhen(
+        Condition.newBuilder()
+            .setKind(Condition.Kind.SELECTS_NONE)
+            .setKey(selector.prefixBytes())
+            .setSelector(selector.message()));
+    return this;
+  }
+
+  private void checkBeforeOtherwise() {
+    if (otherwise) {
+      throw new IllegalStateException("conditions must be added before otherwise()");
+    }
   }
 
   /** Sets a key's value. */
@@ -47,7 +79,7 @@ public final class Transaction {
     return add(OperationFactory.put(key.clone(), value.clone()));
   }
 
-  /** As {@link #put(byte[], byte[])}, with key and value in UTF-8. */
+  /** Sets a key's value. Key and value are encoded as UTF-8. */
   public Transaction put(String key, String value) {
     return put(Calls.utf8(key, "key"), Calls.utf8(value, "value"));
   }
@@ -58,15 +90,15 @@ public final class Transaction {
   }
 
   /**
-   * Sets a key's value, and says when the key is deleted by itself. Counts as two operations, a put
-   * and an expire, also in the positions of the {@link TransactionResult}.
+   * Sets a key's value and expiry. Counts as two operations, a put and an expire, also for the
+   * positions in the {@link TransactionResult}.
    */
   public Transaction put(byte[] key, byte[] value, Expiry expiry) {
     Operation expire = OperationFactory.expire(key.clone(), expiry);
     return put(key, value).add(expire);
   }
 
-  /** As {@link #put(byte[], byte[], Expiry)}, with key and value in UTF-8. */
+  /** Sets a key's value and expiry. Key and value are encoded as UTF-8. */
   public Transaction put(String key, String value, Expiry expiry) {
     return put(Calls.utf8(key, "key"), Calls.utf8(value, "value"), expiry);
   }
@@ -76,12 +108,12 @@ public final class Transaction {
     return put(Calls.utf8(key, "key"), value, expiry);
   }
 
-  /** Says when a key is deleted by itself, as {@link KvClient#expire(byte[], Expiry)} does. */
+  /** Sets a key's expiry, as {@link KvClient#expire(byte[], Expiry)} does. */
   public Transaction expire(byte[] key, Expiry expiry) {
     return add(OperationFactory.expire(key.clone(), expiry));
   }
 
-  /** As {@link #expire(byte[], Expiry)}, with the key in UTF-8. */
+  /** Sets a key's expiry. The key is encoded as UTF-8. */
   public Transaction expire(String key, Expiry expiry) {
     return expire(Calls.utf8(key, "key"), expiry);
   }
@@ -91,7 +123,7 @@ public final class Transaction {
     return add(OperationFactory.append(key.clone(), value.clone()));
   }
 
-  /** As {@link #append(byte[], byte[])}, with key and value in UTF-8. */
+  /** Appends to a key's value. Key and value are encoded as UTF-8. */
   public Transaction append(String key, String value) {
     return append(Calls.utf8(key, "key"), Calls.utf8(value, "value"));
   }
@@ -106,7 +138,7 @@ public final class Transaction {
     return add(OperationFactory.delete(key.clone()));
   }
 
-  /** As {@link #delete(byte[])}, with the key in UTF-8. */
+  /** Deletes a key if it exists. The key is encoded as UTF-8. */
   public Transaction delete(String key) {
     return delete(Calls.utf8(key, "key"));
   }
@@ -116,28 +148,103 @@ public final class Transaction {
     return add(OperationFactory.deleteRange(range));
   }
 
-  /** Adds to a number, as {@link KvClient#increment(byte[], long)} does. */
+  /** Adds to an integer value, as {@link KvClient#increment(byte[], long)} does. */
   public Transaction increment(byte[] key, long delta) {
     return add(OperationFactory.increment(key.clone(), delta));
   }
 
-  /** As {@link #increment(byte[], long)}, with the key in UTF-8. */
+  /** Adds to an integer value. The key is encoded as UTF-8. */
   public Transaction increment(String key, long delta) {
     return increment(Calls.utf8(key, "key"), delta);
   }
 
-  /** Reads a key; {@link TransactionResult#value} has the answer. */
+  /** Reads a key; {@link TransactionResult#value} returns the result. */
   public Transaction get(byte[] key) {
     return add(OperationFactory.get(key.clone()));
   }
 
-  /** As {@link #get(byte[])}, with the key in UTF-8. */
+  /** Reads a key. The key is encoded as UTF-8. */
   public Transaction get(String key) {
     return get(Calls.utf8(key, "key"));
   }
 
   /**
-   * The operations that follow are executed if a condition doesn't hold.
+   * Selects a key, which {@link TransactionResult#selected} returns. If there is none, the
+   * remaining operations of this branch are skipped; those before still take effect.
+   */
+  public Transaction select(KeySelector selector) {
+    return add(
+        Operation.newBuilder()
+            .setKind(Operation.Kind.SELECT)
+            .setKey(selector.prefixBytes())
+            .setSelector(selector.message())
+            .build());
+  }
+
+  /**
+   * Selects a key as {@link #select(KeySelector)} does, and then applies operations to keys that
+   * are derived from it. This claims the first unclaimed key:
+   *
+   * <pre>{@code
+   * transaction.select(
+   *     KeySelector.prefix("jobs/").matching("????").unlessMarked("/claim"),
+   *     new Transaction().put("/claim", "me", lease));
+   * }</pre>
+   *
+   * @param suffixed operations whose keys are appended to the selected key. They are copied, and
+   *     their positions in the result follow that of the selection
+   * @throws IllegalArgumentException if {@code suffixed} has a condition, an {@link #otherwise}, a
+   *     range deletion or a selection, or closes a lease
+   */
+  public Transaction select(KeySelector selector, Transaction suffixed) {
+    List<Operation> operations = List.copyOf(suffixed.parts.getThenList());
+    if (suffixed.otherwise
+        || suffixed.parts.getWhenCount() > 0
+        || operations.stream().map(Operation::getKind).anyMatch(NOT_SUFFIXED::contains)) {
+      throw new IllegalArgumentException(
+          "suffixed operations must be put, append, delete, increment, expire, get or open, without conditions");
+    }
+    select(selector);
+    Iterator<LeaseStep> leases = List.copyOf(suffixed.leaseSteps).iterator();
+    for (Operation operation : operations) {
+      if (operation.getKind() == Operation.Kind.OPEN_LEASE) {
+        open(leases.next().lease());
+      } else {
+        add(
+            operation.toBuilder()
+                .setSuffix(operation.getKey())
+                .setKey(selector.prefixBytes())
+                .build());
+      }
+    }
+    return this;
+  }
+
+  /**
+   * Opens a lease from {@link Lease#unopened}, which later operations can use. If this operation is
+   * executed, the client renews the lease from then on. Needs feature level 4, as a {@link
+   * KeySelector} does.
+   *
+   * <p>A lease can be opened once. Committing throws an {@link IllegalStateException} if an earlier
+   * commit may have opened it.
+   */
+  public Transaction open(Lease lease) {
+    return add((KeptLease) lease, Operation.Kind.OPEN_LEASE, lease.ttl().toMillis());
+  }
+
+  /** Closes a lease and deletes its keys. Needs feature level 4, as a {@link KeySelector} does. */
+  public Transaction close(Lease lease) {
+    return add((KeptLease) lease, Operation.Kind.CLOSE_LEASE, 0);
+  }
+
+  private Transaction add(KeptLease lease, Operation.Kind kind, long millis) {
+    int position = otherwise ? parts.getOtherwiseCount() : parts.getThenCount();
+    leaseSteps.add(new LeaseStep(lease, kind == Operation.Kind.OPEN_LEASE, !otherwise, position));
+    return add(Operation.newBuilder().setKind(kind).setLease(lease.id()).setMillis(millis).build());
+  }
+
+  /**
+   * Starts the operations that are executed if a condition does not hold.
    *
    * @throws IllegalStateException if it was called before
    */
@@ -156,6 +263,10 @@ public final class Transaction {
       parts.addThen(operation);
     }
     return this;
+  }
+
+  List<LeaseStep> leaseSteps() {
+    return List.copyOf(leaseSteps);
   }
 
   io.ratiskv.protocol.v1.Transaction parts() {

@@ -3,14 +3,18 @@ package io.ratiskv.client;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to a transaction. Positions count the operations that were executed, from 0: those
- * before {@link Transaction#otherwise} if the conditions held, else those behind it. Immutable.
+ * The result of a transaction. Positions count the executed operations from 0: those before {@link
+ * Transaction#otherwise} if the conditions held, and otherwise those after it. Immutable.
  */
 public final class TransactionResult {
   private final boolean applied;
+  private final long epoch;
   private final long version;
+  private final @Nullable SelectedKey selected;
   private final List<Long> numbers;
   private final BitSet gets;
   private final List<GetResult> values = new ArrayList<>();
@@ -19,28 +23,35 @@ public final class TransactionResult {
    * @param gets the positions of the gets
    */
   TransactionResult(
-      boolean applied, long version, io.ratiskv.protocol.v1.TransactionResult result, BitSet gets) {
+      boolean applied,
+      long epoch,
+      long version,
+      io.ratiskv.protocol.v1.TransactionResult result,
+      BitSet gets) {
     this.applied = applied;
+    this.epoch = epoch;
     this.version = version;
+    this.selected = result.hasSelection() ? new SelectedKey(result.getSelection()) : null;
     this.numbers = result.getNumbersList();
     this.gets = gets;
     result.getValuesList().forEach(value -> values.add(new GetResult(value)));
   }
 
-  /** Whether all conditions held. */
+  /** Returns whether all conditions held. */
   public boolean applied() {
     return applied;
   }
 
-  /** The version of all keys that the transaction has written. */
+  /** Returns the version of all keys that the transaction wrote. */
   public long version() {
     return version;
   }
 
   /**
-   * The number that an operation gives: the length of the value in bytes after a put or an append;
-   * 1 if a delete or an expire found its key, else 0; how many keys a range deletion deleted; the
-   * new number after an increment; the key's version for a get.
+   * Returns the numeric result of an operation: the value's length in bytes after a put or an
+   * append; 1 if a delete or an expire found its key, else 0; the number of keys that a range
+   * deletion or the closing of a lease deleted; the new value after an increment; the key's version
+   * for a get or a selection.
    *
    * @throws IndexOutOfBoundsException if no such operation was executed
    */
@@ -49,15 +60,28 @@ public final class TransactionResult {
   }
 
   /**
-   * What a get has read.
+   * Returns what a get read.
    *
-   * @throws IllegalArgumentException if the operation is no get, or wasn't executed
+   * @throws IllegalArgumentException if the operation is not a get, or was not executed
    */
   public GetResult value(int position) {
     if (position < 0 || !gets.get(position)) {
-      throw new IllegalArgumentException("operation " + position + " is no get");
+      throw new IllegalArgumentException("operation " + position + " is not a get");
     }
     return values.get(gets.get(0, position).cardinality());
+  }
+
+  /** Returns the key that the last {@link Transaction#select} found; empty if it found none. */
+  public Optional<SelectedKey> selected() {
+    return Optional.ofNullable(selected);
+  }
+
+  /**
+   * Returns the position from which {@link KvClient#watchChanges} reports exactly the changes after
+   * this transaction.
+   */
+  public String watchPosition() {
+    return epoch + "-" + version;
   }
 
   @Override

@@ -144,12 +144,12 @@ class ConditionsTest {
   void conditionsThatCanNeverHoldAreRefusedAtOnce() {
     assertThatThrownBy(() -> If.version(-1))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("version is -1, at least 0");
+        .hasMessage("version must be at least 0, got -1");
     assertThatThrownBy(() -> If.length(Limits.MAX_VALUE_BYTES + 1))
         .isInstanceOf(LimitExceededException.class);
     byte[] large = new byte[Limits.MAX_VALUE_BYTES];
     assertThatThrownBy(() -> client.put(new byte[] {1}, large, If.value(large)))
         .isInstanceOf(LimitExceededException.class)
-        .hasMessageContaining("bytes of the write with its conditions: 2097");
+        .hasMessageContaining("request size in bytes must be at most 1114112, got 2097");
   }
 }

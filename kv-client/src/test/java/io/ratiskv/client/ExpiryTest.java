@@ -100,10 +100,11 @@ class ExpiryTest {
   void aRefusalAboutLeasesNamesTheNumberAndTheLimit() {
     assertThat(refusal(Code.LEASE_FULL, 1000, 1000))
         .isInstanceOf(LimitExceededException.class)
-        .hasMessage("keys of the lease: 1000, at most 1000 [NOT_APPLIED]");
+        .hasMessage(
+            "number of keys of the lease has reached the limit of 1000. Use another lease. [NOT_APPLIED]");
     assertThat(refusal(Code.TOO_MANY_LEASES, 10_000, 10_000))
         .isInstanceOf(OverloadedException.class)
-        .hasMessageContaining("of this principal: 10000, at most 10000");
+        .hasMessageContaining("for this principal: 10000, limit 10000");
   }
 
   private static KvException refusal(Code code, long actual, long limit) {
@@ -119,7 +120,7 @@ class ExpiryTest {
     cluster.state().advance(Duration.ofSeconds(30));
     assertThat(client.get("member/1").found()).isFalse();
     assertThat(failure(client.async().put("member/1", "x", lease), LeaseEndedException.class))
-        .hasMessage("put: the lease has ended, or belongs to another principal [NOT_APPLIED]");
+        .hasMessageStartingWith("put: the lease has expired, was closed, or belongs to another");
     assertThat(client.get("member/1").found()).isFalse();
   }
 }

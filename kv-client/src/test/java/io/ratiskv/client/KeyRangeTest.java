@@ -39,6 +39,6 @@ class KeyRangeTest {
   void anEmptyPrefixIsRefusedSoThatNobodyDeletesAllKeysByAccident() {
     assertThatThrownBy(() -> KeyRange.prefix(""))
         .isInstanceOf(LimitExceededException.class)
-        .hasMessageContaining("bytes of the prefix: 0, at least 1");
+        .hasMessageContaining("prefix size in bytes must be at least 1, got 0");
   }
 }

@@ -134,10 +134,10 @@ class KvClientTest {
   void limitsAreCheckedBeforeAnythingIsSent() {
     assertThatThrownBy(() -> client.put("", "v"))
         .isInstanceOf(LimitExceededException.class)
-        .hasMessageContaining("key: 0, at least 1");
+        .hasMessageContaining("key size in bytes must be at least 1, got 0");
     assertThatThrownBy(() -> client.get(new byte[Limits.MAX_KEY_BYTES + 1]))
         .isInstanceOf(LimitExceededException.class)
-        .hasMessageContaining("key: 4097, at most 4096");
+        .hasMessageContaining("key size in bytes must be at most 4096, got 4097");
     LimitExceededException failure =
         failure(
             client.async().append("k".getBytes(StandardCharsets.UTF_8), new byte[(1 << 20) + 1]),

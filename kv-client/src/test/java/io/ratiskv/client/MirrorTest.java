@@ -104,7 +104,7 @@ class MirrorTest {
     Mirror mirror = Harness.result(opening);
     assertThatThrownBy(() -> mirror.awaitVersion(6))
         .isInstanceOf(DeadlineExceededException.class)
-        .hasMessageStartingWith("mirror: it shows version 5, and not yet 6");
+        .hasMessageStartingWith("mirror: timed out at version 5 while waiting for 6");
     assertThat(keys(mirror)).isEqualTo("a1");
   }
 
@@ -146,7 +146,7 @@ class MirrorTest {
     Mirror mirror = client.async().withTimeout(Duration.ofMillis(50)).mirror(RANGE);
     assertThatThrownBy(mirror::entries)
         .isInstanceOf(DeadlineExceededException.class)
-        .hasMessageStartingWith("mirror: no server has told the state of the range yet");
+        .hasMessageStartingWith("mirror: timed out waiting for the initial state");
     List<String> seen = new CopyOnWriteArrayList<>();
     mirror.onChange(() -> seen.add(keys(mirror)));
     transport.acceptWatch().breakOff();
@@ -168,7 +168,8 @@ class MirrorTest {
   void aMirrorWithoutAStateInTimeFails() {
     assertThatThrownBy(() -> client.withTimeout(Duration.ofMillis(50)).mirror(RANGE))
         .isInstanceOf(DeadlineExceededException.class)
-        .hasMessageContaining("watch: timed out after 50 ms; last error: h1:1 hasn't answered yet");
+        .hasMessageContaining(
+            "watch: timed out after 50 ms; last error: h1:1 has not responded yet");
     assertThat(transport.acceptWatch().isCancelled()).isTrue();
   }
 

@@ -60,7 +60,7 @@ class OperationsTest {
             RefusedException.class,
             refused -> assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED))
         .hasMessageContaining(
-            "increment: the value is not a whole number of 64 bits; it has 12 bytes");
+            "increment: the stored value (12 bytes) is not a 64-bit decimal integer");
     assertThat(client.get("n").valueAsString()).isEqualTo("three\napples");
   }
 
@@ -68,7 +68,7 @@ class OperationsTest {
   void anIncrementBeyond64BitsFailsAndSaysByWhichNumber() {
     client.put("n", Long.toString(Long.MAX_VALUE));
     assertThat(failure(async.increment("n", 2), RefusedException.class))
-        .hasMessageContaining("increment: the number and 2 make more than 64 bits");
+        .hasMessageContaining("increment: adding 2 would overflow a 64-bit integer");
     assertThat(client.increment("n", -1)).isEqualTo(Long.MAX_VALUE - 1);
   }
 
@@ -182,10 +182,10 @@ class OperationsTest {
     assertThat(client.getAll(keys)).hasSize(1024);
     assertThatThrownBy(() -> client.getAll(Collections.nCopies(1025, "k")))
         .isInstanceOf(LimitExceededException.class)
-        .hasMessageContaining("keys to get: 1025, at most 1024");
+        .hasMessageContaining("keys to read must be at most 1024, got 1025");
     String longKey = "k".repeat(Limits.MAX_KEY_BYTES);
     assertThat(failure(async.getAll(Collections.nCopies(300, longKey)), KvException.class))
-        .hasMessageContaining("bytes of all keys to get: 1228800, at most 1114112");
+        .hasMessageContaining("must be at most 1114112, got 1228800");
   }
 
   @Test

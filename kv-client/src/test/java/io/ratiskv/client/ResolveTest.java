@@ -93,8 +93,7 @@ class ResolveTest {
     assertThat(result(client.resolve(id))).isEqualTo(happened(10));
     assertThat(result(client.resolve(refused)))
         .isEqualTo(
-            new Resolution.RefusedByLimit(
-                "bytes of the value, as it would be", 1_048_580, 1_048_576));
+            new Resolution.RefusedByLimit("resulting value size in bytes", 1_048_580, 1_048_576));
     stream.assertNothingSent();
   }
 

@@ -112,7 +112,7 @@ class ScanFaultsTest {
       assertThatThrownBy(reader::next)
           .isInstanceOf(UnavailableException.class)
           .hasMessageContaining(
-              "scan, after 2 entries: it broke off: h1:1 ended the stream: broken");
+              "scan, after 2 entries: connection lost: h1:1 closed the stream: broken");
     }
   }
 
@@ -166,7 +166,7 @@ class ScanFaultsTest {
     assertThatThrownBy(() -> hasty.count(KeyRange.all()))
         .isInstanceOf(DeadlineExceededException.class)
         .hasMessageContaining(
-            "after 0 entries: timed out after 100 ms; last error: h1:1 hasn't answered yet");
+            "after 0 entries: timed out after 100 ms; last error: h1:1 has not responded yet");
     await().until(transport.acceptScan()::isCancelled);
 
     Collector collector = new Collector(Long.MAX_VALUE);
@@ -174,7 +174,7 @@ class ScanFaultsTest {
     acceptLargeScan().say(page("a"));
     assertThat(failure(collector.end(), DeadlineExceededException.class))
         .hasMessageContaining(
-            "after 1 entries: timed out after 100 ms; last error: h1:1 has sent nothing more");
+            "after 1 entries: timed out after 100 ms; last error: h1:1 stopped sending");
   }
 
   /** Its first reply, which the caller doesn't get, gives it no further time. */

@@ -71,7 +71,8 @@ class TransactionTest {
     Transaction transaction =
         new Transaction().put("a", "1").delete("text").put("text", "y").increment("text", 1);
     assertThat(failure(client.async().commit(transaction), RefusedException.class))
-        .hasMessageContaining("transaction: the value is not a whole number");
+        .hasMessageContaining(
+            "transaction: the stored value (1 bytes) is not a 64-bit decimal integer");
     assertThat(client.get("a").found()).isFalse();
     assertThat(client.get("text").valueAsString()).isEqualTo("x");
   }
@@ -95,7 +96,7 @@ class TransactionTest {
     assertThat(moved.value(4).found()).isFalse();
     assertThatThrownBy(() -> moved.value(3))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("operation 3 is no get");
+        .hasMessage("operation 3 is not a get");
   }
 
   @Test
@@ -110,7 +111,7 @@ class TransactionTest {
     Transaction begun = new Transaction().put("a", "1").otherwise();
     assertThatThrownBy(() -> begun.when("a", If.exists()))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessage("when() comes before otherwise()");
+        .hasMessage("conditions must be added before otherwise()");
     assertThatThrownBy(begun::otherwise).isInstanceOf(IllegalStateException.class);
   }
 
@@ -124,6 +125,6 @@ class TransactionTest {
     large.otherwise().get("k");
     assertThatThrownBy(() -> client.commit(large))
         .isInstanceOf(LimitExceededException.class)
-        .hasMessageContaining("conditions and operations of a transaction: 1025, at most 1024");
+        .hasMessageContaining("conditions and operations must be at most 1024, got 1025");
   }
 }

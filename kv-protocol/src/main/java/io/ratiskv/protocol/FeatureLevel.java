@@ -29,8 +29,11 @@ public final class FeatureLevel {
   /** Leases that have expired end before keys that have: somebody may wait for a lock. */
   public static final int LEASES_FIRST = 3;
 
+  /** Selectors, and opening and closing a lease in a transaction. */
+  public static final int SELECTORS = 4;
+
   /** The highest that this version knows. */
-  public static final int NEWEST = NUMBER_CONDITIONS;
+  public static final int NEWEST = SELECTORS;
 
   private FeatureLevel() {}
 
@@ -41,16 +44,24 @@ public final class FeatureLevel {
       level = Math.max(level, of(condition.getKind()));
     }
     for (Operation part : operation.getTransaction().getThenList()) {
-      level = Math.max(level, of(part.getKind()));
+      level = Math.max(level, inTransaction(part.getKind()));
     }
     for (Operation part : operation.getTransaction().getOtherwiseList()) {
-      level = Math.max(level, of(part.getKind()));
+      level = Math.max(level, inTransaction(part.getKind()));
     }
     return level;
   }
 
+  /** Returns the level that an operation needs as part of a transaction. */
+  public static int inTransaction(Operation.Kind kind) {
+    return kind == Operation.Kind.OPEN_LEASE || kind == Operation.Kind.CLOSE_LEASE
+        ? SELECTORS
+        : of(kind);
+  }
+
   public static int of(Condition.Kind kind) {
     return switch (kind) {
+      case SELECTS_NONE -> SELECTORS;
       case AT_LEAST, AT_MOST -> NUMBER_CONDITIONS;
       case VERSION_IS, VERSION_IS_NOT, VALUE_IS, LENGTH_IS, KIND_UNSPECIFIED, UNRECOGNIZED -> BASIC;
     };
@@ -58,6 +69,7 @@ public final class FeatureLevel {
 
   public static int of(Operation.Kind kind) {
     return switch (kind) {
+      case SELECT -> SELECTORS;
       case EXPIRE, OPEN_LEASE, RENEW_LEASE, CLOSE_LEASE -> EXPIRY;
       case PUT,
           APPEND,

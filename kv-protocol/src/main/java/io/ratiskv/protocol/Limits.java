@@ -29,6 +29,12 @@ public final class Limits {
    */
   public static final int MAX_DELETED_KEYS = 10_000;
 
+  /** Most keys that one selector examines. Part of feature level 4. */
+  public static final int MAX_SELECTOR_KEYS = 10_000;
+
+  /** Most keys that all selectors of a batch examine. Part of feature level 4. */
+  public static final int MAX_BATCH_SELECTOR_KEYS = 200_000;
+
   /** Greatest length in bytes of all values that a transaction reads. */
   public static final int MAX_TRANSACTION_READ_BYTES = 64 << 10;
 

@@ -127,16 +127,26 @@ final class Executor {
                 // The other commands have to be executed nevertheless.
                 return executeInRound(work);
               }
-              return isRefused(failure) && keys.haveIncrement()
+              return isRefusedIncrement(failure)
                   ? completedFuture(refusedIncrement(failure))
                   : failedFuture(failure);
             });
   }
 
-  /** Redis's words. The client's own are all that tells both cases apart. */
+  /** Returns Redis's error for an increment that the servers rejected. */
   private static Reply refusedIncrement(Throwable failure) {
-    boolean isOverflow = String.valueOf(failure.getMessage()).contains("make more than 64 bits");
+    boolean isOverflow = hasCode(failure, RefusedException.Code.OVERFLOW);
     return Reply.error(isOverflow ? CommandError.OVERFLOW : CommandError.NOT_A_NUMBER);
+  }
+
+  private static boolean isRefusedIncrement(Throwable failure) {
+    return hasCode(failure, RefusedException.Code.OVERFLOW)
+        || hasCode(failure, RefusedException.Code.NOT_A_NUMBER);
+  }
+
+  private static boolean hasCode(Throwable failure, RefusedException.Code code) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    return cause instanceof RefusedException refused && refused.code() == code;
   }
 
   /** As {@link #execute}. The next commands of the client have to wait for the answers. */

@@ -33,7 +33,6 @@ final class UnreadKeys implements Keys {
   private int operations;
 
   private boolean hasWrites;
-  private boolean hasIncrement;
 
   /** If all conditions hold. */
   private Reply answer = Reply.NOTHING;
@@ -71,10 +70,6 @@ final class UnreadKeys implements Keys {
 
   Transaction transaction() {
     return transaction;
-  }
-
-  boolean haveIncrement() {
-    return hasIncrement;
   }
 
   Reply committed(TransactionResult how) {
@@ -147,7 +142,6 @@ final class UnreadKeys implements Keys {
   @Override
   public LongSupplier increment(byte[] key, long delta) {
     transaction.increment(key, delta);
-    hasIncrement = true;
     return wrote(key, true);
   }
 

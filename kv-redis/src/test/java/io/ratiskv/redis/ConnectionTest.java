@@ -137,7 +137,8 @@ class ConnectionTest {
                     + "\r\n"
                     + "x".repeat(length)
                     + "\r\n*1\r\n$4\r\nQUIT\r\n"))
-        .isEqualTo("-ERR bytes of the value: 1048577, at most 1048576 [NOT_APPLIED]\r\n+OK\r\n");
+        .isEqualTo(
+            "-ERR value size in bytes must be at most 1048576, got 1048577. Split the value. [NOT_APPLIED]\r\n+OK\r\n");
   }
 
   @Test

@@ -44,7 +44,8 @@ final class ReferenceStore {
           cell.version() > 0 && cell.value().equals(condition.getValue().toStringUtf8());
       case AT_LEAST -> number(cell) >= condition.getNumber();
       case AT_MOST -> number(cell) <= condition.getNumber();
-      case KIND_UNSPECIFIED, UNRECOGNIZED -> throw new IllegalArgumentException("" + condition);
+      case SELECTS_NONE, KIND_UNSPECIFIED, UNRECOGNIZED ->
+          throw new IllegalArgumentException("" + condition);
     };
   }
 
@@ -66,7 +67,7 @@ final class ReferenceStore {
           delete(
               List.copyOf(keys.subMap(key, operation.getEnd().toStringUtf8()).keySet()), version);
       case EXPIRE, OPEN_LEASE, RENEW_LEASE, CLOSE_LEASE -> 0;
-      case TRANSACTION, KIND_UNSPECIFIED, UNRECOGNIZED ->
+      case SELECT, TRANSACTION, KIND_UNSPECIFIED, UNRECOGNIZED ->
           throw new IllegalArgumentException("" + operation);
     };
   }

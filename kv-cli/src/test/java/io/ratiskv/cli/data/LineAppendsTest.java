@@ -51,7 +51,7 @@ class LineAppendsTest {
     assertThat(sent).containsExactly("a\n");
     assertThat(out.toString(UTF_8)).startsWith("1 line appended, 2 bytes;");
     assertThat(err.toString(UTF_8))
-        .startsWith("error: line 2: bytes of the key: 0, at least 1 (not applied)\n");
+        .startsWith("error: line 2: key size in bytes must be at least 1, got 0. (not applied)\n");
   }
 
   @Test

@@ -6,12 +6,12 @@ import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.Refusal;
 
 /**
- * Turns refusals of the servers into failures. Failures end in logs, so none has anything of a
- * value but its length, though a refusal may carry its beginning.
+ * Converts the servers' refusals to failures. Failures are logged, so they contain the length of a
+ * value but never its bytes, even if the refusal does.
  */
 public final class Refusals {
   public static final Failure FORBIDDEN =
-      new Failure(Kind.DENIED, "the cluster's rules of access forbid this key");
+      new Failure(Kind.DENIED, "the access rules do not permit this operation on this key");
 
   private Refusals() {}
 
@@ -32,7 +32,7 @@ public final class Refusals {
   /** Why one operation of an applied batch failed. */
   public static Failure failure(OperationRefusal refusal) {
     Code code = refusal.getCode();
-    Failure otherwise = new Failure(Kind.REFUSED, "refused: " + code);
+    Failure otherwise = new Failure(Kind.REFUSED, "rejected with " + code);
     return code == Code.DENIED
         ? FORBIDDEN
         : failure(code, refusal.getActual(), refusal.getLimit(), otherwise);
@@ -47,26 +47,31 @@ public final class Refusals {
       case CHANGES_FORGOTTEN -> new Failure(Kind.REFUSED, otherwise.text());
       case FEATURE_LEVEL_TOO_LOW -> levelTooLow(actual, limit);
       case LEASE_ENDED ->
-          new Failure(Kind.LEASE_ENDED, "the lease has ended, or belongs to another principal");
+          new Failure(
+              Kind.LEASE_ENDED,
+              "the lease has expired, was closed, or belongs to another principal; open a new lease");
       case TOO_MANY_LEASES ->
           new Failure(
               Kind.OVERLOADED,
-              "open leases of the cluster or of this principal: " + actual + ", at most " + limit);
+              "too many open leases in the cluster or for this principal: "
+                  + actual
+                  + ", limit "
+                  + limit
+                  + "; close unused leases");
       case NOT_A_NUMBER ->
           new Failure(
-              Kind.REFUSED,
-              "the value is not a whole number of 64 bits; it has " + actual + " bytes");
+              Kind.NOT_A_NUMBER,
+              "the stored value (" + actual + " bytes) is not a 64-bit decimal integer");
       case NUMBER_OVERFLOW ->
-          new Failure(Kind.REFUSED, "the number and " + limit + " make more than 64 bits");
-      case KEY_EMPTY, KEY_TOO_LARGE -> limit("bytes of the key", actual, limit);
-      case VALUE_TOO_LARGE -> limit("bytes of the value, as it would be", actual, limit);
-      case BATCH_TOO_LARGE -> limit("bytes of a request", actual, limit);
-      case TOO_MANY_OPERATIONS -> limit("operations of a request", actual, limit);
-      case TOO_MANY_KEYS ->
-          limit("keys that a transaction deletes by range, at least", actual, limit);
-      case LEASE_FULL -> limit("keys of the lease", actual, limit);
-      case DATA_TOO_LARGE -> limit("bytes of all data, as it would be", actual, limit);
-      case ANSWER_TOO_LARGE -> limit("bytes that a transaction reads, at least", actual, limit);
+          new Failure(Kind.OVERFLOW, "adding " + limit + " would overflow a 64-bit integer");
+      case KEY_EMPTY, KEY_TOO_LARGE -> limit(LimitMessages.KEY, actual, limit);
+      case VALUE_TOO_LARGE -> limit(LimitMessages.RESULTING_VALUE, actual, limit);
+      case BATCH_TOO_LARGE -> limit(LimitMessages.REQUEST, actual, limit);
+      case TOO_MANY_OPERATIONS -> limit(LimitMessages.OPERATIONS, actual, limit);
+      case TOO_MANY_KEYS -> limit(LimitMessages.TRANSACTION_KEYS, actual, limit);
+      case LEASE_FULL -> limit(LimitMessages.LEASE_KEYS, actual, limit);
+      case DATA_TOO_LARGE -> limit(LimitMessages.STORE, actual, limit);
+      case ANSWER_TOO_LARGE -> limit(LimitMessages.TRANSACTION_READ, actual, limit);
       default -> otherwise;
     };
   }
@@ -78,7 +83,7 @@ public final class Refusals {
   /** The cluster's feature level is below the one that a write needs. */
   public static Failure levelTooLow(long actual, long needed) {
     return new Failure(
-        Kind.REFUSED,
+        Kind.UNSUPPORTED,
         String.format(
             "it needs feature level %s, and the cluster has %s until all its servers run the newer"
                 + " version",

@@ -125,6 +125,7 @@ record ClientRead(
           .setValue(value.toByteString())
           .setVersion(value.version())
           .setExpiresAfterMillis(expiresAfterMillis == null ? 0 : expiresAfterMillis[position])
+          .setHasTtl(value.expires() && !value.isLeased())
           .build();
     }
   }

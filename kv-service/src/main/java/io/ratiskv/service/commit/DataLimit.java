@@ -7,33 +7,45 @@ import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.Refusal;
-import io.ratiskv.statemachine.core.Bytes;
+import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.MalformedException;
 import io.ratiskv.statemachine.core.OperationDecoder;
-import io.ratiskv.statemachine.core.Value;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses the operations that would make the data larger than the heap has room for. Everything
- * else goes on, so that the data can be made smaller.
+ * Rejects the operations that would grow the data beyond {@code max-data}. All others continue, so
+ * that the data can shrink. Requests in flight count with all their bytes.
  *
- * <p>Requests under way may make the data larger, too. They count with all their bytes.
+ * <p>Small leased keys may exceed the limit by a bounded reserve, so that a full store can still be
+ * locked and its queues drained.
  */
 public final class DataLimit {
-  /** What a batch can add to the data beyond its bytes. */
+  /** What the operations of a batch can add to the data beyond their bytes. */
   private static final long MAX_OVERHEAD_BYTES =
-      Limits.MAX_BATCH_OPERATIONS * KvState.KEY_OVERHEAD_BYTES;
+      Limits.MAX_BATCH_OPERATIONS * (KvState.KEY_OVERHEAD_BYTES + KvState.expiryBytes(0));
 
+  /** The reserve is 1/64 of the limit, but at least this. */
+  private static final long MIN_RESERVE_BYTES = 128 << 10;
+
+  private static final int MAX_RESERVE_VALUE_BYTES = 512;
+  private static final int MAX_RESERVE_OPERATIONS = 8;
+
+  private final long reserve;
   private final long limit;
   private final Raft raft;
   private final LongSupplier pendingBytes;
 
   DataLimit(long limit, Raft raft, LongSupplier pendingBytes) {
     this.limit = limit;
+    this.reserve = Math.max(MIN_RESERVE_BYTES, limit / 64);
     this.raft = raft;
     this.pendingBytes = pendingBytes;
   }
@@ -51,71 +63,84 @@ public final class DataLimit {
    */
   public Refusal.@Nullable Builder check(Command.Builder batch, boolean mayWait) {
     ByteString operations = batch.getBatch().getOperations();
-    long size = raft.state().dataBytes() + pendingBytes.getAsLong();
-    if (size + operations.size() + MAX_OVERHEAD_BYTES <= limit) {
+    long pending = pendingBytes.getAsLong();
+    // The key of an expiring value is stored twice.
+    if (raft.state().dataBytes() + pending + 2L * operations.size() + MAX_OVERHEAD_BYTES <= limit) {
       return null;
     }
     if (!mayWait) {
-      return Refusals.of(Code.OVERLOADED, "the data is almost as large as the memory allows");
+      return Refusals.of(Code.OVERLOADED, "the store is almost full; retry the request");
     }
     try {
       List<Operation> decoded = OperationDecoder.decode(operations, FeatureLevel.NEWEST);
-      raft.readAt(0, state -> refuse(batch, decoded, state, size));
+      raft.readAt(0, state -> refuse(batch, decoded, state, pending));
     } catch (MalformedException e) {
       throw new IllegalArgumentException("operations that were not checked", e);
     }
     return null;
   }
 
-  private void refuse(Command.Builder batch, List<Operation> operations, KvState state, long from) {
-    long size = from;
+  private void refuse(
+      Command.Builder batch, List<Operation> operations, KvState state, long pending) {
+    Map<ByteString, DataGrowth.Size> sizes = new HashMap<>();
+    long size = state.dataBytes();
     for (int i = 0; i < operations.size(); i++) {
       if (batch.getDeniedList().contains(i)) {
         continue;
       }
-      long more = growth(state, operations.get(i));
-      if (more > 0 && size + more > limit) {
+      Operation operation = operations.get(i);
+      boolean isTransaction = operation.getKind() == Operation.Kind.TRANSACTION;
+      List<DataGrowth> branches =
+          branches(operation).map(branch -> new DataGrowth(state, sizes, branch)).toList();
+      // Concurrent requests can each claim credit for the same deleted key. That must not carry the
+      // data beyond the reserve, so there the credit no longer counts.
+      ToLongFunction<DataGrowth> growth =
+          size > limit + reserve ? DataGrowth::grossBytes : DataGrowth::bytes;
+      long more = branches.stream().mapToLong(growth).max().orElseThrow();
+      // Producers that retry rejected writes keep the pending bytes high. They must not block
+      // locks.
+      long room = mayUseReserve(operation) ? limit + reserve - size : limit - size - pending;
+      if (more > 0 && more > room) {
         batch.addRefused(
             OperationRefusal.newBuilder()
                 .setPosition(i)
                 .setCode(Code.DATA_TOO_LARGE)
-                .setActual(size + more)
+                .setActual(size + pending + more)
                 .setLimit(limit));
       } else {
-        size += more;
+        // A transaction may fail, and then frees nothing.
+        size += isTransaction ? Math.max(0, more) : branches.get(0).bytes();
+        branches.forEach(branch -> branch.remember(!isTransaction));
       }
     }
   }
 
-  /** By how many bytes an operation would make the data larger, or smaller. */
-  private static long growth(KvState state, Operation operation) {
-    ByteString key = operation.getKey();
-    Value present = key.isEmpty() ? null : state.get(Bytes.copyOf(key));
-    long ofKey = KvState.KEY_OVERHEAD_BYTES + key.size();
-    long before = present == null ? 0 : ofKey + present.length();
-    long newKey = present == null ? ofKey : 0;
-    return switch (operation.getKind()) {
-      case PUT -> ofKey + operation.getValue().size() - before;
-      case APPEND -> newKey + operation.getValue().size();
-      case INCREMENT -> newKey;
-      case DELETE -> -before;
-      case TRANSACTION ->
-          Math.max(
-              growth(state, operation.getTransaction().getThenList()),
-              growth(state, operation.getTransaction().getOtherwiseList()));
-      case GET,
-          DELETE_RANGE,
-          EXPIRE,
-          OPEN_LEASE,
-          RENEW_LEASE,
-          CLOSE_LEASE,
-          KIND_UNSPECIFIED,
-          UNRECOGNIZED ->
-          0;
-    };
+  private static Stream<List<Operation>> branches(Operation operation) {
+    Transaction transaction = operation.getTransaction();
+    return operation.getKind() == Operation.Kind.TRANSACTION
+        ? Stream.of(transaction.getThenList(), transaction.getOtherwiseList())
+        : Stream.of(List.of(operation));
   }
 
-  private static long growth(KvState state, List<Operation> parts) {
-    return parts.stream().mapToLong(part -> growth(state, part)).sum();
+  /** Returns whether an operation writes one small value, with a lease, as locks and claims do. */
+  private static boolean mayUseReserve(Operation operation) {
+    List<Operation> parts = branches(operation).flatMap(List::stream).toList();
+    List<Operation> values =
+        parts.stream()
+            .filter(
+                part ->
+                    part.getKind() == Operation.Kind.PUT || part.getKind() == Operation.Kind.APPEND)
+            .toList();
+    return values.size() == 1
+        && parts.size() <= MAX_RESERVE_OPERATIONS
+        && values.get(0).getValue().size() <= MAX_RESERVE_VALUE_BYTES
+        && parts.stream().anyMatch(part -> attaches(part, values.get(0)));
+  }
+
+  private static boolean attaches(Operation expire, Operation write) {
+    return expire.getKind() == Operation.Kind.EXPIRE
+        && expire.getLease() != 0
+        && expire.getKey().equals(write.getKey())
+        && expire.getSuffix().equals(write.getSuffix());
   }
 }

@@ -1,12 +1,14 @@
 package io.ratiskv.statemachine.core;
 
+import static java.util.Objects.requireNonNull;
+
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.OperationRefusal;
-import io.ratiskv.protocol.v1.ReadResult;
+import io.ratiskv.protocol.v1.Selector;
 import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.protocol.v1.TransactionResult;
 import io.ratiskv.statemachine.core.OperationCounts.Kind;
@@ -45,11 +47,11 @@ final class BatchExecutor {
   /** The version of the operation that is being executed. */
   private long version;
 
-  /** The result of the transaction that is being executed; null outside of one. */
-  private TransactionResult.@Nullable Builder transaction;
+  /** How many keys the selectors of this batch may still examine. */
+  private int mayExamine;
 
-  /** Of the values that the transaction has read. */
-  private long readBytes;
+  /** Null outside of a transaction. */
+  private @Nullable OpenTransaction transaction;
 
   /** Why the operation that is being executed is refused. */
   private OperationRefusal.@Nullable Builder refusal;
@@ -73,6 +75,7 @@ final class BatchExecutor {
     result = BatchResult.newBuilder().setVersion(firstVersion);
     principal = batch.command().getPrincipal();
     mayDeleteAtOnce = Limits.MAX_DELETED_KEYS;
+    mayExamine = Limits.MAX_BATCH_SELECTOR_KEYS;
     for (int i = 0; i < batch.operations().size(); i++) {
       version = firstVersion + i;
       refusal = null;
@@ -94,7 +97,11 @@ final class BatchExecutor {
 
   /** Returns the operation's number in the result. */
   private long execute(Operation operation) {
-    Bytes key = Bytes.copyOf(operation.getKey());
+    Bytes key =
+        transaction == null ? Bytes.copyOf(operation.getKey()) : transaction.keyOf(operation);
+    if (key.length() > Limits.MAX_KEY_BYTES) {
+      return refuse(Code.KEY_TOO_LARGE, key.length(), Limits.MAX_KEY_BYTES);
+    }
     return switch (operation.getKind()) {
       case PUT -> put(key, Bytes.copyOf(operation.getValue()));
       case APPEND -> append(key, Bytes.copyOf(operation.getValue()));
@@ -103,6 +110,9 @@ final class BatchExecutor {
       case INCREMENT -> increment(key, operation.getDelta());
       case TRANSACTION -> transaction(operation.getTransaction());
       case GET -> get(key);
+      case SELECT ->
+          requireNonNull(transaction)
+              .selected(select(key, operation.getSelector()), operation.getSelector());
       case EXPIRE -> expire(key, operation.getLease(), operation.getMillis());
       case OPEN_LEASE -> openLease(operation.getLease(), operation.getMillis());
       case RENEW_LEASE -> renewLease(operation.getLease(), operation.getMillis());
@@ -194,36 +204,54 @@ final class BatchExecutor {
   }
 
   private long transaction(Transaction operation) {
-    TransactionResult.Builder inner = TransactionResult.newBuilder();
-    boolean holds = holds(operation.getWhenList(), inner);
-    transaction = inner;
-    readBytes = 0;
-    store.begin();
+    OpenTransaction open = new OpenTransaction(store);
+    boolean holds = holds(operation.getWhenList(), open.result());
+    transaction = open;
     for (Operation each : holds ? operation.getThenList() : operation.getOtherwiseList()) {
-      inner.addNumbers(execute(each));
-      if (refusal != null) {
+      if (refusal != null || open.isCutShort()) {
         break;
       }
+      open.result().addNumbers(execute(each));
     }
     transaction = null;
     if (refusal != null) {
-      store.rollBack();
+      open.rollBack();
       return 0;
     }
-    store.commit();
-    result.addTransactions(inner.setPosition(result.getNumbersCount()));
+    open.commit(version);
+    result.addTransactions(open.result().setPosition(result.getNumbersCount()));
     return holds ? 1 : 0;
   }
 
   private boolean holds(List<Condition> conditions, TransactionResult.Builder inner) {
-    for (int i = 0; i < conditions.size(); i++) {
-      Value value = store.get(Bytes.copyOf(conditions.get(i).getKey()));
-      if (!holds(conditions.get(i), value)) {
+    for (int i = 0; i < conditions.size() && refusal == null; i++) {
+      Condition condition = conditions.get(i);
+      Bytes key = Bytes.copyOf(condition.getKey());
+      Value value;
+      if (condition.getKind() == Condition.Kind.SELECTS_NONE) {
+        KeySelection.Match match = select(key, condition.getSelector());
+        value = match == null ? null : match.value();
+      } else {
+        value = store.get(key);
+      }
+      if (!holds(condition, value)) {
         inner.setFailed(i).setFailedVersion(version(value));
         return false;
       }
     }
     return true;
+  }
+
+  /** Returns null if no key is selected, or if the operation is refused. */
+  private KeySelection.@Nullable Match select(Bytes prefix, Selector selector) {
+    int limit = Math.min(mayExamine, Limits.MAX_SELECTOR_KEYS);
+    KeySelection selection = KeySelection.of(store, prefix, selector, limit);
+    mayExamine -= Math.min(limit, selection.examined());
+    if (selection.examined() > limit) {
+      refuse(Code.TOO_MANY_KEYS, selection.examined(), limit);
+      return null;
+    }
+    return selection.found();
   }
 
   /** Whether a condition holds for the value of its key; null if there is no such key. */
@@ -234,6 +262,7 @@ final class BatchExecutor {
       case VERSION_IS_NOT -> version(value) != wanted;
       case VALUE_IS -> value != null && value.toByteString().equals(condition.getValue());
       case LENGTH_IS -> (value == null ? 0 : value.length()) == wanted;
+      case SELECTS_NONE -> value == null;
       case AT_LEAST -> number(value).stream().anyMatch(number -> number >= wanted);
       case AT_MOST -> number(value).stream().anyMatch(number -> number <= wanted);
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
@@ -247,20 +276,11 @@ final class BatchExecutor {
   }
 
   private long get(Bytes key) {
-    if (transaction == null) {
-      throw new IllegalStateException("a get outside of a transaction");
-    }
-    ReadResult.Builder read = ReadResult.newBuilder();
     Value value = store.get(key);
-    if (value != null) {
-      readBytes += value.length();
-      if (readBytes > Limits.MAX_TRANSACTION_READ_BYTES) {
-        return refuse(Code.ANSWER_TOO_LARGE, readBytes, Limits.MAX_TRANSACTION_READ_BYTES);
-      }
-      read.setFound(true).setValue(value.toByteString()).setVersion(value.version());
-    }
-    transaction.addValues(read);
-    return version(value);
+    long readBytes = requireNonNull(transaction).read(value);
+    return readBytes > Limits.MAX_TRANSACTION_READ_BYTES
+        ? refuse(Code.ANSWER_TOO_LARGE, readBytes, Limits.MAX_TRANSACTION_READ_BYTES)
+        : version(value);
   }
 
   private long expire(Bytes key, long lease, long millis) {
@@ -296,7 +316,8 @@ final class BatchExecutor {
   /** An open lease of this client; null if there is none, and then the operation is refused. */
   private @Nullable Lease own(long id) {
     Lease lease = expiries.lease(id);
-    if (lease != null && lease.principal().equals(principal)) {
+    boolean isClosed = transaction != null && transaction.hasClosed(id);
+    if (lease != null && !isClosed && lease.principal().equals(principal)) {
       return lease;
     }
     refuse(Code.LEASE_ENDED, 0, 0);
@@ -305,7 +326,8 @@ final class BatchExecutor {
 
   private long openLease(long id, long millis) {
     if (expiries.lease(id) != null) {
-      return renewLease(id, millis);
+      // A renewal could not be rolled back.
+      return transaction == null ? renewLease(id, millis) : refuse(Code.LEASE_ENDED, 0, 0);
     }
     int open = expiries.leases().size();
     if (open >= Limits.MAX_LEASES) {
@@ -315,7 +337,11 @@ final class BatchExecutor {
     if (!principal.isEmpty() && own >= Limits.MAX_LEASES_PER_PRINCIPAL) {
       return refuse(Code.TOO_MANY_LEASES, own, Limits.MAX_LEASES_PER_PRINCIPAL);
     }
-    expiries.put(new Lease(id, principal, after(millis)));
+    Lease lease = new Lease(id, principal, after(millis));
+    expiries.put(lease);
+    if (transaction != null) {
+      transaction.opened(lease);
+    }
     return 0;
   }
 
@@ -329,6 +355,9 @@ final class BatchExecutor {
 
   private long closeLease(long id) {
     Lease lease = expiries.lease(id) == null ? null : own(id);
-    return lease != null && mayDeleteAtOnce(lease.keys().size()) ? store.end(lease, version) : 0;
+    if (lease == null || !mayDeleteAtOnce(lease.keys().size())) {
+      return 0;
+    }
+    return transaction == null ? store.end(lease, version) : transaction.close(lease, version);
   }
 }

@@ -20,7 +20,8 @@ public interface KeyAccess {
   /**
    * Whether the client may execute an operation. Conditions and gets read, the others write. An
    * increment does both, since its answer is the number. A client that has a session may have
-   * leases. A transaction is forbidden if anything in it is.
+   * leases. A selector, and an operation on the selected key, need the permission for the prefix,
+   * which covers every key that starts with it. A transaction is forbidden if anything in it is.
    */
   default boolean allows(Operation operation) {
     ByteString key = operation.getKey();
@@ -28,7 +29,7 @@ public interface KeyAccess {
       case PUT, APPEND, DELETE, EXPIRE -> mayWrite(key);
       case DELETE_RANGE -> mayWriteRange(key, operation.getEnd());
       case INCREMENT -> mayRead(key) && mayWrite(key);
-      case GET -> mayRead(key);
+      case GET, SELECT -> mayRead(key);
       case TRANSACTION -> {
         Transaction parts = operation.getTransaction();
         yield parts.getWhenList().stream().allMatch(each -> mayRead(each.getKey()))

@@ -2,14 +2,17 @@ package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.SelectorCost;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operations;
+import io.ratiskv.protocol.v1.Selector;
 import io.ratiskv.protocol.v1.Transaction;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
@@ -30,6 +33,16 @@ public final class OperationDecoder {
 
   private static final int FIXED = WireFormat.WIRETYPE_FIXED64;
 
+  /** The operations that can apply to a selected key. */
+  private static final Set<Operation.Kind> SINGLE_KEY =
+      Set.of(
+          Operation.Kind.PUT,
+          Operation.Kind.APPEND,
+          Operation.Kind.DELETE,
+          Operation.Kind.INCREMENT,
+          Operation.Kind.EXPIRE,
+          Operation.Kind.GET);
+
   private final ByteString encoded;
   private final CodedInputStream in;
 
@@ -41,6 +54,9 @@ public final class OperationDecoder {
 
   /** The conditions and operations in transactions so far. */
   private int parts;
+
+  /** The {@link SelectorCost} of the transactions so far. */
+  private long selectorBytes;
 
   private OperationDecoder(ByteString encoded, int level) {
     this.encoded = encoded;
@@ -102,6 +118,11 @@ public final class OperationDecoder {
     if (operations.size() > 1 && operations.stream().anyMatch(OperationDecoder::reads)) {
       throw new MalformedException("a transaction that reads values, with others in its batch");
     }
+    MalformedException.check(
+        Code.ANSWER_TOO_LARGE,
+        "bytes that the selectors of a batch reserve",
+        selectorBytes,
+        Limits.MAX_TRANSACTION_READ_BYTES);
     return operations;
   }
 
@@ -145,6 +166,16 @@ public final class OperationDecoder {
           }
           fields.setTransaction(transaction());
         }
+        case Operation.SELECTOR_FIELD_NUMBER << 3 | BYTES -> {
+          if (isKnown(tag)) {
+            fields.setSelector(selector());
+          }
+        }
+        case Operation.SUFFIX_FIELD_NUMBER << 3 | BYTES -> {
+          if (isKnown(tag)) {
+            fields.setSuffix(key());
+          }
+        }
         default -> skip(tag);
       }
     }
@@ -154,16 +185,51 @@ public final class OperationDecoder {
     return operation;
   }
 
+  /** Returns whether a field of feature level 4 counts. If not, skips it as older servers do. */
+  private boolean isKnown(int tag) throws IOException {
+    if (level < FeatureLevel.SELECTORS) {
+      skip(tag);
+      return false;
+    }
+    needed = Math.max(needed, FeatureLevel.SELECTORS);
+    return true;
+  }
+
+  private Selector selector() throws MalformedException, IOException {
+    int outer = in.pushLimit(in.readRawVarint32());
+    Selector.Builder fields = Selector.newBuilder();
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      switch (tag) {
+        case Selector.ORDER_FIELD_NUMBER << 3 -> fields.setOrderValue(in.readEnum());
+        case Selector.SKIP_FIELD_NUMBER << 3 -> fields.setSkip(in.readUInt32());
+        case Selector.PATTERN_FIELD_NUMBER << 3 | BYTES -> fields.setPattern(key());
+        case Selector.LEASED_FIELD_NUMBER << 3 -> fields.setLeased(in.readBool());
+        case Selector.BEFORE_VERSION_FIELD_NUMBER << 3 -> fields.setBeforeVersion(in.readUInt64());
+        case Selector.UNLESS_SUFFIX_FIELD_NUMBER << 3 | BYTES -> fields.setUnlessSuffix(key());
+        case Selector.MAX_VALUE_BYTES_FIELD_NUMBER << 3 -> fields.setMaxValueBytes(in.readUInt32());
+        default -> skip(tag);
+      }
+    }
+    in.popLimit(outer);
+    if (fields.getOrder() == Selector.Order.UNRECOGNIZED) {
+      throw new MalformedException("a selector with the unknown order " + fields.getOrderValue());
+    }
+    return fields.build();
+  }
+
   private void check(Operation operation, boolean inTransaction) throws MalformedException {
     needed = Math.max(needed, FeatureLevel.of(operation.getKind()));
+    if (!operation.getSuffix().isEmpty() && !inTransaction) {
+      throw new MalformedException("an operation on a selected key outside of a transaction");
+    }
     int key = operation.getKey().size();
     switch (needed > level ? Operation.Kind.UNRECOGNIZED : operation.getKind()) {
       case PUT, APPEND, DELETE, INCREMENT -> checkKey(key);
       case DELETE_RANGE -> {} // Its bounds may be empty.
-      case GET -> {
+      case GET, SELECT -> {
         checkKey(key);
         if (!inTransaction) {
-          throw new MalformedException("a get outside of a transaction");
+          throw new MalformedException("a get or select outside of a transaction");
         }
       }
       case EXPIRE -> {
@@ -176,10 +242,15 @@ public final class OperationDecoder {
         }
       }
       case OPEN_LEASE, RENEW_LEASE, CLOSE_LEASE -> {
-        if (inTransaction || operation.getLease() == 0) {
+        if (inTransaction) {
+          needed = Math.max(needed, FeatureLevel.inTransaction(operation.getKind()));
+        }
+        boolean isMisplaced =
+            inTransaction && (needed > level || operation.getKind() == Operation.Kind.RENEW_LEASE);
+        if (isMisplaced || operation.getLease() == 0) {
           throw new MalformedException(
               "an operation on a lease "
-                  + (inTransaction ? "in a transaction" : "without its number"));
+                  + (isMisplaced ? "in a transaction" : "without its number"));
         }
         if (operation.getKind() != Operation.Kind.CLOSE_LEASE) {
           checkMillis(operation.getMillis());
@@ -228,7 +299,25 @@ public final class OperationDecoder {
       }
     }
     in.popLimit(outer);
-    return fields.build();
+    Transaction transaction = fields.build();
+    checkSuffixes(transaction.getThenList());
+    checkSuffixes(transaction.getOtherwiseList());
+    selectorBytes += SelectorCost.of(transaction);
+    return transaction;
+  }
+
+  /** Access rules see only the prefix, so it must be the one under which the key was selected. */
+  private static void checkSuffixes(List<Operation> branch) throws MalformedException {
+    ByteString prefix = ByteString.EMPTY;
+    for (Operation operation : branch) {
+      if (!operation.getSuffix().isEmpty()
+          && !(SINGLE_KEY.contains(operation.getKind()) && operation.getKey().equals(prefix))) {
+        throw new MalformedException("an operation with a suffix that fits no preceding select");
+      }
+      if (operation.getKind() == Operation.Kind.SELECT) {
+        prefix = operation.getKey();
+      }
+    }
   }
 
   /** Counts a part of a transaction before which there were {@code before} in the batch. */
@@ -252,6 +341,11 @@ public final class OperationDecoder {
         case Condition.KEY_FIELD_NUMBER << 3 | BYTES -> fields.setKey(key());
         case Condition.NUMBER_FIELD_NUMBER << 3 -> fields.setNumber(in.readUInt64());
         case Condition.VALUE_FIELD_NUMBER << 3 | BYTES -> fields.setValue(value());
+        case Condition.SELECTOR_FIELD_NUMBER << 3 | BYTES -> {
+          if (isKnown(tag)) {
+            fields.setSelector(selector());
+          }
+        }
         default -> skip(tag);
       }
     }

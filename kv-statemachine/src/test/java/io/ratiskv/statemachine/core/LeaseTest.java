@@ -187,9 +187,11 @@ class LeaseTest {
   }
 
   @Test
-  void aTransactionHasNoOperationsOnLeases() {
+  void belowFeatureLevelFourATransactionHasNoOperationsOnLeases() {
     for (Operation operation : List.of(open(1, 1), renew(1, 1), close(1))) {
-      assertMalformed(all(operation), 0, 0);
+      assertThatThrownBy(() -> OperationDecoder.decode(Entries.operations(all(operation)), 3))
+          .isInstanceOfSatisfying(
+              MalformedException.class, e -> assertThat(e.code()).isEqualTo(Code.MALFORMED));
     }
   }
 

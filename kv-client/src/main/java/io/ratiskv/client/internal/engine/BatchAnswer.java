@@ -37,7 +37,8 @@ public final class BatchAnswer {
   /** Null if the write was executed. */
   @Nullable Failure failure(int position) {
     if (result.getFenced()) {
-      return new Failure(Kind.FENCED, "another client fenced the request");
+      return new Failure(
+          Kind.FENCED, "another client resolved this request, so it will never be applied");
     }
     OperationRefusal refusal = refusals.get(position);
     return refusal == null ? null : Refusals.failure(refusal);

@@ -42,7 +42,7 @@ public final class ClientThreads implements Executor {
 
   private Thread newThread(Runnable work) {
     threads.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
-    Thread thread = new Thread(null, work, "ratiskv-client-callback", 0, false);
+    Thread thread = new Thread(null, work, "ratiskv-callback", 0, false);
     thread.setDaemon(true);
     threads.add(thread);
     return thread;

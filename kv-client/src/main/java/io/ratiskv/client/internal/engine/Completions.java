@@ -75,9 +75,15 @@ public final class Completions {
     occupy(call, -1);
     String what =
         count > maxOperations
-            ? "operations of the client: " + maxOperations + ", at most " + maxOperations
-            : "bytes of the client, with this call: " + total + ", at most " + maxBytes;
-    return new Failure(Failure.Kind.OVERLOADED, "pending " + what);
+            ? "too many pending operations: limit "
+                + maxOperations
+                + "; wait for earlier calls or raise maxPendingOperations"
+            : "too many pending bytes: "
+                + total
+                + " with this call, limit "
+                + maxBytes
+                + "; wait for earlier calls or raise maxPendingBytes";
+    return new Failure(Failure.Kind.OVERLOADED, what);
   }
 
   /** Takes room for a call, or gives it back. Returns how many calls there are. */

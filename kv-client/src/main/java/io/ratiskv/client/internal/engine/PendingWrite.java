@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.SelectorCost;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operations;
 import io.ratiskv.protocol.v1.Transaction;
@@ -15,6 +16,10 @@ import org.jspecify.annotations.Nullable;
 public final class PendingWrite extends PendingCall<BatchAnswer> {
   /** What a transaction may have for each operation that it counts as in a batch. */
   private static final int PARTS = Limits.MAX_TRANSACTION_PARTS / Limits.MAX_BATCH_OPERATIONS;
+
+  /** The same for the bytes that its selectors reserve in the reply. */
+  private static final int SELECTOR_BYTES =
+      Limits.MAX_TRANSACTION_READ_BYTES / Limits.MAX_BATCH_OPERATIONS;
 
   /**
    * An encoded {@code Operations} of this one operation. Concatenated encodings of a protobuf
@@ -53,7 +58,10 @@ public final class PendingWrite extends PendingCall<BatchAnswer> {
             .anyMatch(part -> part == Operation.Kind.GET || part == Operation.Kind.DELETE_RANGE);
     int parts =
         transaction.getWhenCount() + transaction.getThenCount() + transaction.getOtherwiseCount();
-    return isAlone ? Limits.MAX_BATCH_OPERATIONS : Math.max(1, (parts + PARTS - 1) / PARTS);
+    long selectors = (SelectorCost.of(transaction) + SELECTOR_BYTES - 1) / SELECTOR_BYTES;
+    return isAlone
+        ? Limits.MAX_BATCH_OPERATIONS
+        : (int) Math.max(Math.max(1, selectors), (parts + PARTS - 1) / PARTS);
   }
 
   byte[] encoded() {

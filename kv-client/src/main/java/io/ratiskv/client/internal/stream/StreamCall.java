@@ -31,7 +31,7 @@ public abstract class StreamCall<A extends MessageLite> {
   /** What a small reply takes in memory beside its bytes, about. */
   private static final int REPLY_OVERHEAD = 256;
 
-  private static final String NOTHING_MORE = "has sent nothing more";
+  private static final String NOTHING_MORE = "stopped sending";
 
   final LeaderConnection leader;
   private final Executor executor;
@@ -168,11 +168,11 @@ public abstract class StreamCall<A extends MessageLite> {
       Attempt next = new Attempt(named == null ? present : named, present);
       attempt = next;
       named = null;
-      lastFailure = lastFailure.isEmpty() ? next.server + " hasn't answered yet" : lastFailure;
+      lastFailure = lastFailure.isEmpty() ? next.server + " has not responded yet" : lastFailure;
       try {
         next.stream = ask(next.server, next);
       } catch (RuntimeException e) {
-        lost(next, "can't be asked: " + e, null, e);
+        lost(next, "could not be reached: " + e, null, e);
       }
     }
   }
@@ -206,7 +206,7 @@ public abstract class StreamCall<A extends MessageLite> {
       return true;
     }
     if (silent != null) {
-      lost(silent, "doesn't answer", null, null);
+      lost(silent, "does not respond", null, null);
     }
     beginIfDue();
     return false;
@@ -257,7 +257,7 @@ public abstract class StreamCall<A extends MessageLite> {
 
   /** Ends it. Taking further replies fails, since some are missing. */
   public final void close() {
-    Failure closed = new Failure(Kind.CLOSED, "it or its client is closed");
+    Failure closed = new Failure(Kind.CLOSED, "the stream or its client is closed");
     synchronized (this) {
       pages.clear();
       failure = closed;
@@ -304,7 +304,7 @@ public abstract class StreamCall<A extends MessageLite> {
         return;
       }
     }
-    fail(from, new Failure(Kind.UNAVAILABLE, "it broke off: " + from.server + " " + why, cause));
+    fail(from, new Failure(Kind.UNAVAILABLE, "connection lost: " + from.server + " " + why, cause));
   }
 
   private void received(Attempt from, A reply, Runnable consumed) {
@@ -409,7 +409,7 @@ public abstract class StreamCall<A extends MessageLite> {
       if (why.kind() == Kind.DENIED) {
         fail(this, why.behind(server + ": "));
       } else {
-        lost(this, "ended the stream: " + why.text(), null, why.cause());
+        lost(this, "closed the stream: " + why.text(), null, why.cause());
       }
     }
   }

@@ -1,0 +1,111 @@
+package io.ratiskv.client;
+
+import io.ratiskv.protocol.v1.Selector;
+import java.util.function.Consumer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/**
+ * Selects one key inside a {@link Transaction}, such as the oldest waiter of a lock or the first
+ * unclaimed job of a queue. Immutable.
+ *
+ * <p>The server examines the keys with the prefix: up to the selected one in key order, and all of
+ * them in the other orders. A transaction that would examine more than 10,000 keys for one selector
+ * fails with a {@link LimitExceededException}.
+ *
+ * <p>Selectors need feature level 4. Until all servers support it, a transaction that uses one
+ * fails with a {@link RefusedException} and changes nothing.
+ */
+public final class KeySelector {
+  private static final int MAX_VALUE_BYTES = 48 << 10;
+
+  private final ByteString prefix;
+  private final Selector selector;
+
+  private KeySelector(ByteString prefix, Selector selector) {
+    this.prefix = prefix;
+    this.selector = selector;
+  }
+
+  /** Selects the first key with this prefix, in key order. The prefix must not be empty. */
+  public static KeySelector prefix(String prefix) {
+    return new KeySelector(bytes(prefix, "prefix"), Selector.getDefaultInstance());
+  }
+
+  /**
+   * Considers only keys whose remainder after the prefix matches the pattern byte for byte, where
+   * {@code ?} matches any byte.
+   */
+  public KeySelector matching(String pattern) {
+    return with(next -> next.setPattern(bytes(pattern, "pattern")));
+  }
+
+  /** Considers only keys that are attached to a {@link Lease}. */
+  public KeySelector leased() {
+    return with(next -> next.setLeased(true));
+  }
+
+  /** Considers only keys whose version is less than this one, which must be at least 1. */
+  public KeySelector olderThan(long version) {
+    check("version", version, 1, Long.MAX_VALUE);
+    return with(next -> next.setBeforeVersion(version));
+  }
+
+  /** Considers only keys for which no key exists that consists of the key and this suffix. */
+  public KeySelector unlessMarked(String suffix) {
+    return with(next -> next.setUnlessSuffix(bytes(suffix, "suffix")));
+  }
+
+  /** Orders the keys by ascending version. */
+  public KeySelector oldestFirst() {
+    return with(next -> next.setOrder(Selector.Order.OLDEST));
+  }
+
+  /** Orders the keys by descending version. */
+  public KeySelector newestFirst() {
+    return with(next -> next.setOrder(Selector.Order.NEWEST));
+  }
+
+  /** Skips this many keys in the order, and selects the next one. */
+  public KeySelector skip(int keys) {
+    check("keys", keys, 0, Integer.MAX_VALUE);
+    return with(next -> next.setSkip(keys));
+  }
+
+  /**
+   * Also returns the value of the selected key if it has at most this many bytes. The smaller the
+   * number, the more such transactions share a request.
+   *
+   * @param bytes at most 48 KiB
+   */
+  public KeySelector withValueUpTo(int bytes) {
+    check("bytes", bytes, 0, MAX_VALUE_BYTES);
+    return with(next -> next.setMaxValueBytes(bytes));
+  }
+
+  private KeySelector with(Consumer<Selector.Builder> change) {
+    Selector.Builder next = selector.toBuilder();
+    change.accept(next);
+    return new KeySelector(prefix, next.build());
+  }
+
+  private static ByteString bytes(String text, String name) {
+    byte[] bytes = Calls.utf8(text, name);
+    OperationFactory.checkKey(bytes, name);
+    return ByteString.copyFrom(bytes);
+  }
+
+  private static void check(String name, long value, long min, long max) {
+    if (value < min || value > max) {
+      String bound = value < min ? "at least " + min : "at most " + max;
+      throw new IllegalArgumentException(name + " must be " + bound + ", got " + value);
+    }
+  }
+
+  ByteString prefixBytes() {
+    return prefix;
+  }
+
+  Selector message() {
+    return selector;
+  }
+}

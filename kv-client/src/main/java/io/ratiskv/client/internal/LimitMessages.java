@@ -1,0 +1,59 @@
+package io.ratiskv.client.internal;
+
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.util.Map;
+
+/** The quantities that have a limit, and the message for a violation of each. */
+public final class LimitMessages {
+  public static final String KEY = "key size in bytes";
+  public static final String VALUE = "value size in bytes";
+  public static final String REQUEST = "request size in bytes";
+  public static final String READ_KEYS = "number of keys to read";
+  public static final String OPERATIONS = "number of conditions and operations";
+  public static final String TRANSACTION_READ = "number of bytes that a transaction reads";
+  static final String RESULTING_VALUE = "resulting value size in bytes";
+  static final String TRANSACTION_KEYS = "number of keys that a transaction deletes or examines";
+  static final String LEASE_KEYS = "number of keys of the lease";
+  static final String STORE = "store size in bytes";
+
+  private static final Map<String, String> REMEDIES =
+      Map.of(
+          VALUE, " Split the value.",
+          RESULTING_VALUE, " Split the value.",
+          REQUEST, " Split the request.",
+          READ_KEYS, " Split the request.",
+          OPERATIONS, " Split the transaction.",
+          TRANSACTION_READ,
+              " Read large values with get, and check their version in the transaction.",
+          TRANSACTION_KEYS, " Use a smaller range.",
+          LEASE_KEYS, " Use another lease.");
+
+  private static final String[] UNITS = {"bytes", "KiB", "MiB", "GiB", "TiB"};
+
+  private LimitMessages() {}
+
+  /** Returns the problem, the values and the remedy. */
+  public static String of(String quantity, long actual, long limit) {
+    if (quantity.equals(STORE)) {
+      // Rounded apart, so that the two never look equal.
+      return "Store is full: %s needed, limit %s. Delete keys or raise max-data."
+          .formatted(size(actual, RoundingMode.UP), size(limit, RoundingMode.DOWN));
+    }
+    if (actual < limit) {
+      return quantity + " must be at least " + limit + ", got " + actual + ".";
+    }
+    String problem =
+        actual == limit
+            ? " has reached the limit of " + limit
+            : " must be at most " + limit + ", got " + actual;
+    return quantity + problem + "." + REMEDIES.getOrDefault(quantity, "");
+  }
+
+  private static String size(long bytes, RoundingMode rounding) {
+    int unit = Math.min((63 - Long.numberOfLeadingZeros(bytes | 1)) / 10, UNITS.length - 1);
+    BigDecimal number =
+        BigDecimal.valueOf(bytes).divide(BigDecimal.valueOf(1L << (10 * unit)), 2, rounding);
+    return number.stripTrailingZeros().toPlainString() + " " + UNITS[unit];
+  }
+}
