@@ -3,6 +3,7 @@ package io.ratiskv.recipes;
 import io.ratiskv.client.ClientClosedException;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.KvInterruptedException;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -12,34 +13,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does something on a thread of its own, again and again until it or the client is closed, however
- * long the cluster is away.
+ * Repeats a step on a dedicated thread until it or the client is closed. It survives outages and
+ * anything that the step throws.
  */
 final class BackgroundTask {
-  /** One turn. */
   @FunctionalInterface
-  interface Turn {
+  interface Step {
     void run() throws InterruptedException;
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundTask.class);
-  private static final long SECONDS_AFTER_FAILURE = 1;
+  private static final long RETRY_SECONDS = 1;
   private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final String name;
-  private final Turn turn;
+  private final Step step;
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private final Thread thread;
 
-  /** When the absence of the cluster was logged last; used by the thread alone. */
+  /** When an outage was last logged. Used only by the thread. */
   private long loggedNanos = System.nanoTime() - LOG_NANOS;
 
   /**
-   * @param name what it is, for the log
+   * @param name for the thread and the log
    */
-  BackgroundTask(String name, Turn turn) {
+  BackgroundTask(String name, Step step) {
     this.name = name;
-    this.turn = turn;
+    this.step = step;
     this.thread = new Thread(this::run, "kv " + name);
     thread.setDaemon(true);
   }
@@ -48,34 +48,55 @@ final class BackgroundTask {
     thread.start();
   }
 
-  /** Done once somebody closes it. */
+  /** Completes when {@link #close} is called. */
   CompletableFuture<Void> closed() {
     return closed;
   }
 
-  /** Waits until one of them is done, also by a failure or because the client was closed. */
+  /** Waits until one of the futures is done in any way, or this task is closed. */
   void awaitAny(CompletableFuture<?>... reasons) {
-    CompletableFuture<Object> any = CompletableFuture.anyOf(reasons);
-    CompletableFuture.anyOf(any, closed).exceptionally(failure -> closed).join();
+    anyOrClosed(reasons).exceptionally(failure -> closed).join();
+  }
+
+  /** As {@link #awaitAny}, but no longer than the delay between retries. */
+  void pause(CompletableFuture<?>... reasons) {
+    CompletableFuture<Object> any = anyOrClosed(reasons);
+    try {
+      any.get(RETRY_SECONDS, TimeUnit.SECONDS);
+    } catch (TimeoutException | ExecutionException | InterruptedException e) {
+      any.cancel(false);
+    }
+  }
+
+  private CompletableFuture<Object> anyOrClosed(CompletableFuture<?>... reasons) {
+    CompletableFuture<?>[] all = Arrays.copyOf(reasons, reasons.length + 1);
+    all[reasons.length] = closed;
+    return CompletableFuture.anyOf(all);
   }
 
   /**
-   * Begins no further turn, and waits for the one that runs, unless that calls this.
+   * Starts no further step, and waits uninterruptibly for the current one, unless it is the caller.
    *
-   * @param interrupts whether the turn may be interrupted, since it runs no code of the user's;
-   *     asked when no further turn can begin
+   * @param mayInterrupt whether the step runs no application code and so may be interrupted;
+   *     evaluated when no further step can start
    */
-  void close(BooleanSupplier interrupts) {
+  void close(BooleanSupplier mayInterrupt) {
     closed.complete(null);
     if (Thread.currentThread() == thread) {
       return;
     }
-    if (interrupts.getAsBoolean()) {
+    if (mayInterrupt.getAsBoolean()) {
       thread.interrupt();
     }
-    try {
-      thread.join();
-    } catch (InterruptedException e) {
+    boolean interrupted = false;
+    while (thread.isAlive()) {
+      try {
+        thread.join();
+      } catch (InterruptedException e) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
       Thread.currentThread().interrupt();
     }
   }
@@ -83,37 +104,29 @@ final class BackgroundTask {
   private void run() {
     while (!closed.isDone()) {
       try {
-        turn.run();
+        step.run();
       } catch (ClientClosedException e) {
         return;
       } catch (InterruptedException | KvInterruptedException e) {
-        // By the close, or left over from a listener.
+        // From the close, or left over from a listener.
         boolean unused = Thread.interrupted();
-      } catch (RuntimeException e) {
+      } catch (Throwable e) {
         log(e);
         pause();
       }
     }
   }
 
-  /** While the cluster is away, each turn fails in the same way. */
-  private void log(RuntimeException failure) {
+  /** During an outage every step fails in the same way. */
+  private void log(Throwable failure) {
     long now = System.nanoTime();
     if (!(failure instanceof KvException)) {
-      LOG.warn("The {} failed, and goes on in {} s", name, SECONDS_AFTER_FAILURE, failure);
+      LOG.warn("The {} failed; retrying in {} s", name, RETRY_SECONDS, failure);
     } else if (now - loggedNanos >= LOG_NANOS) {
       loggedNanos = now;
-      LOG.warn("The {} goes on after {}", name, failure.toString());
+      LOG.warn("The {} is retrying after {}", name, failure.toString());
     } else {
-      LOG.debug("The {} goes on", name, failure);
-    }
-  }
-
-  private void pause() {
-    try {
-      closed.get(SECONDS_AFTER_FAILURE, TimeUnit.SECONDS);
-    } catch (TimeoutException | ExecutionException | InterruptedException e) {
-      // Goes on.
+      LOG.debug("The {} is retrying", name, failure);
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.ratiskv.recipes;
 
+import static java.util.Objects.requireNonNull;
+
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.GetResult;
@@ -7,6 +9,7 @@ import io.ratiskv.client.If;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.KvInterruptedException;
+import io.ratiskv.client.Lease;
 import io.ratiskv.client.Transaction;
 import java.time.Duration;
 import java.util.Comparator;
@@ -15,65 +18,74 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a number of parties wait for each other, and then go on together; again and again, in
- * rounds. A party that dies while it waits doesn't count. Thread-safe: each waiting thread is a
- * party.
+ * A cyclic distributed barrier: a number of parties wait for each other and then continue together,
+ * in rounds. A party that crashes while it waits does not count. Thread-safe: each waiting thread
+ * is a party.
  */
 public final class KvBarrier {
   /** The conditions and operations of a round go into one transaction. */
   private static final int MOST_PARTIES = 300;
 
+  private static final String WAITS = "waits";
   private static final String PASSED = "passed";
 
-  /** So long a party may be paused, and still hears that its round has passed. */
+  /** A party that is paused for up to this long still learns that its round has passed. */
   private static final Duration PAUSE = Duration.ofHours(1);
+
+  private record Party(String key, long token) {}
 
   private final KvClient kv;
   private final int parties;
-  private final TurnQueue places;
+  private final Places places;
+  private final Duration ttl;
 
   /**
-   * @param name the same for all; not empty, without {@code #}, and not that of another recipe
-   * @param parties how many go on together; the same for all, 1 to 300
-   * @param ttl how long a party that died still counts; at least a second
+   * Creates a barrier. Does not contact the cluster.
+   *
+   * @param name not empty, without {@code #}, and not the name of another recipe
+   * @param parties 1 to 300, and the same in every process
+   * @param ttl how long a crashed party still counts; at least 1 second
    */
   public KvBarrier(KvClient kv, String name, int parties, Duration ttl) {
     if (parties < 1 || parties > MOST_PARTIES) {
       throw new IllegalArgumentException(
-          "parties is " + parties + ", at least 1, at most " + MOST_PARTIES);
+          "parties must be between 1 and " + MOST_PARTIES + ", got " + parties);
     }
-    this.kv = kv;
+    this.kv = requireNonNull(kv, "kv");
     this.parties = parties;
-    this.places = new TurnQueue(kv, name, ttl, "waits");
+    this.places = new Places(name);
+    this.ttl = Recipes.ttl(ttl);
   }
 
   /**
-   * Waits until as many parties wait as there have to be.
+   * Waits until enough parties are waiting.
    *
-   * @return the number of the round: the same for all its parties, and greater than those of all
-   *     earlier rounds; empty if the time was over before
-   * @throws KvException if the cluster doesn't answer, or refuses; the others may have counted this
-   *     party
-   * @throws InterruptedException if the thread is interrupted; so they may then
+   * @return the number of the round, which is the same for all its parties and greater than that of
+   *     every earlier round; empty if the timeout elapsed first
+   * @throws KvException if the cluster is unavailable or rejects a request; the other parties may
+   *     have counted this one
+   * @throws InterruptedException if the thread is interrupted; they may also have counted it then
    */
   public OptionalLong await(Duration timeout) throws InterruptedException {
-    long deadline = Recipes.deadline(timeout);
+    Deadline deadline = Deadline.after(timeout);
     try {
       while (true) {
-        KvLock.Held place = places.join();
+        String key = places.newKey();
+        Lease lease = kv.lease(ttl);
         try {
-          OptionalLong round = Recipes.await(kv, places.range(), all -> look(place, all), deadline);
+          Party party = new Party(key, kv.put(key, WAITS, lease).version());
+          OptionalLong round = Recipes.await(kv, places.range(), all -> look(party, all), deadline);
           if (round == null) {
-            return leave(place);
+            return leave(party);
           }
           if (round.isPresent()) {
             return round;
           }
-          // It lost its place, and waits anew.
+          // The party lost its key, and joins again.
         } finally {
-          // It may have outlived its lease.
-          var unused = kv.async().delete(place.key());
-          place.close();
+          // Once its round has passed, the key no longer belongs to the lease.
+          var unused = kv.async().delete(key);
+          Recipes.close(lease, deadline.cleanup());
         }
       }
     } catch (KvInterruptedException e) {
@@ -82,7 +94,7 @@ public final class KvBarrier {
   }
 
   /** Null as long as the place has to wait; empty if it is gone. */
-  private @Nullable OptionalLong look(KvLock.Held place, List<Entry> all) {
+  private @Nullable OptionalLong look(Party place, List<Entry> all) {
     for (Entry entry : all) {
       if (entry.keyAsString().equals(place.key())) {
         if (entry.valueAsString().equals(PASSED)) {
@@ -99,10 +111,10 @@ public final class KvBarrier {
    * Lets the first parties go on if there are enough. That is up to the last of them. If it dies
    * before, there aren't enough.
    */
-  private void pass(KvLock.Held place, List<Entry> all) {
+  private void pass(Party place, List<Entry> all) {
     List<Entry> round =
         all.stream()
-            .filter(entry -> !entry.valueAsString().equals(PASSED))
+            .filter(entry -> entry.valueAsString().equals(WAITS))
             .sorted(Comparator.comparingLong(Entry::version))
             .limit(parties)
             .toList();
@@ -118,7 +130,7 @@ public final class KvBarrier {
   }
 
   /** The others may have counted it at the last moment. */
-  private OptionalLong leave(KvLock.Held place) {
+  private OptionalLong leave(Party place) {
     if (kv.delete(place.key(), If.version(place.token())).applied()) {
       return OptionalLong.empty();
     }

@@ -2,111 +2,183 @@ package io.ratiskv.recipes;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.Entry;
+import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Lease;
 import io.ratiskv.client.Mirror;
+import io.ratiskv.client.UnavailableException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Who is there, with what each member says of itself, such as its address. A member that dies, or
- * can't reach the cluster, is gone after its time to live; it joins again by itself as soon as it
- * can. Thread-safe.
+ * Group membership: the live members of a group, each with data such as its address. A member that
+ * crashes or is partitioned disappears after its TTL. A live member rejoins automatically after an
+ * outage, or if its key is deleted. Thread-safe.
  *
- * <p>A process that was cut off still sees the group as it was: {@link #members} says what the
- * cluster knew last. So don't divide work by it that must not be done twice; take a {@link KvLock}
- * for that.
+ * <p>A partitioned process keeps a stale view of the group. Do not use {@link #members} to assign
+ * work that must not be done twice; use a {@link KvLock} for that.
  */
 public final class KvGroup implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(KvGroup.class);
+
   private final KvClient kv;
+  private final String name;
   private final String prefix;
-  private final String member;
+  private final String key;
   private final Duration ttl;
-  private final Mirror members;
+  private final Mirror mirror;
+  private final LeasedKeys leased;
   private final BackgroundTask task;
+  private final List<Runnable> actions = new CopyOnWriteArrayList<>();
+
+  /** Changes for which the actions have not run. The thread that raises it from 0 submits them. */
+  private final AtomicInteger pendingChanges = new AtomicInteger();
 
   private volatile String data;
 
-  /** Completed when the data has changed, after that. */
+  /** Completed after the group or the data has changed. */
   private volatile CompletableFuture<Void> changed = new CompletableFuture<>();
+
+  /** Completed after {@link #setData}. */
+  private volatile CompletableFuture<Void> dataSet = new CompletableFuture<>();
 
   private KvGroup(KvClient kv, String name, String member, String data, Duration ttl) {
     this.kv = kv;
+    this.name = name;
     this.prefix = Recipes.prefix(name);
-    this.member = requireNonNull(member, "member");
+    this.key = prefix + requireNonNull(member, "member");
     this.data = requireNonNull(data, "data");
     this.ttl = Recipes.ttl(ttl);
-    this.members = kv.async().mirror(KeyRange.prefix(prefix));
+    this.leased = new LeasedKeys(kv);
+    this.mirror = kv.async().mirror(KeyRange.prefix(prefix));
     this.task = new BackgroundTask("membership of " + member + " in " + name, this::belong);
   }
 
   /**
-   * Joins a group. Returns at once.
+   * Joins a group. Returns immediately.
    *
-   * @param kv if it is closed, the membership ends after its time to live
-   * @param name the same for all members; not empty, without {@code #}, and not that of another
-   *     recipe
-   * @param member tells it from the others. If two have the same, the later one replaces the other
-   * @param data what {@link #members} says of it; up to 1 MiB, better much less
-   * @param ttl how long a member that died is still seen; at least a second
+   * @param kv closing it ends the membership
+   * @param name not empty, without {@code #}, and not the name of another recipe
+   * @param member the member's name. If two members have the same, the later replaces the earlier
+   * @param data the member's value in {@link #members}; up to 1 MiB, preferably much less
+   * @param ttl how long a crashed member stays visible; at least 1 second
    */
   public static KvGroup join(KvClient kv, String name, String member, String data, Duration ttl) {
     KvGroup group = new KvGroup(requireNonNull(kv, "kv"), name, member, data, ttl);
+    group.mirror.onChange(group::groupChanged, Runnable::run);
     group.task.start();
     return group;
   }
 
   /**
-   * The members and their data, by their names, as the cluster knew them a moment ago; this one is
-   * there once it has joined. While there is no answer yet, it waits for one.
+   * Returns the data of all members by name, as of a moment ago. This member is included once it
+   * has joined. The first call waits for the state of the group.
    *
-   * @throws KvException if there is none in time, or if the cluster refuses
+   * @throws KvException if that state does not arrive in time, or the cluster rejects the request
    */
   public Map<String, String> members() {
     Map<String, String> all = new TreeMap<>();
-    for (Entry entry : members.entries()) {
+    for (Entry entry : leased.filter(mirror.entries())) {
       all.put(entry.keyAsString().substring(prefix.length()), entry.valueAsString());
     }
     return all;
   }
 
-  /** Has an action run after each change of the group, as {@link Mirror#onChange} does. */
+  /**
+   * Runs an action after the group has changed. Actions run one at a time on the {@linkplain
+   * KvClientBuilder#callbackExecutor callback executor}; one run may cover several changes. If an
+   * action throws, the exception is logged and the action stays registered.
+   */
   public void onChange(Runnable action) {
-    members.onChange(action);
+    actions.add(requireNonNull(action, "action"));
+  }
+
+  /** Replaces this member's data. Returns immediately; the write is retried until it succeeds. */
+  public void setData(String now) {
+    data = requireNonNull(now, "now");
+    dataSet.complete(null);
   }
 
   /**
-   * Says something else of this member. The others see it as soon as the cluster can be reached.
+   * Leaves the group, even on an interrupted thread. If the cluster is unreachable, the member
+   * disappears after its TTL.
    */
-  public void setData(String now) {
-    data = requireNonNull(now, "now");
-    changed.complete(null);
-  }
-
-  /** Leaves the group. If the cluster can't be reached, the others see it for its time to live. */
   @Override
   public void close() {
     task.close(() -> true);
-    members.close();
+    mirror.close();
   }
 
-  /** Is a member as long as its lease is held. */
+  private void groupChanged() {
+    changed.complete(null);
+    if (!actions.isEmpty() && pendingChanges.getAndIncrement() == 0) {
+      kv.async().callbackExecutor().execute(this::runActions);
+    }
+  }
+
+  private void runActions() {
+    int covered = pendingChanges.get();
+    while (covered != 0) {
+      for (Runnable action : actions) {
+        try {
+          action.run();
+        } catch (Throwable e) {
+          LOG.warn("An onChange action of group {} failed", name, e);
+        }
+      }
+      covered = pendingChanges.addAndGet(-covered);
+    }
+  }
+
+  /** Keeps this member's key for as long as one lease is held. */
   private void belong() {
     Lease lease = kv.lease(ttl);
     try {
       while (lease.isHeld() && !task.closed().isDone()) {
         CompletableFuture<Void> next = new CompletableFuture<>();
-        changed = next;
-        kv.put(prefix + member, data, lease);
-        task.awaitAny(next, lease.lost());
+        dataSet = next;
+        repair(lease, kv.put(key, data, lease).version(), next);
       }
     } finally {
-      Recipes.end(lease);
+      Recipes.close(lease);
+    }
+  }
+
+  /** Restores the key whenever it is deleted, until there is new data or the lease ends. */
+  private void repair(Lease lease, long version, CompletableFuture<Void> newData) {
+    long written = version;
+    while (lease.isHeld() && !task.closed().isDone() && !newData.isDone()) {
+      CompletableFuture<Void> next = new CompletableFuture<>();
+      changed = next;
+      if (isMissing(written)) {
+        // A namesake may have written the key meanwhile; it stays.
+        written = kv.put(key, data, lease, If.absent()).version();
+      }
+      task.awaitAny(next, newData, lease.lost());
+    }
+  }
+
+  /** Returns whether the key was deleted after it was written with this version. */
+  private boolean isMissing(long written) {
+    try {
+      // Checked here so that members() rarely needs the cluster.
+      var unused = leased.filter(mirror.entries());
+      return mirror.version() >= written && !mirror.get(key).found();
+    } catch (UnavailableException | DeadlineExceededException e) {
+      // A member that cannot read its group still belongs to it.
+      return false;
     }
   }
 }

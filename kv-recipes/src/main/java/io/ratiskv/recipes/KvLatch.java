@@ -13,8 +13,8 @@ import java.time.Duration;
 import java.util.function.Predicate;
 
 /**
- * Lets processes wait until a number of things are done. For one use: take another name for the
- * next one. Thread-safe.
+ * A distributed countdown latch: processes wait until a number of tasks are done. It is for one
+ * use; take a new name for the next. Thread-safe.
  */
 public final class KvLatch {
   private final KvClient kv;
@@ -22,9 +22,11 @@ public final class KvLatch {
   private final Expiry expiry;
 
   /**
-   * @param name the same for all; not empty, without {@code #}, and not that of another recipe
-   * @param ttl when the servers forget the latch, counted from {@link #trySetCount}: longer than
-   *     anybody works or waits
+   * Creates a latch. Does not contact the cluster.
+   *
+   * @param name not empty, without {@code #}, and not the name of another recipe
+   * @param ttl when the latch expires, counted from {@link #trySetCount}; longer than any task or
+   *     wait takes
    */
   public KvLatch(KvClient kv, String name, Duration ttl) {
     this.kv = requireNonNull(kv, "kv");
@@ -33,46 +35,47 @@ public final class KvLatch {
   }
 
   /**
-   * Says how many things have to be done. All processes may call this; the first one does it.
+   * Sets the count unless it is already set. Every process may call this method.
    *
    * @param count at least 1
-   * @return false if it was said before
-   * @throws KvException if the cluster doesn't answer, or refuses
+   * @return false if the count was already set
+   * @throws KvException if the cluster is unavailable or rejects the request
    */
   public boolean trySetCount(long count) {
     if (count < 1) {
-      throw new IllegalArgumentException("count is " + count + ", at least 1");
+      throw new IllegalArgumentException("count must be at least 1, got " + count);
     }
     return kv.put(key, Long.toString(count), expiry, If.absent()).applied();
   }
 
   /**
-   * One more thing is done. Counts once, however often it has to be sent. If the outcome of a
-   * failure is unknown, {@link KvClient#resolve} tells whether it counted.
+   * Decrements the count, exactly once even if the request is resent. If this fails with an unknown
+   * outcome, {@link KvClient#resolve} reports whether it took effect.
    *
-   * @throws IllegalStateException if there is no count
-   * @throws KvException if the cluster doesn't answer, or refuses
+   * @throws IllegalStateException if the count is not set, or the latch has expired
+   * @throws KvException if the cluster is unavailable or rejects the request
    */
   public void countDown() {
     if (!kv.commit(new Transaction().when(key, If.exists()).increment(key, -1)).applied()) {
-      throw new IllegalStateException("the latch has no count, or was forgotten: " + key);
+      throw new IllegalStateException(
+          "latch " + key + " has no count or has expired; call trySetCount first");
     }
   }
 
   /**
-   * Waits until all is done, also before there is a count.
+   * Waits until the count has been set and has reached zero.
    *
-   * @return false if the time was over before
-   * @throws KvException if the cluster doesn't answer, or refuses
+   * @return false if the timeout elapsed first
+   * @throws KvException if the cluster is unavailable or rejects the request
    */
   public boolean await(Duration timeout) throws InterruptedException {
-    long deadline = Recipes.deadline(timeout);
-    // More may have been done than there had to be.
+    Deadline deadline = Deadline.after(timeout);
+    // The count can drop below zero.
     Predicate<Entry> isDone = count -> count.valueAsString().matches("0|-.*");
     Entry last =
         Recipes.await(
             kv,
-            KeyRange.prefix(key),
+            KeyRange.of(key, key + "\0"),
             counts -> counts.stream().filter(isDone).findAny().orElse(null),
             deadline);
     return last != null;

@@ -1,22 +1,16 @@
 package io.ratiskv.recipes;
 
-import io.ratiskv.client.Entry;
-import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Lease;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A lock that one holder in the whole cluster has at a time. It is fair: who asks first gets it
- * first. Thread-safe. Not reentrant: a thread that holds the lock and acquires it again waits for
- * itself.
+ * A fair distributed lock: one holder in the cluster at a time, in the order of arrival.
+ * Thread-safe. Not reentrant: a thread that holds the lock and acquires it again waits for itself.
  *
  * <pre>{@code
  * KvLock lock = new KvLock(kv, "locks/report", Duration.ofSeconds(10));
@@ -25,146 +19,119 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>If a holder dies, or can't reach the cluster, the lock is free again after its time to live. A
- * holder that was paused for longer than that may go on for a moment without knowing it. So check
- * where the work takes effect whether the lock is still held: by the {@linkplain Held#key key} in
- * this cluster, and by the {@linkplain Held#token token} elsewhere.
+ * <p>If a holder crashes or is partitioned, the lock is released after its TTL. A holder that was
+ * paused for longer may continue briefly without knowing it. Therefore fence the protected work:
+ * with the {@linkplain Held#key key} in this cluster, and with the {@linkplain Held#token token} in
+ * other systems.
  *
- * <p>The lock keeps a key for each holder and each waiter, whose names begin with that of the lock
- * and {@code #}. The client needs the right to read and to write them.
+ * <p>Each holder and waiter has a key that starts with the lock's name and {@code #}. The client
+ * needs read and write permission for that prefix.
  */
 public final class KvLock {
-  private final KvClient kv;
   private final TurnQueue queue;
 
   /**
-   * @param name the same for all that exclude each other; not empty, and without {@code #}
-   * @param ttl how long the lock outlives a holder that died; at least a second
+   * Creates a lock. Does not contact the cluster.
+   *
+   * @param name identifies the lock; not empty, and without {@code #}
+   * @param ttl how long the lock outlives a crashed holder; at least 1 second
    */
   public KvLock(KvClient kv, String name, Duration ttl) {
-    this(kv, name, ttl, "");
+    this.queue = TurnQueue.of(kv, name, ttl, "", 1);
   }
 
   /**
-   * @param contender says who asks for the lock; {@link #holder} returns it
-   */
-  KvLock(KvClient kv, String name, Duration ttl, String contender) {
-    this.kv = kv;
-    this.queue = new TurnQueue(kv, name, ttl, contender);
-  }
-
-  /**
-   * Waits for the lock for as long as it takes.
+   * Acquires the lock, waiting for as long as necessary.
    *
-   * @throws KvException if the cluster doesn't answer, or refuses; the lock is not held then,
-   *     whatever the outcome says
-   * @throws InterruptedException if the thread is interrupted; the lock is not held then
+   * @throws KvException if the cluster is unavailable or rejects a request; the lock is then not
+   *     held, whatever the exception's outcome
+   * @throws InterruptedException if the thread is interrupted; the lock is then not held
    */
   public Held acquire() throws InterruptedException {
-    return tryAcquire(Recipes.FOREVER).orElseThrow();
+    return queue.tryAcquire(Deadline.never()).orElseThrow();
   }
 
   /**
-   * Waits for the lock for some time. Calls to the cluster may take as long as the client allows,
-   * in addition.
+   * Acquires the lock if it becomes free within the timeout. Each call to the cluster can take up
+   * to the client's timeout in addition.
    *
-   * @param timeout zero: takes the lock only if it is free
-   * @return empty if others had the lock all the time
-   * @throws KvException as {@link #acquire}
-   * @throws InterruptedException as {@link #acquire}
+   * @param timeout zero or negative to acquire the lock only if it is free
+   * @return empty if the timeout elapsed
+   * @throws KvException as for {@link #acquire}
+   * @throws InterruptedException as for {@link #acquire}
    */
   public Optional<Held> tryAcquire(Duration timeout) throws InterruptedException {
-    return queue.tryAcquire(timeout, this::awaitFirst);
+    return queue.tryAcquire(Deadline.after(timeout));
   }
 
-  /** Thousands may wait for a lock, so each hears of the one before it alone. */
-  private TurnQueue.@Nullable Turn awaitFirst(Held place, long deadline)
-      throws InterruptedException {
-    while (true) {
-      List<Entry> upToHere =
-          places().stream().filter(each -> each.version() <= place.token()).toList();
-      TurnQueue.Turn turn = TurnQueue.look(place, upToHere, List::isEmpty);
-      if (turn != null || deadline - System.nanoTime() <= 0) {
-        return turn;
-      }
-      KeyRange before = KeyRange.prefix(upToHere.get(upToHere.size() - 2).key());
-      var unused =
-          Recipes.await(
-              kv, before, left -> left.isEmpty() || !place.isHeld() ? left : null, deadline);
-    }
-  }
-
-  /** The holder and those who wait, in their order. */
-  private List<Entry> places() {
-    try (Stream<Entry> all = kv.scan(queue.range())) {
-      return all.sorted(Comparator.comparingLong(Entry::version)).toList();
-    }
-  }
-
-  /** Who holds the lock; empty if it is free. */
-  Optional<String> holder() {
-    return places().stream().findFirst().map(Entry::valueAsString);
-  }
-
-  /** The lock, as somebody holds it. Any thread may use and close it. */
+  /** An acquired lock or permit. Any thread may use and close it. */
   public static final class Held implements AutoCloseable {
     private final Lease lease;
     private final String key;
     private final long version;
+    private final Runnable release;
+    private final AtomicBoolean isReleased = new AtomicBoolean();
 
-    Held(Lease lease, String key, long version) {
+    Held(Lease lease, String key, long version, Runnable release) {
       this.lease = lease;
       this.key = key;
       this.version = version;
+      this.release = release;
+    }
+
+    Lease lease() {
+      return lease;
     }
 
     /**
-     * The fencing token: greater than those of all earlier holders. Whatever the lock protects can
-     * refuse a holder with a smaller token than it has already seen.
+     * Returns the fencing token, which is greater than the tokens of all earlier holders. A
+     * protected resource should reject a token that is smaller than one it has already seen.
      */
     public long token() {
       return version;
     }
 
     /**
-     * A key of the cluster that exists as long as the lock is held. A transaction with the
-     * condition that it exists doesn't take effect later.
+     * Returns a key that exists for as long as the lock is held. A transaction that requires this
+     * key to exist cannot take effect after the lock is lost or released.
      */
     public String key() {
       return key;
     }
 
     /**
-     * Whether the lock is still held. False from the moment on when the servers may have given it
-     * to somebody else.
+     * Returns whether the lock is still held. The result is false from the moment when the servers
+     * may have granted it to another holder. Does not contact the cluster.
      */
     public boolean isHeld() {
-      return lease.isHeld();
+      return !isReleased.get() && lease.isHeld();
     }
 
     /**
-     * How long {@link #isHeld} stays true if the cluster can't be reached any more; zero if the
-     * lock isn't held. What needs some time to stop can begin before the lock is lost.
+     * Returns how long {@link #isHeld} stays true if the cluster becomes unreachable now; zero if
+     * the lock is not held. Use it to stop work before the lock is lost.
      */
     public Duration remaining() {
-      return lease.remaining();
+      return isReleased.get() ? Duration.ZERO : lease.remaining();
     }
 
     /**
-     * Completed when the lock was lost, because the cluster couldn't be reached in time. Cancelled
-     * when the lock is released, or its client closed.
+     * Returns a future that completes, on a thread of the client, when the lock is lost because its
+     * lease could not be renewed. It is cancelled when the lock is released or its client closed.
      */
     public CompletableFuture<Void> lost() {
       return lease.lost();
     }
 
     /**
-     * Releases the lock. If the cluster can't be reached, the lock is free after its time to live;
-     * that is no error. Closing again does nothing.
+     * Releases the lock, even on an interrupted thread. If the cluster is unreachable, no exception
+     * is thrown and the lock is released after its TTL. Closing again does nothing.
      */
     @Override
     public void close() {
-      Recipes.end(lease);
+      if (isReleased.compareAndSet(false, true)) {
+        release.run();
+      }
     }
   }
 }

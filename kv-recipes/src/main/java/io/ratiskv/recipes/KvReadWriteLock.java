@@ -2,54 +2,58 @@ package io.ratiskv.recipes;
 
 import io.ratiskv.client.KvClient;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /**
- * A lock that either one writer in the whole cluster has, or any number of readers. It is fair: who
- * asks first gets it first, and readers don't overtake a writer that waits. Thread-safe.
+ * A fair distributed lock that is held by one writer or by any number of readers. Readers do not
+ * overtake a waiting writer. Thread-safe.
  *
- * <p>What it promises, and what not, is as for a {@link KvLock}. A reader can't become a writer: it
- * has to release the lock first. Each waiter hears of all others, so it suits some hundreds of
- * them.
+ * <p>It has the guarantees and limits of a {@link KvLock}. A read lock cannot be upgraded: release
+ * it first. A reader that finds other holders or waiters lists all of them, so the lock suits a few
+ * hundred concurrent readers.
  */
 public final class KvReadWriteLock {
-  private static final String READER = "reader";
-
   private final TurnQueue readers;
   private final TurnQueue writers;
 
   /**
-   * @param name the same for all that exclude each other; not empty, without {@code #}, and not
-   *     that of another recipe
-   * @param ttl how long the lock outlives a holder that died; at least a second
+   * Creates a lock. Does not contact the cluster.
+   *
+   * @param name not empty, without {@code #}, and not the name of another recipe
+   * @param ttl how long the lock outlives a crashed holder; at least 1 second
    */
   public KvReadWriteLock(KvClient kv, String name, Duration ttl) {
-    readers = new TurnQueue(kv, name, ttl, READER);
-    writers = new TurnQueue(kv, name, ttl, "writer");
+    readers = TurnQueue.shared(kv, name, ttl, "reader");
+    writers = TurnQueue.of(kv, name, ttl, "writer", 1);
   }
 
   /**
-   * Waits for as long as it takes until there is no writer, here or ahead. May fail as {@link
+   * Acquires the read lock, waiting until all earlier writers have left. Fails as {@link
    * KvLock#acquire} does.
    */
   public KvLock.Held acquireToRead() throws InterruptedException {
-    return tryAcquireToRead(Recipes.FOREVER).orElseThrow();
+    return readers.tryAcquire(Deadline.never()).orElseThrow();
   }
 
-  /** As {@link #acquireToRead}, for some time, as {@link KvLock#tryAcquire}. */
+  /**
+   * Acquires the read lock if it is available within the timeout; see {@link KvLock#tryAcquire}.
+   */
   public Optional<KvLock.Held> tryAcquireToRead(Duration timeout) throws InterruptedException {
-    return readers.tryAcquire(
-        timeout, ahead -> ahead.stream().allMatch(place -> place.valueAsString().equals(READER)));
+    return readers.tryAcquire(Deadline.after(timeout));
   }
 
-  /** As {@link #acquireToRead}, until there is nobody else. */
+  /**
+   * Acquires the write lock, waiting until all earlier readers and writers have left. Fails as
+   * {@link KvLock#acquire} does.
+   */
   public KvLock.Held acquireToWrite() throws InterruptedException {
-    return tryAcquireToWrite(Recipes.FOREVER).orElseThrow();
+    return writers.tryAcquire(Deadline.never()).orElseThrow();
   }
 
-  /** As {@link #acquireToWrite}, for some time, as {@link KvLock#tryAcquire}. */
+  /**
+   * Acquires the write lock if it is available within the timeout; see {@link KvLock#tryAcquire}.
+   */
   public Optional<KvLock.Held> tryAcquireToWrite(Duration timeout) throws InterruptedException {
-    return writers.tryAcquire(timeout, List::isEmpty);
+    return writers.tryAcquire(Deadline.after(timeout));
   }
 }

@@ -1,114 +1,139 @@
 package io.ratiskv.recipes;
 
-import static java.util.Objects.requireNonNull;
-
+import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link KvLock} for code that takes a {@link Lock}. The thread that has it may take it again,
- * and has to release it as often. Threads that use the same object wait for each other without the
- * cluster; the first of them waits for other processes.
+ * A {@link KvLock} that implements {@link Lock}. The owning thread may lock it again, and must
+ * unlock it as often. Threads that share one instance queue locally; only the first of them waits
+ * in the cluster.
  *
- * <p>Where the cluster doesn't answer, the methods that lock throw a {@link KvException}, and the
- * lock is not held. No method tells that the lock was lost meanwhile, since {@link Lock} has none
- * for that: ask {@link #held}, and check its key or its token where the work takes effect. Who
- * takes a lost lock again gets it as anybody else does, with a new key and token.
+ * <p>If the cluster is unavailable, the locking methods throw a {@link KvException} and the lock is
+ * not held; {@link #tryLock(long, TimeUnit)} returns false instead once its time has elapsed.
+ *
+ * <p>{@link Lock} cannot report that a lock was lost, so fence the protected work with the key or
+ * token of {@link #held}. If a thread locks again after it lost the lock, it acquires the lock
+ * anew, with a new key and token, until the matching {@link #unlock}. The outer section keeps its
+ * lost key and token, so its fencing checks still fail.
  */
 public final class KvReentrantLock implements Lock {
+  /** One acquisition in the cluster, made when the local lock had this hold count. */
+  private record Section(KvLock.Held held, int holdCount) {}
+
   private final ReentrantLock local = new ReentrantLock(true);
-  private final KvLock lock;
+  private final TurnQueue queue;
 
-  /** Guarded by the local lock. */
-  private KvLock.@Nullable Held held;
+  /** The innermost comes first; all others were lost. Guarded by the local lock. */
+  private final Deque<Section> sections = new ArrayDeque<>();
 
-  /** As {@link KvLock#KvLock(KvClient, String, Duration)}; both exclude each other. */
+  /**
+   * Creates a lock that excludes every {@link KvLock} and {@code KvReentrantLock} with this name.
+   *
+   * @param name not empty, and without {@code #}
+   * @param ttl how long the lock outlives a crashed holder; at least 1 second
+   */
   public KvReentrantLock(KvClient kv, String name, Duration ttl) {
-    lock = new KvLock(kv, name, ttl);
+    queue = TurnQueue.of(kv, name, ttl, "", 1);
   }
 
   @Override
   public void lock() {
+    local.lock();
+    boolean unused = enterUninterruptibly(Deadline.never());
+  }
+
+  @Override
+  public void lockInterruptibly() throws InterruptedException {
+    local.lockInterruptibly();
+    boolean unused = enter(Deadline.never());
+  }
+
+  @Override
+  public boolean tryLock() {
+    return local.tryLock() && enterUninterruptibly(Deadline.after(Duration.ZERO));
+  }
+
+  /**
+   * Acquires the lock if it becomes free within the given time. If the cluster does not respond,
+   * returns false about half a second after that time, or after about 2 seconds if that is later.
+   */
+  @Override
+  public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
+    Deadline deadline = Deadline.strict(unit.toNanos(time));
+    try {
+      return local.tryLock(deadline.leftNanos(), TimeUnit.NANOSECONDS) && enter(deadline);
+    } catch (DeadlineExceededException e) {
+      return false;
+    }
+  }
+
+  /** Acquires the lock in the cluster. If that fails, releases the local lock. */
+  private boolean enter(Deadline deadline) throws InterruptedException {
+    boolean isEntered = false;
+    try {
+      isEntered = acquire(deadline);
+      return isEntered;
+    } finally {
+      if (!isEntered) {
+        local.unlock();
+      }
+    }
+  }
+
+  private boolean enterUninterruptibly(Deadline deadline) {
     boolean interrupted = false;
+    boolean isEntered = false;
     try {
       while (true) {
-        local.lock();
         try {
-          boolean unused = join(Recipes.FOREVER);
-          return;
+          isEntered = acquire(deadline);
+          return isEntered;
         } catch (InterruptedException e) {
           interrupted = true;
         }
       }
     } finally {
+      if (!isEntered) {
+        local.unlock();
+      }
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
     }
   }
 
-  @Override
-  public void lockInterruptibly() throws InterruptedException {
-    local.lockInterruptibly();
-    boolean unused = join(Recipes.FOREVER);
-  }
-
-  @Override
-  public boolean tryLock() {
-    if (!local.tryLock()) {
-      return false;
-    }
-    try {
-      return join(Duration.ZERO);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
-  }
-
-  @Override
-  public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
-    long deadline = System.nanoTime() + unit.toNanos(time);
-    return local.tryLock(time, unit)
-        && join(Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
-  }
-
-  /** The thread has the local lock, and gives it back unless it gets that of the cluster, too. */
-  private boolean join(Duration timeout) throws InterruptedException {
-    if (local.getHoldCount() > 1 && held().isHeld()) {
+  private boolean acquire(Deadline deadline) throws InterruptedException {
+    if (!sections.isEmpty() && held().isHeld()) {
       return true;
     }
-    KvLock.Held taken = null;
-    try {
-      taken = lock.tryAcquire(timeout).orElse(null);
-      held = taken == null ? held : taken;
-    } finally {
-      if (taken == null) {
-        local.unlock();
-      }
+    KvLock.Held held = queue.tryAcquire(deadline).orElse(null);
+    if (held != null) {
+      sections.push(new Section(held, local.getHoldCount()));
     }
-    return taken != null;
+    return held != null;
   }
 
   /**
-   * Releases the lock, if the thread took it no more often. If the cluster can't be reached, others
-   * get it after its time to live.
+   * Undoes the last lock call of this thread, and releases the lock in the cluster if that call
+   * acquired it. If the cluster is unreachable, the lock is released after its TTL.
    *
-   * @throws IllegalMonitorStateException if the thread doesn't have it
+   * @throws IllegalMonitorStateException if this thread has not locked the lock
    */
   @Override
   public void unlock() {
-    KvLock.Held last = local.getHoldCount() == 1 ? held() : null;
+    KvLock.Held held = held();
     try {
-      if (last != null) {
-        held = null;
-        last.close();
+      if (sections.element().holdCount() == local.getHoldCount()) {
+        sections.pop();
+        held.close();
       }
     } finally {
       local.unlock();
@@ -116,20 +141,20 @@ public final class KvReentrantLock implements Lock {
   }
 
   /**
-   * The key, the token and the state of the lock.
+   * Returns the key, token and state of the current section's acquisition.
    *
-   * @throws IllegalMonitorStateException if the thread doesn't have it
+   * @throws IllegalMonitorStateException if this thread has not locked the lock
    */
   public KvLock.Held held() {
     if (!local.isHeldByCurrentThread()) {
-      throw new IllegalMonitorStateException("this thread doesn't have the lock");
+      throw new IllegalMonitorStateException("the current thread does not hold the lock");
     }
-    return requireNonNull(held);
+    return sections.element().held();
   }
 
-  /** Isn't supported. */
+  /** Throws {@link UnsupportedOperationException}. */
   @Override
   public Condition newCondition() {
-    throw new UnsupportedOperationException("a lock of a cluster has no conditions");
+    throw new UnsupportedOperationException("a distributed lock does not support conditions");
   }
 }

@@ -5,40 +5,36 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Lets a number of holders in the whole cluster work at a time, such as those who may call a slow
- * service. It is fair: who asks first gets a permit first. Thread-safe.
+ * A fair distributed semaphore: it limits the number of concurrent holders in the cluster, and
+ * grants permits in the order of arrival. Thread-safe.
  *
- * <p>What a permit promises, and what not, is as for a {@link KvLock}: after the time to live the
- * permit of a holder that died goes to somebody else, and {@link KvLock.Held#key} exists as long as
- * it is held.
- *
- * <p>Each waiter hears of all others, so it suits some hundreds of them.
+ * <p>A permit has the guarantees and limits of a {@link KvLock}. The permit of a crashed holder is
+ * granted again after its TTL, and {@link KvLock.Held#key} exists for as long as it is held.
  */
 public final class KvSemaphore {
   private final TurnQueue queue;
-  private final int permits;
 
   /**
-   * @param name the same for all that share the permits; not empty, without {@code #}, and not that
-   *     of another recipe
-   * @param permits the same for all, too; at least 1
-   * @param ttl how long a permit outlives a holder that died; at least a second
+   * Creates a semaphore. Does not contact the cluster.
+   *
+   * @param name not empty, without {@code #}, and not the name of another recipe
+   * @param permits at least 1, and the same in every process
+   * @param ttl how long a permit outlives a crashed holder; at least 1 second
    */
   public KvSemaphore(KvClient kv, String name, int permits, Duration ttl) {
     if (permits < 1) {
-      throw new IllegalArgumentException("permits is " + permits + ", at least 1");
+      throw new IllegalArgumentException("permits must be at least 1, got " + permits);
     }
-    this.queue = new TurnQueue(kv, name, ttl, "");
-    this.permits = permits;
+    this.queue = TurnQueue.of(kv, name, ttl, "", permits);
   }
 
-  /** Waits for a permit for as long as it takes, and may fail as {@link KvLock#acquire} does. */
+  /** Acquires a permit, waiting for as long as necessary. Fails as {@link KvLock#acquire} does. */
   public KvLock.Held acquire() throws InterruptedException {
-    return tryAcquire(Recipes.FOREVER).orElseThrow();
+    return queue.tryAcquire(Deadline.never()).orElseThrow();
   }
 
-  /** As {@link #acquire}, for some time, as {@link KvLock#tryAcquire}. */
+  /** Acquires a permit if one becomes free within the timeout; see {@link KvLock#tryAcquire}. */
   public Optional<KvLock.Held> tryAcquire(Duration timeout) throws InterruptedException {
-    return queue.tryAcquire(timeout, ahead -> ahead.size() < permits);
+    return queue.tryAcquire(Deadline.after(timeout));
   }
 }

@@ -1,37 +1,32 @@
 package io.ratiskv.recipes;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.client.BackgroundWatchListener;
-import io.ratiskv.client.Change;
+import io.ratiskv.client.Codec;
 import io.ratiskv.client.Entry;
-import io.ratiskv.client.If;
-import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.KvInterruptedException;
-import io.ratiskv.client.Lease;
+import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
-import io.ratiskv.client.TransactionResult;
 import io.ratiskv.client.Watch;
+import io.ratiskv.recipes.JobClaims.Attempt;
+import io.ratiskv.recipes.JobClaims.Claim;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Iterator;
-import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.UUID;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue of jobs for workers in several processes. A job stays in the queue until a worker has
- * finished it; if the worker dies before that, another one gets it. They are handed out about in
- * the order in which they were added, by the clocks of those who did. Thread-safe.
+ * A durable work queue for workers in several processes. A job stays in the queue until a worker
+ * finishes it; if the worker crashes, another one receives it. Thread-safe: share one instance
+ * among the workers of a process.
  *
  * <pre>{@code
  * try (KvWorkQueue.Job job = queue.take()) {
@@ -39,233 +34,322 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>What a job changes in this cluster takes effect once, if it is in the transaction that
- * finishes the job. Anything else, such as a mail, may be done twice: by a worker that was paused
- * for longer than the time to live, and by the next one.
+ * <p>The jobs of one process are delivered in the order of its {@code add} calls; those of
+ * different processes are ordered by their clocks. A job that is closed without being finished
+ * moves to the end of the queue and is retried with backoff.
+ *
+ * <p>The writes in the transaction that finishes a job take effect exactly once. Other effects,
+ * such as sending an email, can happen more than once.
  */
 public final class KvWorkQueue {
-  private static final String WORKER = "/worker";
+  /** After this many crashes in a row a job moves to the end, so that it cannot starve others. */
+  private static final int CRASHES_IN_PLACE = 2;
 
-  /** So many free jobs a worker looks at; others may be quicker with the first. */
-  private static final int CHOICE = 16;
+  private static final long MIN_HOLD_BACK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MAX_HOLD_BACK_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
   private final KvClient kv;
-  private final String jobs;
-  private final Duration ttl;
+  private final String name;
+  private final JobKeys keys;
+  private final JobClaims claims;
+  private final RetryPolicy retries;
+
+  /** Held by the one idle worker of this instance that watches the queue. */
+  private final ReentrantLock watcher = new ReentrantLock(true);
 
   /**
-   * @param name the same for all; not empty, without {@code #}, and not that of another recipe
-   * @param ttl how long the job of a worker that died stays with it; at least a second. A job
-   *     itself may take longer
+   * How long that worker leaves a free job to other processes. It grows with each lost race and is
+   * reset by a success, so that idle processes do not all claim every job. Guarded by the lock.
+   */
+  private long holdBackNanos;
+
+  /**
+   * Creates a queue. Does not contact the cluster.
+   *
+   * @param name not empty, without {@code #}, and not the name of another recipe
+   * @param ttl how long a crashed worker keeps its job; at least 1 second. Jobs may take longer
    */
   public KvWorkQueue(KvClient kv, String name, Duration ttl) {
     this.kv = requireNonNull(kv, "kv");
-    this.jobs = Recipes.prefix(name);
-    this.ttl = Recipes.ttl(ttl);
+    this.name = name;
+    this.keys = new JobKeys(name);
+    this.claims = new JobClaims(kv, keys, Recipes.ttl(ttl));
+    this.retries = RetryPolicy.DEFAULT;
+  }
+
+  private KvWorkQueue(KvWorkQueue queue, RetryPolicy retries) {
+    this.kv = queue.kv;
+    this.name = queue.name;
+    this.keys = queue.keys;
+    this.claims = queue.claims;
+    this.retries = retries;
   }
 
   /**
-   * Adds a job behind all others.
+   * Returns a view of this queue whose workers delay a failed job by {@code first}, and twice as
+   * long after each further failure, up to {@code max}. By default the first retry is immediate and
+   * later ones are delayed by 100 ms to 1 minute.
+   */
+  public KvWorkQueue withRetryBackoff(Duration first, Duration max) {
+    return new KvWorkQueue(this, retries.withBackoff(first, max));
+  }
+
+  /**
+   * Returns a view of this queue whose workers atomically move a job to another queue after it has
+   * failed {@code maxAttempts} times. By default jobs are retried indefinitely.
    *
-   * @param text what is to be done; up to 1 MiB
-   * @throws KvException if the cluster doesn't answer, or refuses; its outcome says whether the job
-   *     may be in the queue nevertheless
+   * @param maxAttempts 1 to 65,535; see {@link Job#attempt}
+   * @param deadLetterQueue the name of another {@code KvWorkQueue}, where attempts count from 1
+   */
+  public KvWorkQueue withDeadLetters(int maxAttempts, String deadLetterQueue) {
+    if (deadLetterQueue.equals(name)) {
+      throw new IllegalArgumentException(
+          "the dead-letter queue must differ from the queue itself: \"" + name + "\"");
+    }
+    return new KvWorkQueue(
+        this, retries.withDeadLetters(maxAttempts, new JobKeys(deadLetterQueue)));
+  }
+
+  /** Returns a view of this queue whose jobs are values that the codec converts. */
+  public <T> KvTypedQueue<T> typed(Codec<T> codec) {
+    return new KvTypedQueue<>(kv, this, requireNonNull(codec, "codec"));
+  }
+
+  /**
+   * Adds a job at the end of the queue.
+   *
+   * @param text up to 1 MiB in UTF-8
+   * @throws KvException if the cluster is unavailable or rejects the request; its outcome tells
+   *     whether the job may have been added
    */
   public void add(String text) {
-    kv.put(newKey(), text);
+    add(text, Duration.ZERO);
   }
 
-  /**
-   * Has a transaction add a job: it is in the queue if, and only if, the transaction takes effect.
-   */
+  /** Adds a job that is not delivered until the delay, of up to 100 years, has elapsed. */
+  public void add(String text, Duration delay) {
+    var unused = kv.commit(add(new Transaction(), text, delay));
+  }
+
+  /** Adds a job to a transaction, so that it is queued if and only if the transaction applies. */
   public Transaction add(Transaction to, String text) {
-    return to.put(newKey(), text);
+    return add(to, text, Duration.ZERO);
+  }
+
+  /** Adds a delayed job to a transaction. The delay starts when the transaction applies. */
+  public Transaction add(Transaction to, String text, Duration delay) {
+    return addBytes(to, Codec.strings().encode(requireNonNull(text, "text")), delay);
+  }
+
+  Transaction addBytes(Transaction to, byte[] payload, Duration delay) {
+    return keys.add(to, payload, delay, 0);
   }
 
   /**
-   * Keys are sorted as text, hence the zeros. A number from the cluster would be a write of its
-   * own, and its failure couldn't say what became of the job.
+   * Returns the number of unfinished jobs, including those that are delayed or being processed.
+   * Scans the keys of all jobs.
    */
-  private String newKey() {
-    return jobs
-        + String.format(Locale.ROOT, "%019d-%s", System.currentTimeMillis(), UUID.randomUUID());
+  public long size() {
+    try (Stream<Entry> all = kv.scan(Scan.of(keys.range()).keysOnly())) {
+      return all.map(Entry::keyAsString).filter(keys::isJob).count();
+    }
   }
 
   /**
-   * Takes a job, and waits for one as long as it takes.
+   * Takes the next job, waiting for as long as necessary.
    *
-   * @throws KvException if the cluster doesn't answer, or refuses; a job that was taken is free
-   *     again after the time to live at the latest
+   * @throws KvException if the cluster is unavailable or rejects a request; a job that was claimed
+   *     is free again after the TTL at the latest
    */
   public Job take() throws InterruptedException {
-    return tryTake(Recipes.FOREVER).orElseThrow();
+    return take(Deadline.never()).orElseThrow();
   }
 
   /**
-   * As {@link #take}, but waits for some time.
+   * Takes the next job if one is available within the timeout. Each call to the cluster can take up
+   * to the client's timeout in addition.
    *
-   * @param timeout zero: takes a job only if there is one
+   * @param timeout zero or negative to take a job only if one is free now
    */
   public Optional<Job> tryTake(Duration timeout) throws InterruptedException {
-    long deadline = Recipes.deadline(timeout);
+    return take(Deadline.after(timeout));
+  }
+
+  private Optional<Job> take(Deadline deadline) throws InterruptedException {
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
     try {
-      Optional<Job> job = takeNow();
-      while (job.isEmpty() && deadline - System.nanoTime() > 0) {
-        News news = new News();
-        Watch watch = kv.watchChanges(KeyRange.prefix(jobs), "", news);
-        try {
-          while (job.isEmpty() && news.await(deadline - System.nanoTime())) {
-            job = takeNow();
-          }
-        } finally {
-          watch.close();
-        }
+      Attempt attempt = claim();
+      Claim claim = attempt.claim();
+      if (claim == null && !deadline.isOver()) {
+        claim = awaitAsWatcher(attempt, deadline);
       }
-      return job;
+      return Optional.ofNullable(claim).map(taken -> new Job(this, taken));
     } catch (KvInterruptedException e) {
       throw Recipes.interrupted(e);
     }
   }
 
-  private Optional<Job> takeNow() {
-    for (List<String> free = free(); !free.isEmpty(); free = free()) {
-      Lease lease = kv.lease(ttl);
-      boolean isTaken = false;
+  private @Nullable Claim awaitAsWatcher(Attempt first, Deadline deadline)
+      throws InterruptedException {
+    boolean isCurrent = watcher.tryLock(0, TimeUnit.NANOSECONDS);
+    if (!isCurrent && !watcher.tryLock(deadline.leftNanos(), TimeUnit.NANOSECONDS)) {
+      return claim().claim();
+    }
+    try {
+      Attempt attempt = isCurrent ? first : claim();
+      while (attempt.claim() == null && !deadline.isOver()) {
+        Claim claim = watchAndClaim(attempt.position(), deadline);
+        if (claim != null || deadline.isOver()) {
+          return claim;
+        }
+        attempt = claim();
+      }
+      return attempt.claim();
+    } finally {
+      watcher.unlock();
+    }
+  }
+
+  /** Returns null at the deadline, or if the watch ends. */
+  private @Nullable Claim watchAndClaim(String position, Deadline deadline)
+      throws InterruptedException {
+    FreeJobs free = new FreeJobs(keys, position.isEmpty());
+    Watch watch = kv.watchChanges(keys.range(), position, free);
+    try {
+      while (free.await(deadline, randomHoldBack())) {
+        long seen = free.version();
+        Attempt attempt = claim();
+        if (attempt.claim() != null) {
+          holdBackNanos = 0;
+          return attempt.claim();
+        }
+        free.noneAt(Math.max(seen, attempt.version()));
+        if (deadline.isOver()) {
+          break;
+        }
+        holdBackNanos =
+            Math.max(MIN_HOLD_BACK_NANOS, Math.min(2 * holdBackNanos, MAX_HOLD_BACK_NANOS));
+      }
+      return null;
+    } finally {
+      watch.close();
+    }
+  }
+
+  private long randomHoldBack() {
+    return ThreadLocalRandom.current().nextLong(holdBackNanos / 4, holdBackNanos + 1);
+  }
+
+  /**
+   * Claims a job to deliver. Crashed workers could not requeue their jobs, so that is done here.
+   */
+  private Attempt claim() {
+    while (true) {
+      Attempt attempt = claims.attempt();
+      Claim claim = attempt.claim();
+      if (claim == null) {
+        return attempt;
+      }
+      int failed = attempt(claim) - 1;
+      if (claim.tries() <= CRASHES_IN_PLACE && !retries.isExhausted(failed)) {
+        return attempt;
+      }
+      boolean isDelivered = false;
       try {
-        for (String key : free) {
-          TransactionResult taken =
-              kv.commit(
-                  new Transaction()
-                      .when(key, If.exists())
-                      .when(key + WORKER, If.absent())
-                      .get(key)
-                      .put(key + WORKER, "", lease));
-          isTaken = taken.applied();
-          if (isTaken) {
-            return Optional.of(new Job(kv, key, taken, lease));
-          }
-        }
+        var unused = kv.commit(claim.remove(retries.requeue(keys, claim.payload(), failed)));
+      } catch (LimitExceededException e) {
+        // The store is full. Delivering the job is the only way to make progress.
+        isDelivered = true;
+        return attempt;
       } finally {
-        if (!isTaken) {
-          Recipes.end(lease);
+        if (!isDelivered) {
+          Recipes.close(claim.lease(), Recipes.CLEANUP);
         }
       }
     }
-    return Optional.empty();
   }
 
-  /** The first jobs that nobody has. */
-  private List<String> free() {
-    List<String> free = new ArrayList<>();
-    try (Stream<Entry> all = kv.scan(Scan.of(KeyRange.prefix(jobs)).keysOnly())) {
-      Iterator<Entry> entries = all.iterator();
-      while (free.size() < CHOICE && entries.hasNext()) {
-        String key = entries.next().keyAsString();
-        if (!key.endsWith(WORKER)) {
-          free.add(key);
-        } else {
-          // It follows its job.
-          free.remove(key.substring(0, key.length() - WORKER.length()));
-        }
-      }
-    }
-    if (free.size() > 2) {
-      // Workers that look at the same time try the first, and then different ones.
-      Collections.shuffle(free.subList(1, free.size()));
-    }
-    return free;
+  private int attempt(Claim claim) {
+    return keys.earlierAttempts(claim.key()) + claim.tries();
   }
 
-  /** A job that somebody has taken. Any thread may use and close it. */
+  /** A job that a worker has taken. Any thread may use and close it. */
   public static final class Job implements AutoCloseable {
-    private final KvClient kv;
-    private final String key;
-    private final TransactionResult taken;
-    private final Lease lease;
+    private final KvWorkQueue queue;
+    private final Claim claim;
+    private final AtomicBoolean isClosed = new AtomicBoolean();
+    private volatile boolean isFinished;
 
-    private Job(KvClient kv, String key, TransactionResult taken, Lease lease) {
-      this.kv = kv;
-      this.key = key;
-      this.taken = taken;
-      this.lease = lease;
+    private Job(KvWorkQueue queue, Claim claim) {
+      this.queue = queue;
+      this.claim = claim;
     }
 
-    /** What is to be done. */
+    /** Returns the job's text. */
     public String text() {
-      return taken.value(0).valueAsString();
+      return new String(claim.payload(), UTF_8);
     }
 
-    /** The fencing token: greater than those of all earlier workers that had the job. */
+    <T> T decode(Codec<T> codec) {
+      return codec.decode(claim.payload().clone(), claim.key());
+    }
+
+    /**
+     * Returns the number of this attempt, starting at 1. Every earlier claim counts, even if its
+     * worker crashed or was interrupted before it received the job.
+     */
+    public int attempt() {
+      return queue.attempt(claim);
+    }
+
+    /** Returns the fencing token, which is greater than those of all earlier attempts. */
     public long token() {
-      return taken.version();
+      return claim.token();
     }
 
-    /** Whether the job is still this worker's. False as soon as another one may have it. */
+    /** Returns whether this worker still has the job; false as soon as another may have it. */
     public boolean isHeld() {
-      return lease.isHeld();
+      return !isClosed.get() && claim.lease().isHeld();
     }
 
-    /** As {@link #finish(Transaction)}, if the job changes nothing in the cluster. */
+    /** Removes the job from the queue; see {@link #finish(Transaction)}. */
     public boolean finish() {
       return finish(new Transaction());
     }
 
     /**
-     * Takes the job from the queue together with what it changes, or does neither.
+     * Atomically removes the job from the queue and applies its effects.
      *
-     * @param effects without {@link Transaction#otherwise}; this adds to it
-     * @return false if another worker may have the job, or one of the transaction's own conditions
-     *     didn't hold
-     * @throws KvException if the cluster doesn't answer, or refuses; see its outcome
+     * @param effects must not have an {@link Transaction#otherwise} or a selection; this method
+     *     adds to it
+     * @return false if another worker may have the job, or a condition of {@code effects} failed
+     * @throws KvException if the cluster is unavailable or rejects the request; see its outcome
      */
     public boolean finish(Transaction effects) {
-      return kv.commit(
-              effects.when(key + WORKER, If.version(token())).delete(key + WORKER).delete(key))
-          .applied();
+      boolean applied = queue.kv.commit(claim.remove(effects)).applied();
+      if (applied) {
+        isFinished = true;
+      }
+      return applied;
     }
 
-    /** Gives the job back to the queue, unless it is finished. */
+    /**
+     * Releases the job, even on an interrupted thread. Unless it was finished, the attempt has
+     * failed, and the job is retried or moved to the dead-letter queue.
+     */
     @Override
     public void close() {
-      Recipes.end(lease);
-    }
-  }
-
-  /** Says when there may be a free job. */
-  private static final class News implements BackgroundWatchListener {
-    private final Semaphore news = new Semaphore(0);
-    private volatile boolean hasBegun;
-    private volatile @Nullable KvException end;
-
-    /** False if there are none in time, or if the watch has ended: another one tells why. */
-    boolean await(long nanos) throws InterruptedException {
-      boolean isThere = news.tryAcquire(nanos, TimeUnit.NANOSECONDS);
-      news.drainPermits();
-      KvException why = end;
-      if (why != null && !hasBegun) {
-        why.fillInStackTrace();
-        throw why;
+      if (!isClosed.compareAndSet(false, true)) {
+        return;
       }
-      return isThere && why == null;
-    }
-
-    @Override
-    public void state(List<Entry> entries) {}
-
-    @Override
-    public void changed(List<Change> changes) {}
-
-    /** Also called once the watch has begun: what came before that wasn't told. */
-    @Override
-    public void reached(long version) {
-      hasBegun = true;
-      news.release();
-    }
-
-    @Override
-    public void ended(KvException why) {
-      end = why;
-      news.release();
+      if (isFinished) {
+        Recipes.close(claim.lease());
+      } else {
+        Transaction retry = queue.retries.requeue(queue.keys, claim.payload(), attempt());
+        Recipes.commitAndClose(queue.kv, claim.remove(retry), claim.lease());
+      }
     }
   }
 }

@@ -6,122 +6,153 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one of several processes the leader, and another one when it fails. A candidate stands for
- * election until it is closed, also again after it has led, and also after the cluster couldn't be
- * reached. Thread-safe.
+ * Elects one of several processes as the leader, and another one when it fails. A candidate stays
+ * in the election until it is closed, even after it was the leader, after its listener failed, or
+ * after an outage. Thread-safe.
  *
- * <p>It is a {@link KvLock} that the leader holds, and promises the same: a leader that was paused
- * may go on for a moment after another one was elected. So check the key or the token where the
- * work takes effect.
+ * <p>The leader holds a {@link KvLock}, with the same limits: a paused leader may continue briefly
+ * after its successor was elected. Fence the leader's work with the key or the token.
  */
 public final class LeaderElection implements AutoCloseable {
   /**
-   * Learns whether its candidate leads. Both methods are called by one thread of the election. They
-   * should return soon: {@link #ended} can't be called while {@link #elected} runs. Who only asks
-   * {@link #isLeader} needs neither.
+   * Is notified when its candidate gains or loses the leadership. One thread of the election calls
+   * both methods. They should return quickly, because {@link #ended} cannot be called while {@link
+   * #elected} runs.
    */
   public interface Listener {
     /**
-     * The candidate leads from now on. If this throws an exception, it gives up the leadership.
+     * Called when the candidate becomes the leader. If this method throws, the candidate resigns.
      *
-     * @param key exists in the cluster as long as this candidate leads; see {@link KvLock.Held#key}
-     * @param token greater than those of all earlier leaders; see {@link KvLock.Held#token}
+     * @param key exists for as long as this candidate is the leader; see {@link KvLock.Held#key}
+     * @param token the fencing token; see {@link KvLock.Held#token}
      */
     default void elected(String key, long token) {}
 
     /**
-     * The candidate leads no longer. Called once after each {@link #elected}, as soon as another
-     * candidate may be elected, or before that if this one gives up the leadership.
+     * Called once after each {@link #elected}: before the leadership is released, or as soon as
+     * another candidate may have been elected.
      */
     default void ended() {}
   }
 
-  private final KvLock lock;
+  /** One term of this candidate; {@code resigned} completes to end it. */
+  private record Term(KvLock.Held held, CompletableFuture<Void> resigned) {}
+
+  private final KvClient kv;
+  private final TurnQueue candidates;
   private final Listener listener;
   private final BackgroundTask task;
 
-  /** Null while another one leads. */
-  private volatile KvLock.@Nullable Held leadership;
+  /** Null unless this candidate is the leader. */
+  private volatile @Nullable Term term;
 
-  /** Whether the thread may be in the listener, whose work nobody interrupts. */
-  private volatile boolean isTelling;
+  /** Whether the thread may be in the listener, which must not be interrupted. */
+  private volatile boolean isNotifying;
 
-  private LeaderElection(String name, KvLock lock, Listener listener) {
-    this.lock = lock;
+  private LeaderElection(KvClient kv, String name, TurnQueue candidates, Listener listener) {
+    this.kv = kv;
+    this.candidates = candidates;
     this.listener = requireNonNull(listener, "listener");
     this.task = new BackgroundTask("election " + name, this::stand);
   }
 
   /**
-   * Stands for election. Returns at once.
+   * Enters an election. Returns immediately.
    *
-   * @param kv if it is closed, the election ends
-   * @param name the same for all candidates; not empty, and without {@code #}
-   * @param candidate what {@link #leader} returns if this one leads
-   * @param ttl how long it takes at most until a leader that died has a successor; at least a
-   *     second
+   * @param kv closing it ends the candidacy
+   * @param name identifies the election; not empty, and without {@code #}
+   * @param candidate the name that {@link #leader} returns for this candidate
+   * @param ttl how long a crashed leader delays its successor; at least 1 second
    */
   public static LeaderElection join(
       KvClient kv, String name, String candidate, Duration ttl, Listener listener) {
-    LeaderElection election =
-        new LeaderElection(name, new KvLock(kv, name, ttl, candidate), listener);
+    TurnQueue candidates = TurnQueue.of(kv, name, ttl, candidate, 1);
+    LeaderElection election = new LeaderElection(kv, name, candidates, listener);
     election.task.start();
     return election;
   }
 
   /**
-   * Whether this candidate leads. Asks no server: false from the moment on when another one may
-   * have been elected. A process that was paused may have lost the leadership since it asked.
+   * Returns whether this candidate is the leader, without contacting the cluster. The result is
+   * false from the moment when its lease may have expired. A process that is paused after this call
+   * may lose the leadership before it acts on the result.
    */
   public boolean isLeader() {
-    KvLock.Held held = leadership;
-    return held != null && held.isHeld();
+    Term current = term;
+    return current != null && current.held().isHeld();
   }
 
   /**
-   * Asks the cluster which candidate leads. Empty if none does. The leader itself may not know it
-   * yet.
+   * Reads the name of the current leader from the cluster; empty if there is none. The leader
+   * itself may not have been notified yet.
    *
-   * @throws KvException if the cluster doesn't answer, or refuses
+   * @throws KvException if the cluster is unavailable or rejects the request
    */
   public Optional<String> leader() {
-    return lock.holder();
+    return candidates.holder();
   }
 
   /**
-   * Stands for election no longer. If this candidate leads, its listener is told first, then
-   * another one can be elected. Waits until all that is done, unless a listener calls this.
+   * Gives up the leadership and stays in the election, behind the waiting candidates. Returns
+   * immediately; {@link Listener#ended} follows. Does nothing if this candidate is not the leader.
+   * The listener may call this method.
+   */
+  public void resign() {
+    Term current = term;
+    if (current != null) {
+      current.resigned().complete(null);
+    }
+  }
+
+  /**
+   * Leaves the election. If this candidate is the leader, its listener is notified before the
+   * leadership is released. Waits for both, even on an interrupted thread, unless the listener
+   * calls this method.
    */
   @Override
   public void close() {
-    // A leader is told by the end of its wait.
-    task.close(() -> !isTelling);
+    task.close(() -> !isNotifying);
   }
 
   private void stand() throws InterruptedException {
-    lead(lock.acquire());
-  }
-
-  private void lead(KvLock.Held held) {
-    // Before it looks whether it was closed: from now on, nobody interrupts the listener.
-    isTelling = true;
+    KvLock.Held held = candidates.tryAcquire(Deadline.never()).orElseThrow();
+    // Set before the check for a close, so that a later close does not interrupt the listener.
+    isNotifying = true;
     try (held) {
-      if (task.closed().isDone() || !held.isHeld()) {
-        return;
-      }
-      leadership = held;
-      try {
-        listener.elected(held.key(), held.token());
-        task.awaitAny(held.lost());
-      } finally {
-        leadership = null;
-        listener.ended();
+      if (!task.closed().isDone() && held.isHeld()) {
+        lead(new Term(held, new CompletableFuture<>()));
       }
     } finally {
-      isTelling = false;
+      isNotifying = false;
+    }
+  }
+
+  private void lead(Term next) {
+    term = next;
+    try {
+      listener.elected(next.held().key(), next.held().token());
+      awaitEnd(next);
+    } finally {
+      term = null;
+      listener.ended();
+    }
+  }
+
+  /** If an operator deletes the leader's key, the next candidate is elected: the term is over. */
+  private void awaitEnd(Term current) {
+    KvLock.Held held = current.held();
+    while (held.isHeld() && !current.resigned().isDone() && !task.closed().isDone()) {
+      try (Trigger deletion = new Trigger(kv, held.key())) {
+        task.awaitAny(held.lost(), current.resigned(), deletion.fired());
+        if (deletion.hasFiredFor(held.key())) {
+          return;
+        }
+      }
+      task.pause(held.lost(), current.resigned());
     }
   }
 }

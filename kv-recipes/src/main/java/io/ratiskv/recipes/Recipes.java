@@ -1,78 +1,114 @@
 package io.ratiskv.recipes;
 
+import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.KvInterruptedException;
 import io.ratiskv.client.Lease;
+import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Mirror;
+import io.ratiskv.client.Outcome;
+import io.ratiskv.client.RefusedException;
+import io.ratiskv.client.Transaction;
+import io.ratiskv.client.TransactionResult;
 import io.ratiskv.client.UnavailableException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** What all recipes have in common: how they name their keys, wait for others, and let go. */
+/** What all recipes share: how they name their keys, wait for changes and close their leases. */
 final class Recipes {
-  static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE);
+  static final String UUID_PATTERN = "????????-????-????-????-????????????";
 
-  private static final Duration SHORTEST_TTL = Duration.ofSeconds(1);
+  /** How long a failed or interrupted call waits until its keys are deleted. */
+  static final Duration CLEANUP = Duration.ofSeconds(2);
 
-  /** It looks so often if nothing changes: time alone can be a reason, such as a lost lease. */
-  private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final Logger LOG = LoggerFactory.getLogger(Recipes.class);
+  private static final Duration MIN_TTL = Duration.ofSeconds(1);
+
+  /** Time alone can end a wait, for example by the loss of a lease. */
+  private static final Duration RECHECK = Duration.ofSeconds(1);
 
   private Recipes() {}
 
   /** Returns the prefix of the keys of a recipe. */
   static String prefix(String name) {
     if (name.isEmpty() || name.contains("#")) {
-      throw new IllegalArgumentException("the name is not empty and has no #: \"" + name + "\"");
+      throw new IllegalArgumentException(
+          "name must be non-empty and must not contain '#': \"" + name + "\"");
     }
     return name + "#";
   }
 
-  /** Returns the time to live of what a process holds. */
+  /** Checks the TTL of a lease. */
   static Duration ttl(Duration ttl) {
-    if (ttl.compareTo(SHORTEST_TTL) < 0) {
-      throw new IllegalArgumentException("ttl is " + ttl + ", at least " + SHORTEST_TTL);
+    if (ttl.compareTo(MIN_TTL) < 0) {
+      throw new IllegalArgumentException("ttl must be at least 1 second, got " + ttl);
     }
     return ttl;
   }
 
-  /** Returns the time of {@link System#nanoTime} when a timeout is over. */
-  static long deadline(Duration timeout) {
-    return System.nanoTime() + TimeUnit.NANOSECONDS.convert(timeout);
+  /** Matches a key that starts with the prefix as {@link io.ratiskv.client.KeySelector} does. */
+  static boolean matches(String key, String prefix, String pattern) {
+    return key.length() == prefix.length() + pattern.length()
+        && key.startsWith(prefix)
+        && IntStream.range(0, pattern.length())
+            .allMatch(
+                i ->
+                    pattern.charAt(i) == '?'
+                        || pattern.charAt(i) == key.charAt(prefix.length() + i));
   }
 
   /**
-   * Waits until the keys of a small range say something. Returns the first answer that isn't null;
-   * null if there is none in time. Looks at least once, which may take as long as the client
-   * allows.
+   * Commits a transaction that has selectors. Returns null, with nothing changed, if the servers
+   * are too old for them or if a limit, such as the number of examined keys, is exceeded.
+   */
+  static @Nullable TransactionResult trySelecting(KvClient kv, Transaction transaction) {
+    try {
+      return kv.commit(transaction);
+    } catch (RefusedException | LimitExceededException e) {
+      if (e.outcome() != Outcome.NOT_APPLIED) {
+        throw e;
+      }
+      return null;
+    }
+  }
+
+  /**
+   * Waits until the entries of a small range pass a test. The test runs at least once, which can
+   * take up to the client's timeout.
    *
-   * @param test run with all entries of the range as they are at one point of the log, in the order
-   *     of their keys
-   * @throws KvException if the cluster doesn't answer, or refuses
+   * @param test receives a consistent view of the range, in key order
+   * @return the first result of the test that is not null; null if there is none in time
+   * @throws KvException if the cluster is unavailable or rejects the watch
    */
   static <T> @Nullable T await(
-      KvClient kv, KeyRange range, Function<List<Entry>, @Nullable T> test, long deadline)
+      KvClient kv, KeyRange range, Function<List<Entry>, @Nullable T> test, Deadline deadline)
       throws InterruptedException {
     try (Mirror mirror = kv.async().mirror(range)) {
+      Semaphore changes = new Semaphore(0);
+      mirror.onChange(changes::release, Runnable::run);
       while (true) {
-        long seen = mirror.version();
-        T answer = test.apply(mirror.entries());
-        long left = deadline - System.nanoTime();
-        if (answer != null || left <= 0) {
-          return answer;
+        changes.drainPermits();
+        T result = test.apply(mirror.entries());
+        if (result != null || deadline.isOver()) {
+          return result;
         }
-        boolean unused = mirror.awaitChange(seen, Duration.ofNanos(Math.min(left, LOOK_NANOS)));
+        var unused = changes.tryAcquire(deadline.atMost(RECHECK).leftNanos(), TimeUnit.NANOSECONDS);
       }
     } catch (KvInterruptedException e) {
       throw interrupted(e);
     } catch (UnavailableException e) {
       if (e.getCause() instanceof KvException end) {
-        // Why the mirror has ended, such as a closed client.
+        // The reason why the mirror ended, such as a closed client.
         end.fillInStackTrace();
         throw end;
       }
@@ -80,7 +116,7 @@ final class Recipes {
     }
   }
 
-  /** A client that was interrupted says so in its own way. */
+  /** Converts the client's exception, and clears the interrupt status that it leaves set. */
   static InterruptedException interrupted(KvInterruptedException by) {
     boolean unused = Thread.interrupted();
     InterruptedException exception = new InterruptedException(by.getMessage());
@@ -88,17 +124,40 @@ final class Recipes {
     return exception;
   }
 
-  /** Also works on an interrupted thread: otherwise others would wait until the lease ends. */
-  static void end(Lease lease) {
+  /**
+   * Commits a transaction that gives up what a lease holds, and then closes the lease in case the
+   * transaction did not. Works on an interrupted thread, and throws no {@link KvException}.
+   */
+  static void commitAndClose(KvClient kv, Transaction last, Lease lease) {
     boolean interrupted = Thread.interrupted();
     try {
-      lease.close();
+      if (lease.isHeld()) {
+        var unused = kv.commit(last);
+      }
+    } catch (DeadlineExceededException e) {
+      // Do not wait for an unavailable cluster a second time.
+      close(lease, Duration.ZERO);
     } catch (KvException e) {
-      // It is not renewed any more, and so ends by itself.
+      LOG.debug("Release failed; closing the lease instead", e);
     } finally {
+      close(lease);
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
+    }
+  }
+
+  /** Closes a lease, and waits up to the client's timeout. */
+  static void close(Lease lease) {
+    close(lease, Duration.ofNanos(Long.MAX_VALUE));
+  }
+
+  /** Closes a lease. If that fails, the lease is no longer renewed, and expires. */
+  static void close(Lease lease, Duration maxWait) {
+    try {
+      lease.close(maxWait);
+    } catch (KvException e) {
+      LOG.debug("Closing a lease failed; it expires after its TTL", e);
     }
   }
 }

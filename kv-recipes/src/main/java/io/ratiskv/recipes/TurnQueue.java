@@ -2,115 +2,241 @@ package io.ratiskv.recipes;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.Entry;
-import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.If;
+import io.ratiskv.client.KeySelector;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvInterruptedException;
 import io.ratiskv.client.Lease;
+import io.ratiskv.client.SelectedKey;
+import io.ratiskv.client.Transaction;
+import io.ratiskv.client.TransactionResult;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Those who have something, or wait for it. Each has a place: a key with a lease. The versions of
- * the keys are their order. Whose turn it is depends on the places ahead alone, so nobody loses a
- * turn to one that comes later.
+ * The fair queue behind locks, semaphores and elections. A {@linkplain Places place} has its turn
+ * when fewer than {@code permits} older places exist, so no later arrival can take a turn away.
+ *
+ * <p>One transaction opens the lease, adds the place and finds the place that blocks it. Another
+ * closes the lease and signals the place whose turn begins, by writing and deleting a key beside
+ * it. {@link TurnWait} covers the departures that send no signal.
+ *
+ * <p>Where selectors cannot be used, because servers are older or the prefix has too many keys,
+ * scans give the same answers.
  */
 final class TurnQueue {
-  enum Turn {
-    HERE,
-    /** The key is gone: the lease has ended, or somebody deleted the key. */
-    LOST
+  /** The suffix of the transient key that tells a waiter that its turn has come. */
+  static final String SIGNAL = "/turn";
+
+  /**
+   * Where a place stands.
+   *
+   * @param blocker an older place whose departure may bring the turn; null if the turn has come, or
+   *     if the place no longer exists
+   * @param position the watch position from which signals count; null if none is expected
+   */
+  record Standing(boolean exists, @Nullable String blocker, @Nullable String position) {
+    static final Standing TURN = new Standing(true, null, null);
+    static final Standing GONE = new Standing(false, null, null);
   }
 
-  /** Waits for the turn of a place. Null if it doesn't come before the deadline. */
-  @FunctionalInterface
-  interface Wait {
-    @Nullable Turn await(KvLock.Held place, long deadline) throws InterruptedException;
-  }
+  private record Joined(KvLock.Held place, Standing standing) {}
+
+  private static final Comparator<Entry> OLDEST_FIRST = Comparator.comparingLong(Entry::version);
 
   private final KvClient kv;
-  private final KeyRange range;
-  private final String prefix;
+  private final Places places;
   private final Duration ttl;
-  private final String contender;
+  private final String value;
+  private final int permits;
+  private final boolean isShared;
 
-  /**
-   * @param name of the recipe, as the user has chosen it
-   * @param contender the value of the keys that this queue makes
-   */
-  TurnQueue(KvClient kv, String name, Duration ttl, String contender) {
+  private TurnQueue(
+      KvClient kv, String name, Duration ttl, String value, int permits, boolean isShared) {
     this.kv = requireNonNull(kv, "kv");
-    this.prefix = Recipes.prefix(name);
-    this.range = KeyRange.prefix(prefix);
+    this.places = new Places(name);
     this.ttl = Recipes.ttl(ttl);
-    this.contender = requireNonNull(contender, "contender");
+    this.value = requireNonNull(value, "candidate");
+    this.permits = permits;
+    this.isShared = isShared;
   }
 
-  /** Of all places. */
-  KeyRange range() {
-    return range;
+  /** Creates a queue whose places have this value, and of which the oldest have their turn. */
+  static TurnQueue of(KvClient kv, String name, Duration ttl, String value, int permits) {
+    return new TurnQueue(kv, name, ttl, value, permits, false);
   }
 
-  /**
-   * As {@link KvLock#tryAcquire}.
-   *
-   * @param rule whether a place has its turn, by the places ahead of it
-   */
-  Optional<KvLock.Held> tryAcquire(Duration timeout, Predicate<List<Entry>> rule)
-      throws InterruptedException {
-    return tryAcquire(
-        timeout,
-        (place, deadline) -> Recipes.await(kv, range, all -> look(place, all, rule), deadline));
+  /** Creates a queue whose places wait only for older places with another value. */
+  static TurnQueue shared(KvClient kv, String name, Duration ttl, String value) {
+    return new TurnQueue(kv, name, ttl, value, 1, true);
   }
 
-  /** As above. Who doesn't get its turn leaves the queue. */
-  Optional<KvLock.Held> tryAcquire(Duration timeout, Wait wait) throws InterruptedException {
-    long deadline = Recipes.deadline(timeout);
-    try {
-      while (true) {
-        KvLock.Held place = join();
-        Turn turn = null;
-        try {
-          turn = wait.await(place, deadline);
-        } finally {
-          if (turn != Turn.HERE) {
-            place.close();
-          }
-        }
-        if (turn != Turn.LOST) {
-          return turn == null ? Optional.empty() : Optional.of(place);
-        }
-        // Joins the queue again, at its end.
+  /** Returns the value of the oldest place. */
+  Optional<String> holder() {
+    return Places.confirm(kv, places.scan(kv, OLDEST_FIRST), any -> true, 1).stream()
+        .findFirst()
+        .map(Places.Place::value);
+  }
+
+  /** Waits for a turn. Unless it returns one, it leaves the queue. */
+  Optional<KvLock.Held> tryAcquire(Deadline deadline) throws InterruptedException {
+    while (true) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
       }
-    } catch (KvInterruptedException e) {
-      throw Recipes.interrupted(e);
+      Lease lease = Lease.unopened(kv, ttl);
+      try {
+        Joined joined = join(lease, deadline);
+        if (joined == null) {
+          return Optional.empty();
+        }
+        Standing last = await(joined, deadline);
+        if (last.exists()) {
+          return last.blocker() == null ? Optional.of(joined.place()) : Optional.empty();
+        }
+        // The lease expired or the key was deleted: join again, at the end.
+      } catch (KvInterruptedException e) {
+        Recipes.close(lease, deadline.cleanup());
+        throw Recipes.interrupted(e);
+      } catch (RuntimeException | Error e) {
+        Recipes.close(lease, deadline.cleanup());
+        throw e;
+      }
     }
   }
 
-  /** Takes the last place. */
-  KvLock.Held join() {
-    Lease lease = kv.lease(ttl);
+  /** Returns null, and adds no place, if there is no time to wait and the turn is not free. */
+  private @Nullable Joined join(Lease lease, Deadline deadline) {
+    String key = places.newKey();
+    Transaction join = new Transaction();
+    if (deadline.isOver() && !isShared) {
+      join.whenNone(places.selector().skip(permits - 1));
+    }
+    join.open(lease).put(key, value, lease).select(places.selector().newestFirst().skip(permits));
+    TransactionResult result = Recipes.trySelecting(deadline.client(kv), join);
+    if (result == null) {
+      Recipes.close(lease, Duration.ZERO);
+      return joinWithoutSelectors(key, deadline);
+    }
+    if (!result.applied()) {
+      return null;
+    }
+    KvLock.Held place = new KvLock.Held(lease, key, result.version(), () -> release(lease));
+    boolean needsScan = isShared && result.selected().isPresent();
+    return new Joined(place, needsScan ? scan(place, deadline) : standing(result));
+  }
+
+  private Joined joinWithoutSelectors(String key, Deadline deadline) {
+    Lease lease = deadline.client(kv).lease(ttl);
     try {
-      String key = prefix + UUID.randomUUID();
-      return new KvLock.Held(lease, key, kv.put(key, contender, lease).version());
+      long version = deadline.client(kv).put(key, value, lease).version();
+      KvLock.Held place = new KvLock.Held(lease, key, version, () -> Recipes.close(lease));
+      return new Joined(place, scan(place, deadline));
     } catch (RuntimeException | Error e) {
-      // If it is unknown whether there is a key, this deletes it too.
-      Recipes.end(lease);
+      Recipes.close(lease, deadline.cleanup());
       throw e;
     }
   }
 
-  /** Null as long as the place has to wait. */
-  static @Nullable Turn look(KvLock.Held place, List<Entry> all, Predicate<List<Entry>> rule) {
-    if (!place.isHeld() || all.stream().noneMatch(entry -> entry.version() == place.token())) {
-      return Turn.LOST;
+  /** Returns the last standing of the place. Unless that is its turn, the place is removed. */
+  private Standing await(Joined joined, Deadline deadline) throws InterruptedException {
+    KvLock.Held place = joined.place();
+    Standing standing = joined.standing();
+    boolean hasTurn = false;
+    try (TurnWait wait = new TurnWait(kv, places, place, permits)) {
+      while (standing.blocker() != null && place.isHeld() && !deadline.isOver()) {
+        if (wait.await(standing, deadline)) {
+          standing = Standing.TURN;
+        } else if (place.isHeld() && !deadline.isOver()) {
+          standing = checkAgain(place, standing, deadline);
+        }
+      }
+      if (standing.blocker() != null && standing.position() != null && place.isHeld()) {
+        if (leaveUnlessTurn(place, deadline)) {
+          return standing;
+        }
+        standing = Standing.TURN;
+      }
+      if (!place.isHeld()) {
+        return standing.blocker() != null && deadline.isOver() ? standing : Standing.GONE;
+      }
+      hasTurn = standing.exists() && standing.blocker() == null;
+      return standing;
+    } finally {
+      if (!hasTurn) {
+        Recipes.close(place.lease(), deadline.cleanup());
+      }
     }
-    return rule.test(all.stream().filter(entry -> entry.version() < place.token()).toList())
-        ? Turn.HERE
-        : null;
+  }
+
+  /** A waiter outlasts an outage for as long as its lease does. */
+  private Standing checkAgain(KvLock.Held place, Standing last, Deadline deadline) {
+    Transaction check =
+        new Transaction().when(place.key(), If.version(place.token())).select(blocker(place));
+    try {
+      TransactionResult result = isShared ? null : Recipes.trySelecting(deadline.client(kv), check);
+      return result == null ? scan(place, deadline) : standing(result);
+    } catch (DeadlineExceededException e) {
+      if (deadline.isOver()) {
+        throw e;
+      }
+      return last;
+    }
+  }
+
+  /**
+   * Leaves atomically with a last check, and returns false if the turn has come instead. Otherwise
+   * a waiter could block other attempts with a turn that it never uses.
+   */
+  private boolean leaveUnlessTurn(KvLock.Held place, Deadline deadline) {
+    Transaction leave =
+        new Transaction()
+            .when(place.key(), If.version(place.token()))
+            .whenNone(blocker(place))
+            .otherwise()
+            .close(place.lease());
+    TransactionResult result = Recipes.trySelecting(deadline.client(kv), leave);
+    return result == null || !result.applied();
+  }
+
+  private KeySelector blocker(KvLock.Held place) {
+    return places.selector().olderThan(place.token()).newestFirst().skip(permits - 1);
+  }
+
+  private static Standing standing(TransactionResult result) {
+    String blocker = result.selected().map(SelectedKey::keyAsString).orElse(null);
+    return result.applied() ? new Standing(true, blocker, result.watchPosition()) : Standing.GONE;
+  }
+
+  private Standing scan(KvLock.Held place, Deadline deadline) {
+    List<Entry> all = places.scan(deadline.client(kv), OLDEST_FIRST.reversed());
+    if (all.stream().noneMatch(entry -> entry.version() == place.token())) {
+      return Standing.GONE;
+    }
+    List<Entry> older = all.stream().filter(entry -> entry.version() < place.token()).toList();
+    if (older.size() < permits) {
+      return Standing.TURN;
+    }
+    List<Places.Place> blockers =
+        Places.confirm(
+            deadline.client(kv), older, other -> !isShared || !other.equals(value), permits);
+    return blockers.size() < permits
+        ? Standing.TURN
+        : new Standing(true, blockers.get(permits - 1).key(), null);
+  }
+
+  private void release(Lease lease) {
+    Transaction release =
+        new Transaction()
+            .close(lease)
+            .select(
+                places.selector().oldestFirst().skip(permits - 1),
+                new Transaction().put(SIGNAL, "").delete(SIGNAL));
+    Recipes.commitAndClose(kv, release, lease);
   }
 }

@@ -1,10 +1,10 @@
 /**
- * How the processes of an application agree on who does something: {@link
- * io.ratiskv.recipes.KvLock} and others of its kind, {@link io.ratiskv.recipes.LeaderElection},
- * {@link io.ratiskv.recipes.KvWorkQueue}, {@link io.ratiskv.recipes.KvGroup}, {@link
- * io.ratiskv.recipes.KvLatch} and {@link io.ratiskv.recipes.KvBarrier}.
+ * Distributed coordination on the Java client: {@link io.ratiskv.recipes.KvLock} and related locks,
+ * {@link io.ratiskv.recipes.LeaderElection}, {@link io.ratiskv.recipes.KvWorkQueue}, {@link
+ * io.ratiskv.recipes.KvGroup}, {@link io.ratiskv.recipes.KvLatch} and {@link
+ * io.ratiskv.recipes.KvBarrier}.
  *
- * <p>Each keeps its keys below its name and {@code #}. No constructor asks the cluster.
+ * <p>The keys of a recipe start with its name and {@code #}. No constructor contacts the cluster.
  */
 @NullMarked
 package io.ratiskv.recipes;

@@ -153,9 +153,10 @@ class CoordinationTest {
       assertThat(lock.tryLock()).isTrue();
       assertThat(lock.held().token()).isGreaterThan(first.token());
       lock.unlock();
-      assertThat(lock.held().isHeld()).isTrue();
-      lock.unlock();
       awaitKeys("lost-module#", 0);
+      assertThat(lock.held()).as("the outer section has lost the lock").isSameAs(first);
+      assertThat(lock.held().isHeld()).isFalse();
+      lock.unlock();
     }
   }
 
@@ -242,13 +243,14 @@ class CoordinationTest {
   @Test
   void malformedNamesNumbersAndTimesAreRefusedWithTheirValue() {
     assertThatThrownBy(() -> new KvSemaphore(kv, "a#b", 1, TTL)).hasMessageContaining("\"a#b\"");
-    assertThatThrownBy(() -> new KvSemaphore(kv, "a", 0, TTL)).hasMessageContaining("permits is 0");
+    assertThatThrownBy(() -> new KvSemaphore(kv, "a", 0, TTL))
+        .hasMessageContaining("at least 1, got 0");
     assertThatThrownBy(() -> new KvBarrier(kv, "a", 301, TTL))
-        .hasMessageContaining("parties is 301, at least 1, at most 300");
+        .hasMessageContaining("between 1 and 300, got 301");
     assertThatThrownBy(() -> new KvReadWriteLock(kv, "a", Duration.ZERO))
-        .hasMessageContaining("ttl is PT0S, at least PT1S");
+        .hasMessageContaining("at least 1 second, got PT0S");
     assertThatThrownBy(() -> new KvLatch(kv, "a", TTL).trySetCount(0))
-        .hasMessageContaining("count is 0");
+        .hasMessageContaining("at least 1, got 0");
   }
 
   private static void awaitKeys(String prefix, int count) {

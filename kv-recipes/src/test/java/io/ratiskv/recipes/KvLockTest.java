@@ -6,15 +6,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.ClientClosedException;
 import io.ratiskv.client.Entry;
-import io.ratiskv.client.Expiry;
 import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Lease;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -119,16 +120,19 @@ class KvLockTest {
   }
 
   @Test
-  void theLockOfADeadHolderIsFreeAfterItsTimeToLive() throws Exception {
-    kv.put("lock#dead", "", Expiry.after(Duration.ofMillis(500)));
-    get(acquiring()).close();
+  void theLockIsFreeWhenTheLeaseOfItsHolderEndsWithoutASignal() throws Exception {
+    Lease dead = silentPlace();
+    FutureTask<KvLock.Held> waiting = acquiring();
+    awaitPlaces(2);
+    dead.close();
+    get(waiting).close();
   }
 
   @Test
   void nobodyOvertakesTheHolderWhenAWaiterDies() throws Exception {
     AtomicBoolean released = new AtomicBoolean();
     KvLock.Held held = lock.acquire();
-    kv.put("lock#dead", "", Expiry.after(Duration.ofSeconds(1)));
+    Lease dead = silentPlace();
     FutureTask<Boolean> behind =
         start(
             () -> {
@@ -137,7 +141,8 @@ class KvLockTest {
               }
             });
     awaitPlaces(3);
-    awaitPlaces(2);
+    dead.close();
+    assertThat(lock.tryAcquire(Duration.ofMillis(700))).isEmpty();
     released.set(true);
     held.close();
     assertThat(get(behind)).isTrue();
@@ -207,6 +212,13 @@ class KvLockTest {
     assertThatThrownBy(() -> new KvLock(kv, "a", Duration.ofMillis(999)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("PT0.999S");
+  }
+
+  /** Adds a place as release 0.2.0 does. Like a crashed process, it signals no successor. */
+  private static Lease silentPlace() {
+    Lease lease = kv.lease(TTL);
+    kv.put("lock#" + UUID.randomUUID(), "", lease);
+    return lease;
   }
 
   private FutureTask<KvLock.Held> acquiring() {

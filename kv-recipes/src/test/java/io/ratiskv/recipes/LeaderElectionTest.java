@@ -138,7 +138,7 @@ class LeaderElectionTest {
     assertThat(log.list).extracting(ILoggingEvent::getLevel).startsWith(Level.WARN, Level.DEBUG);
     assertThat(log.list.get(0).getThrowableProxy()).isNull();
     assertThat(log.list.get(0).getFormattedMessage())
-        .startsWith("The election election goes on after")
+        .startsWith("The election election is retrying after")
         .contains("timed out after 50 ms");
   }
 
@@ -164,7 +164,7 @@ class LeaderElectionTest {
     return Thread.getAllStackTraces().entrySet().stream()
         .filter(each -> each.getKey().getName().equals(thread))
         .flatMap(each -> Stream.of(each.getValue()))
-        .anyMatch(frame -> frame.getMethodName().equals("lease"));
+        .anyMatch(frame -> frame.getClassName().equals(KvClient.class.getName()));
   }
 
   @Test

@@ -1,0 +1,119 @@
+package io.ratiskv.recipes;
+
+import io.ratiskv.client.BackgroundWatchListener;
+import io.ratiskv.client.Change;
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.KvException;
+import io.ratiskv.client.RefusedException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the changes to a queue, so that an idle worker attempts a claim only while a job is free.
+ * Thread-safe.
+ */
+final class FreeJobs implements BackgroundWatchListener {
+  private static final int MAX_TRACKED = 1_000;
+
+  private final JobKeys keys;
+
+  /** The version at which each job became free. Guarded by this object, as are all below. */
+  private final Map<String, Long> free = new HashMap<>();
+
+  /** Whether a job may be free that is not in the map. */
+  private boolean isUncertain;
+
+  /** Whether the watch starts at an unknown point, so that earlier changes are missed. */
+  private boolean hasGap;
+
+  private long emptyAtVersion;
+  private boolean hasStarted;
+  private @Nullable KvException end;
+
+  FreeJobs(JobKeys keys, boolean hasGap) {
+    this.keys = keys;
+    this.hasGap = hasGap;
+  }
+
+  /**
+   * Waits until a job has been free for some time, during which another worker can claim it.
+   *
+   * @param holdBackNanos that time if one job is free; it is divided among several
+   * @return false at the deadline, or if the watch ended and a new one is needed
+   * @throws KvException if the watch could not be started
+   */
+  synchronized boolean await(Deadline deadline, long holdBackNanos) throws InterruptedException {
+    long idleUntil = System.nanoTime();
+    while (end == null) {
+      boolean isIdle = free.isEmpty() && !isUncertain;
+      long held = holdBackNanos / Math.max(1, free.size()) - (System.nanoTime() - idleUntil);
+      if (!isIdle && (held <= 0 || deadline.isOver())) {
+        isUncertain = false;
+        return true;
+      }
+      if (deadline.isOver()) {
+        return false;
+      }
+      long left = deadline.leftNanos();
+      TimeUnit.NANOSECONDS.timedWait(this, isIdle ? left : Math.min(left, held));
+      idleUntil = isIdle ? System.nanoTime() : idleUntil;
+    }
+    // A refusal means that the servers no longer have the changes since the position.
+    if (!hasStarted && !(end instanceof RefusedException)) {
+      end.fillInStackTrace();
+      throw end;
+    }
+    return false;
+  }
+
+  /** Returns the version at which the newest of the free jobs became free; 0 if there is none. */
+  synchronized long version() {
+    return free.values().stream().mapToLong(Long::longValue).max().orElse(0);
+  }
+
+  /** Forgets the jobs that became free up to a version at which a claim found none. */
+  synchronized void noneAt(long version) {
+    emptyAtVersion = Math.max(emptyAtVersion, version);
+    free.values().removeIf(since -> since <= emptyAtVersion);
+  }
+
+  @Override
+  public void state(List<Entry> entries) {}
+
+  @Override
+  public synchronized void changed(List<Change> changes) {
+    for (Change change : changes) {
+      String key = change.keyAsString();
+      boolean isClaim = key.endsWith(JobKeys.CLAIM);
+      String job = isClaim ? key.substring(0, key.length() - JobKeys.CLAIM.length()) : key;
+      if (!keys.isJob(job) || change.version() <= emptyAtVersion) {
+        continue;
+      }
+      // A job becomes free when it is added, and when its claim or delay is deleted.
+      if (isClaim != change.deleted()) {
+        free.remove(job);
+      } else if (free.size() < MAX_TRACKED) {
+        free.put(job, change.version());
+      } else {
+        isUncertain = true;
+      }
+    }
+  }
+
+  @Override
+  public synchronized void reached(long version) {
+    isUncertain |= hasGap;
+    hasGap = false;
+    hasStarted = true;
+    notifyAll();
+  }
+
+  @Override
+  public synchronized void ended(KvException why) {
+    end = why;
+    notifyAll();
+  }
+}

@@ -1,0 +1,197 @@
+package io.ratiskv.recipes;
+
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.Expiry;
+import io.ratiskv.client.GetResult;
+import io.ratiskv.client.If;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Lease;
+import io.ratiskv.client.Scan;
+import io.ratiskv.client.SelectedKey;
+import io.ratiskv.client.Transaction;
+import io.ratiskv.client.TransactionResult;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Claims the first free job of a queue: in one transaction with a selector, or with a scan if the
+ * servers are older or too many claimed and delayed jobs come first. Thread-safe.
+ */
+final class JobClaims {
+  /**
+   * A claimed job.
+   *
+   * @param tries the claims under this key, including this one
+   * @param closesInTransaction whether the servers can close the lease in a transaction
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared, and too large to copy
+  record Claim(
+      String key, byte[] payload, long token, int tries, Lease lease, boolean closesInTransaction) {
+    /**
+     * Adds the removal of the job to a transaction, on condition that this claim is still valid.
+     */
+    Transaction remove(Transaction with) {
+      with.when(key + JobKeys.CLAIM, If.version(token))
+          .delete(key + JobKeys.CLAIM)
+          .delete(key + JobKeys.TRIES)
+          .delete(key);
+      return closesInTransaction ? with.close(lease) : with;
+    }
+  }
+
+  /**
+   * The result of one attempt.
+   *
+   * @param claim null if no job was free
+   * @param position where a watch for free jobs starts; empty if unknown
+   * @param version no job was free at this version; 0 if unknown
+   */
+  record Attempt(@Nullable Claim claim, String position, long version) {}
+
+  /** An older library finishes a job without deleting its counter. */
+  private static final Expiry TRIES_TTL = Expiry.after(Duration.ofDays(7));
+
+  private static final int MIN_INLINE_BYTES = 512;
+  private static final int MAX_INLINE_BYTES = 48 << 10;
+
+  /** The free jobs that a scan collects; other workers may be quicker with the first. */
+  private static final int CHOICE = 16;
+
+  private static final int FIRST_PAGE = 128;
+  private static final int MAX_PAGE = 2_048;
+
+  /** A scan gives up after this many delayed jobs, since later keys are due later still. */
+  private static final int MAX_DELAYED = 1_000;
+
+  private final KvClient kv;
+  private final JobKeys keys;
+  private final Duration ttl;
+
+  /** Larger payloads take a separate read. Follows the size of the last one. */
+  private volatile int inlineBytes = MIN_INLINE_BYTES;
+
+  JobClaims(KvClient kv, JobKeys keys, Duration ttl) {
+    this.kv = kv;
+    this.keys = keys;
+    this.ttl = ttl;
+  }
+
+  Attempt attempt() {
+    while (true) {
+      Lease lease = Lease.unopened(kv, ttl);
+      Claim claim = null;
+      try {
+        Transaction select =
+            new Transaction()
+                .select(
+                    keys.firstFree().withValueUpTo(inlineBytes),
+                    mark(new Transaction().open(lease), "", lease));
+        TransactionResult result = Recipes.trySelecting(kv, select);
+        if (result == null) {
+          return new Attempt(claimByScan(), "", 0);
+        }
+        SelectedKey job = result.selected().orElse(null);
+        if (job == null) {
+          return new Attempt(null, result.watchPosition(), result.version());
+        }
+        byte[] payload = job.value().orElseGet(() -> read(job.keyAsString()));
+        if (payload != null) {
+          inlineBytes = Math.max(MIN_INLINE_BYTES, Math.min(2 * payload.length, MAX_INLINE_BYTES));
+          // The select and the opening of the lease come before the increment.
+          int tries = tries(result.number(2));
+          claim = new Claim(job.keyAsString(), payload, result.version(), tries, lease, true);
+          return new Attempt(claim, "", 0);
+        }
+      } finally {
+        if (claim == null) {
+          Recipes.close(lease, Recipes.CLEANUP);
+        }
+      }
+    }
+  }
+
+  private static Transaction mark(Transaction in, String job, Lease lease) {
+    return in.increment(job + JobKeys.TRIES, 1)
+        .expire(job + JobKeys.TRIES, TRIES_TTL)
+        .put(job + JobKeys.CLAIM, "", lease);
+  }
+
+  private static int tries(long counter) {
+    return (int) Math.min(counter, Character.MAX_VALUE);
+  }
+
+  /** Returns null if the job was deleted since it was claimed. */
+  private byte @Nullable [] read(String job) {
+    GetResult result = kv.get(job);
+    return result.found() ? result.value() : null;
+  }
+
+  private @Nullable Claim claimByScan() {
+    for (List<String> free = scanFree(); !free.isEmpty(); free = scanFree()) {
+      if (free.size() > 2) {
+        // Concurrent workers all try the first job, and then different ones.
+        Collections.shuffle(free.subList(1, free.size()));
+      }
+      Lease lease = kv.lease(ttl);
+      Claim claim = null;
+      try {
+        for (Iterator<String> jobs = free.iterator(); claim == null && jobs.hasNext(); ) {
+          claim = claim(jobs.next(), lease);
+        }
+      } finally {
+        if (claim == null) {
+          Recipes.close(lease, Recipes.CLEANUP);
+        }
+      }
+      if (claim != null) {
+        return claim;
+      }
+    }
+    return null;
+  }
+
+  private @Nullable Claim claim(String job, Lease lease) {
+    Transaction ifFree =
+        new Transaction().when(job, If.exists()).when(job + JobKeys.CLAIM, If.absent());
+    TransactionResult result = kv.commit(mark(ifFree, job, lease));
+    byte[] payload = result.applied() ? read(job) : null;
+    return payload == null
+        ? null
+        : new Claim(job, payload, result.version(), tries(result.number(0)), lease, false);
+  }
+
+  private List<String> scanFree() {
+    List<String> free = new ArrayList<>();
+    String last = "";
+    int delayed = 0;
+    for (int size = FIRST_PAGE; ; size = Math.min(2 * size, MAX_PAGE)) {
+      List<Entry> page;
+      try (Stream<Entry> entries =
+          kv.scan(Scan.of(keys.range()).keysOnly().after(last).limit(size))) {
+        page = entries.toList();
+      }
+      for (Entry entry : page) {
+        last = entry.keyAsString();
+        // A claim follows its job, with at most the counter between them.
+        String job = free.isEmpty() ? "" : free.get(free.size() - 1);
+        if (last.equals(job + JobKeys.CLAIM)) {
+          free.remove(free.size() - 1);
+          delayed += keys.isInFuture(job) ? 1 : 0;
+        } else if (keys.isJob(last)) {
+          if (free.size() == CHOICE || delayed >= MAX_DELAYED) {
+            return free;
+          }
+          free.add(last);
+        }
+      }
+      if (page.size() < size) {
+        return free;
+      }
+    }
+  }
+}

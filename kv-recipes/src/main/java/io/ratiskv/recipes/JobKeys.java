@@ -1,0 +1,102 @@
+package io.ratiskv.recipes;
+
+import io.ratiskv.client.Expiry;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KeySelector;
+import io.ratiskv.client.Transaction;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Locale;
+
+/**
+ * The keys of one work queue.
+ *
+ * <pre>
+ * NAME#TIME-SEQUENCE-ATTEMPTS-8RANDOM   the job; its value is the payload
+ * …/worker                              a worker's leased claim, or a delay with a TTL
+ * …/tries/worker                        how often the job was claimed under this key
+ * </pre>
+ *
+ * <p>TIME is when the job is due, in 19 digits of milliseconds, and the rest has the form of a
+ * UUID. Releases up to 0.2.0 wrote a random UUID there. They deliver every key under the prefix
+ * that does not end in {@code /worker}, so all other keys must have that ending.
+ */
+final class JobKeys {
+  static final String CLAIM = "/worker";
+  static final String TRIES = "/tries/worker";
+
+  /** Every TIME until the year 2286 starts with these, and few application keys do. */
+  private static final String ZEROS = "000000";
+
+  private static final String PATTERN = "?????????????-" + Recipes.UUID_PATTERN;
+  private static final int TIME_DIGITS = 13;
+  private static final int ATTEMPTS_OFFSET = 23;
+  private static final int MAX_ATTEMPTS = 0xffff;
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  /** Shared by all queues of the process, so that its keys ascend even if the clock steps back. */
+  private static long lastMillis;
+
+  private static int sequence;
+
+  private final String prefix;
+
+  JobKeys(String name) {
+    this.prefix = Recipes.prefix(name) + ZEROS;
+  }
+
+  KeyRange range() {
+    return KeyRange.prefix(prefix);
+  }
+
+  /** Selects the first job that is neither claimed nor delayed. */
+  KeySelector firstFree() {
+    return KeySelector.prefix(prefix).matching(PATTERN).unlessMarked(CLAIM);
+  }
+
+  boolean isJob(String key) {
+    return Recipes.matches(key, prefix, PATTERN);
+  }
+
+  /**
+   * Adds a job to a transaction.
+   *
+   * @param attempts how often it has already been attempted
+   */
+  Transaction add(Transaction to, byte[] payload, Duration delay, int attempts) {
+    if (delay.compareTo(Duration.ofMillis(1)) < 0) {
+      return to.put(prefix + nextName(0, attempts), payload);
+    }
+    // The cluster's clock ends the delay; the time in the key only orders the jobs.
+    Expiry due = Expiry.after(delay);
+    String key = prefix + nextName(delay.toMillis(), attempts);
+    return to.put(key, payload).put(key + CLAIM, "", due);
+  }
+
+  private static synchronized String nextName(long delayMillis, int attempts) {
+    long now = System.currentTimeMillis();
+    sequence = now > lastMillis ? 0 : sequence + 1;
+    lastMillis = Math.max(now, lastMillis);
+    long random = RANDOM.nextLong();
+    return String.format(
+        Locale.ROOT,
+        "%013d-%08x-%04x-8000-%04x-%012x",
+        lastMillis + delayMillis,
+        sequence,
+        Math.min(attempts, MAX_ATTEMPTS),
+        random >>> 48,
+        random & 0xffff_ffff_ffffL);
+  }
+
+  /** Returns the attempts that were made before the job got this key. */
+  int earlierAttempts(String job) {
+    String rest = job.substring(prefix.length() + ATTEMPTS_OFFSET);
+    return rest.matches("[0-9a-f]{4}-8.*") ? Integer.parseInt(rest.substring(0, 4), 16) : 0;
+  }
+
+  /** Returns whether the time in a job's key is still to come, by the local clock. */
+  boolean isInFuture(String job) {
+    String now = String.format(Locale.ROOT, "%013d", System.currentTimeMillis());
+    return job.substring(prefix.length(), prefix.length() + TIME_DIGITS).compareTo(now) > 0;
+  }
+}

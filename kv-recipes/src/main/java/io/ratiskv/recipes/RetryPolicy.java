@@ -1,0 +1,66 @@
+package io.ratiskv.recipes;
+
+import io.ratiskv.client.Expiry;
+import io.ratiskv.client.Transaction;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides where a failed job goes.
+ *
+ * @param immediateRetries the number of failures that are retried without a delay
+ * @param deadLetters null if jobs are retried indefinitely
+ */
+record RetryPolicy(
+    int immediateRetries,
+    Duration firstDelay,
+    Duration maxDelay,
+    int maxAttempts,
+    @Nullable JobKeys deadLetters) {
+  static final RetryPolicy DEFAULT =
+      new RetryPolicy(1, Duration.ofMillis(100), Duration.ofMinutes(1), Integer.MAX_VALUE, null);
+
+  private static final int MAX_ATTEMPTS = 65_535;
+
+  RetryPolicy withBackoff(Duration first, Duration max) {
+    if (first.isNegative() || max.compareTo(first) < 0) {
+      throw new IllegalArgumentException(
+          "backoff must satisfy 0 <= first <= max, got first " + first + " and max " + max);
+    }
+    if (!max.isZero()) {
+      // Fails now rather than at the first retry.
+      var unused = Expiry.after(max);
+    }
+    return new RetryPolicy(0, first, max, maxAttempts, deadLetters);
+  }
+
+  RetryPolicy withDeadLetters(int attempts, JobKeys queue) {
+    if (attempts < 1 || attempts > MAX_ATTEMPTS) {
+      throw new IllegalArgumentException(
+          "maxAttempts must be between 1 and " + MAX_ATTEMPTS + ", got " + attempts);
+    }
+    return new RetryPolicy(immediateRetries, firstDelay, maxDelay, attempts, queue);
+  }
+
+  boolean isExhausted(int failedAttempts) {
+    return failedAttempts >= maxAttempts;
+  }
+
+  /**
+   * Returns a transaction that adds a failed job to the end of its queue or to the dead letters.
+   */
+  Transaction requeue(JobKeys queue, byte[] payload, int failedAttempts) {
+    return deadLetters != null && isExhausted(failedAttempts)
+        ? deadLetters.add(new Transaction(), payload, Duration.ZERO, 0)
+        : queue.add(new Transaction(), payload, delay(failedAttempts), failedAttempts);
+  }
+
+  Duration delay(int failedAttempts) {
+    if (failedAttempts <= immediateRetries) {
+      return Duration.ZERO;
+    }
+    double millis =
+        Math.scalb((double) firstDelay.toMillis(), failedAttempts - immediateRetries - 1);
+    return Duration.ofMillis((long) Math.min(millis, (double) maxDelay.toMillis()));
+  }
+}

@@ -1,0 +1,213 @@
+package io.ratiskv.recipes;
+
+import static io.ratiskv.recipes.Background.eventually;
+import static io.ratiskv.recipes.Background.start;
+import static java.time.Duration.ZERO;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.client.Expiry;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Transaction;
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.Limits;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The recipes on servers with selectors, and what they cost there. */
+class CurrentServerTest extends RecipeContract {
+  /** The server's work. {@code requests} counts batches of writes, reads and scans. */
+  private record Cost(long requests, long entries, long keysScanned, long events) {}
+
+  @Override
+  int featureLevel() {
+    return FeatureLevel.NEWEST;
+  }
+
+  @Test
+  void aFreeLockTakesTwoRequestsAndTwoLogEntries() throws Exception {
+    Cost cost =
+        costOf(
+            () -> {
+              for (int i = 0; i < 50; i++) {
+                new KvLock(kv, "free", TTL).acquire().close();
+              }
+              return null;
+            });
+    assertThat(cost.requests()).isBetween(99L, 101L);
+    assertThat(cost.entries()).as("with a few that carry the time").isBetween(99L, 120L);
+    assertThat(cost.keysScanned() + cost.events()).isZero();
+  }
+
+  @Test
+  void aFailedAttemptWritesNothingAndSoBlocksNoOtherAttempt() throws Exception {
+    KvLock lock = new KvLock(kv, "taken", TTL);
+    try (KvLock.Held held = lock.acquire()) {
+      Cost cost = costOf(() -> lock.tryAcquire(ZERO));
+      assertThat(cost.requests()).isLessThanOrEqualTo(2);
+      assertThat(kv.put("next", "").version()).isEqualTo(held.token() + 2);
+    }
+  }
+
+  @Test
+  void aHandoverCostsTheSameWithAThousandWaiters() throws Exception {
+    Cost cost = handovers("contended", 1, 1_000);
+    assertThat(cost.keysScanned()).isZero();
+    assertThat(cost.events()).as("a signal, and two departures").isLessThanOrEqualTo(4 * 1_000);
+  }
+
+  @Test
+  void aPermitWakesOneOfManyWaiters() throws Exception {
+    Cost cost = handovers("permits", 4, 64);
+    assertThat(cost.keysScanned()).isZero();
+    assertThat(cost.events()).isLessThanOrEqualTo(3 * 64);
+  }
+
+  private Cost handovers(String name, int permits, int waiters) throws Exception {
+    KvSemaphore semaphore = new KvSemaphore(kv, name, permits, TTL);
+    List<Background<KvLock.Held>> holders =
+        Stream.generate(() -> start(semaphore::acquire)).limit(permits).toList();
+    eventually(() -> holders.stream().allMatch(Background::isDone));
+    AtomicInteger inside = new AtomicInteger();
+    Callable<Boolean> pass =
+        () -> {
+          try (KvLock.Held held = semaphore.acquire()) {
+            boolean isAllowed = inside.incrementAndGet() <= permits && held.isHeld();
+            inside.decrementAndGet();
+            return isAllowed;
+          }
+        };
+    List<Background<Boolean>> all = Stream.generate(() -> start(pass)).limit(waiters).toList();
+    eventually(() -> kv.count(KeyRange.prefix(name + "#")) == permits + waiters);
+    return costOf(
+        () -> {
+          for (Background<KvLock.Held> holder : holders) {
+            holder.result().close();
+          }
+          for (Background<Boolean> waiter : all) {
+            assertThat(waiter.result()).isTrue();
+          }
+          return null;
+        });
+  }
+
+  @Test
+  void aJobTakesThreeRequestsInADeepQueue() throws Exception {
+    KvWorkQueue queue = new KvWorkQueue(kv, "deep", TTL);
+    fill((transaction, i) -> queue.add(transaction, "job"));
+    Cost cost =
+        costOf(
+            () -> {
+              for (int i = 0; i < 50; i++) {
+                queue.add("job");
+                try (KvWorkQueue.Job job = queue.take()) {
+                  assertThat(job.finish()).isTrue();
+                }
+              }
+              return null;
+            });
+    assertThat(cost.requests()).isBetween(149L, 151L);
+    assertThat(cost.keysScanned() + cost.events()).isZero();
+  }
+
+  @Test
+  void idleWorkersDoNotAllClaimEachJob() throws Exception {
+    KvWorkQueue queue = new KvWorkQueue(kv, "idle", TTL);
+    Semaphore finished = new Semaphore(0);
+    Callable<Void> work =
+        () -> {
+          while (true) {
+            try (KvWorkQueue.Job job = queue.take()) {
+              job.finish();
+            }
+            finished.release();
+          }
+        };
+    List<Background<Void>> workers = Stream.generate(() -> start(work)).limit(50).toList();
+    eventually(() -> workers.stream().noneMatch(worker -> worker.isIn(JobClaims.class)));
+    long before = kv.put("next", "").version();
+    for (int i = 0; i < 20; i++) {
+      queue.add("job");
+      assertThat(finished.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
+    }
+    assertThat(kv.put("next", "").version() - before).as("writes").isLessThanOrEqualTo(8 * 20);
+    workers.forEach(Background::interrupt);
+    eventually(() -> workers.stream().allMatch(Background::isDone));
+  }
+
+  @Test
+  void recipesFallBackToScansWhenASelectorWouldExamineTooManyKeys() throws Exception {
+    fill((transaction, i) -> transaction.put("crowded#" + i, ""));
+    KvLock lock = new KvLock(kv, "crowded", TTL);
+    try (KvLock.Held held = lock.acquire()) {
+      assertThat(lock.tryAcquire(ZERO)).isEmpty();
+      assertThat(held.isHeld()).isTrue();
+    }
+
+    fill(
+        (transaction, i) -> {
+          String job =
+              "blocked#0000001700000000000-%08d-0000-4000-0000-000000000000".formatted(i / 2);
+          transaction.put(i % 2 == 0 ? job : job + "/worker", "", Expiry.after(TTL));
+        });
+    KvWorkQueue queue = new KvWorkQueue(kv, "blocked", TTL);
+    queue.add("free");
+    assertThat(drain(queue)).containsExactly("free");
+  }
+
+  @Test
+  @Timeout(60)
+  void aTimedAttemptDoesNotWaitForTheTimeoutOfAClientWhoseServerIsSilent() throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        KvClient away =
+            KvClient.builder()
+                .endpoints("127.0.0.1:" + silent.getLocalPort())
+                .timeout(Duration.ofHours(1))
+                .build()) {
+      assertThat(new KvReentrantLock(away, "l", TTL).tryLock(50, TimeUnit.MILLISECONDS)).isFalse();
+    }
+  }
+
+  /** Writes more keys than a selector examines. */
+  private void fill(BiConsumer<Transaction, Integer> write) {
+    for (int from = 0; from <= Limits.MAX_SELECTOR_KEYS; from += 500) {
+      Transaction transaction = new Transaction();
+      for (int i = from; i < from + 500; i++) {
+        write.accept(transaction, i);
+      }
+      kv.commit(transaction);
+    }
+  }
+
+  /** The server counts a request just after its response, so the count can be off by one. */
+  private Cost costOf(Callable<?> work) throws Exception {
+    Cost before = total();
+    work.call();
+    Cost after = total();
+    return new Cost(
+        after.requests() - before.requests(),
+        after.entries() - before.entries(),
+        after.keysScanned() - before.keysScanned(),
+        after.events() - before.events());
+  }
+
+  private Cost total() {
+    return new Cost(
+        Stream.of("batch", "read", "scan")
+            .mapToLong(kind -> server.count("ratiskv_requests", kind))
+            .sum(),
+        server.count("ratiskv_entries", ""),
+        server.count("ratiskv_scan_entries", ""),
+        server.count("ratiskv_watch_changes", ""));
+  }
+}

@@ -1,0 +1,67 @@
+package io.ratiskv.recipes;
+
+import static java.time.Duration.ZERO;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Lease;
+import io.ratiskv.client.LimitExceededException;
+import io.ratiskv.client.Transaction;
+import io.ratiskv.service.config.ServiceLimits;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FullStoreTest {
+  private static final Duration TTL = Duration.ofHours(1);
+
+  @Test
+  void aFullStoreCanBeLockedAndDrainedButNotGrownBeyondItsReserve(@TempDir Path directory)
+      throws Exception {
+    ServiceLimits limits = ServiceLimits.DEFAULT.withDataBytes(64 << 10);
+    try (OneServer server = new OneServer(directory, config -> config.limits(limits));
+        KvClient kv = server.client().build()) {
+      KvWorkQueue queue = new KvWorkQueue(kv, "jobs", TTL);
+      kv.put("a", "x".repeat(10_000));
+      int jobs = untilFull(i -> queue.add("x".repeat(2_000)));
+      untilFull(i -> kv.put("small " + i, ""));
+
+      String larger = "x".repeat(19_000);
+      assertThatThrownBy(() -> kv.commit(new Transaction().delete("a").put("a", larger)))
+          .hasMessageStartingWith("Store is full");
+      assertThatThrownBy(
+              () -> kv.commit(new Transaction().delete("a").delete("a").put("b", larger)))
+          .hasMessageStartingWith("Store is full");
+      kv.commit(new Transaction().delete("a").put("b", "x".repeat(10_000)));
+
+      try (Lease lease = kv.lease(TTL)) {
+        assertThatThrownBy(() -> kv.put("data", larger, lease))
+            .hasMessageStartingWith("Store is full");
+        assertThat(untilFull(i -> kv.put("leased " + i, "x".repeat(500), lease)))
+            .as("keys in a reserve of 128 KiB")
+            .isBetween(150, 200);
+      }
+      new KvLock(kv, "lock", TTL).tryAcquire(ZERO).orElseThrow().close();
+      queue.take().close();
+      assertThat(RecipeContract.drain(queue)).hasSize(jobs);
+      queue.add("there is room again");
+    }
+  }
+
+  /** Returns how many writes succeeded. */
+  private static int untilFull(IntConsumer write) {
+    AtomicInteger written = new AtomicInteger();
+    assertThatThrownBy(
+            () -> {
+              for (; written.get() < 1_000; written.incrementAndGet()) {
+                write.accept(written.get());
+              }
+            })
+        .isInstanceOf(LimitExceededException.class);
+    return written.get();
+  }
+}

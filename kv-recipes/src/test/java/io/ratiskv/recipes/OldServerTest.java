@@ -1,0 +1,11 @@
+package io.ratiskv.recipes;
+
+import io.ratiskv.protocol.FeatureLevel;
+
+/** The recipes on servers of release 0.2.0, which have no selectors. */
+class OldServerTest extends RecipeContract {
+  @Override
+  int featureLevel() {
+    return FeatureLevel.SELECTORS - 1;
+  }
+}

@@ -1,0 +1,55 @@
+package io.ratiskv.recipes;
+
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvClientBuilder;
+import io.ratiskv.service.KvServer;
+import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/** A cluster of one server, with settings and metrics that the test kit does not expose. */
+final class OneServer implements AutoCloseable {
+  private final Member member;
+  private final KvServer server;
+
+  OneServer(Path directory, UnaryOperator<ServerConfig.Builder> settings) throws IOException {
+    List<Integer> ports = FreePorts.next(2);
+    member = Member.of("n1", "127.0.0.1:" + ports.get(0), "127.0.0.1:" + ports.get(1));
+    ServerConfig.Builder config =
+        ServerConfig.builder("test", "n1", List.of(member), directory.resolve("n1"));
+    server =
+        KvServer.start(
+            settings.apply(config).build(),
+            (reason, message, cause) -> {
+              throw new AssertionError(message, cause);
+            });
+  }
+
+  KvClientBuilder client() {
+    return KvClient.builder().endpoints(member.client().toString()).timeout(Duration.ofMinutes(1));
+  }
+
+  /** Returns the sum of a counter; only of one kind of request, unless {@code kind} is empty. */
+  long count(String counter, String kind) {
+    return server.metrics().scrape().stream()
+        .filter(metric -> metric.getMetadata().getName().equals(counter))
+        .map(metric -> ((CounterSnapshot) metric).getDataPoints())
+        .findAny()
+        .orElseThrow()
+        .stream()
+        .filter(point -> kind.isEmpty() || kind.equals(point.getLabels().get("kind")))
+        .mapToLong(point -> (long) point.getValue())
+        .sum();
+  }
+
+  @Override
+  public void close() throws IOException {
+    server.close();
+  }
+}

@@ -1,0 +1,295 @@
+package io.ratiskv.recipes;
+
+import static io.ratiskv.recipes.Background.LONG;
+import static io.ratiskv.recipes.Background.eventually;
+import static io.ratiskv.recipes.Background.start;
+import static java.time.Duration.ZERO;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.client.Codec;
+import io.ratiskv.client.DecodingException;
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Lease;
+import io.ratiskv.client.Transaction;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the recipes do on servers of every feature level that has leases. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class RecipeContract {
+  /** So long that no lease is renewed or expires during a test. */
+  static final Duration TTL = Duration.ofHours(1);
+
+  OneServer server;
+  KvClient kv;
+
+  abstract int featureLevel();
+
+  @BeforeAll
+  void startServer(@TempDir Path directory) throws IOException {
+    server = new OneServer(directory, config -> config.featureLevel(featureLevel()));
+    kv = server.client().build();
+    kv.delete("opens the session");
+  }
+
+  @AfterAll
+  void stopServer() throws IOException {
+    kv.close();
+    server.close();
+  }
+
+  @Test
+  void recipesWorkWhileTheCommonPoolAndTheCallbackExecutorAreSaturated() throws Exception {
+    Semaphore gate = new Semaphore(0);
+    int threads = ForkJoinPool.getCommonPoolParallelism();
+    for (int i = 0; i < threads; i++) {
+      ForkJoinPool.commonPool().execute(gate::acquireUninterruptibly);
+    }
+    try (KvClient busy = server.client().callbackExecutor(ForkJoinPool.commonPool()).build();
+        KvGroup group = KvGroup.join(busy, "busy/group", "me", "", TTL)) {
+      eventually(() -> gate.getQueueLength() == threads);
+      for (int i = 0; i < 100; i++) {
+        var unused = busy.async().get("a result that waits for the executor");
+        busy.get("k");
+      }
+      group.onChange(() -> {});
+      KvSemaphore semaphore = new KvSemaphore(busy, "busy/semaphore", 1, TTL);
+      KvLock.Held first = semaphore.acquire();
+      Background<KvLock.Held> second = start(semaphore::acquire);
+      KvWorkQueue queue = new KvWorkQueue(busy, "busy/queue", TTL);
+      Background<KvWorkQueue.Job> worker = start(queue::take);
+      KvLatch latch = new KvLatch(busy, "busy/latch", TTL);
+      Background<Boolean> latched = start(() -> latch.await(LONG));
+      eventually(() -> second.isIn(TurnWait.class) && worker.isIn(FreeJobs.class));
+      first.close();
+      queue.add("job");
+      latch.trySetCount(1);
+      latch.countDown();
+      group.setData("new");
+      second.result().close();
+      assertThat(worker.result().finish()).isTrue();
+      assertThat(latched.result()).isTrue();
+      eventually(() -> group.members().equals(Map.of("me", "new")));
+      assertThat(kv.async().get("k").get(1, TimeUnit.MINUTES).found()).isFalse();
+    } finally {
+      gate.release(threads);
+    }
+  }
+
+  @Test
+  void recipesIgnoreKeysThatTheyDidNotCreate() throws Exception {
+    try (Lease lease = kv.lease(TTL)) {
+      kv.put("USER#1", "data");
+      kv.put("USER#" + UUID.randomUUID(), "data");
+      kv.put("USER#0000001", "data");
+      kv.put("USER#counter", "0");
+      try (KvGroup group = KvGroup.join(kv, "USER", "me", "", TTL)) {
+        eventually(() -> group.members().containsKey("me"));
+        assertThat(group.members()).containsOnlyKeys("me");
+      }
+      kv.put("USER#session", "data", lease);
+      new KvLock(kv, "USER", TTL).tryAcquire(ZERO).orElseThrow().close();
+      new KvSemaphore(kv, "USER", 2, TTL).tryAcquire(ZERO).orElseThrow().close();
+      new KvReadWriteLock(kv, "USER", TTL).tryAcquireToRead(ZERO).orElseThrow().close();
+      assertThat(new KvWorkQueue(kv, "USER", TTL).tryTake(ZERO)).isEmpty();
+      assertThat(new KvWorkQueue(kv, "USER", TTL).size()).isZero();
+      assertThat(new KvLatch(kv, "USER", TTL).await(ZERO)).isFalse();
+      assertThat(new KvBarrier(kv, "USER", 2, TTL).await(ZERO)).isEmpty();
+      try (LeaderElection election =
+          LeaderElection.join(kv, "USER", "me", TTL, new LeaderElection.Listener() {})) {
+        eventually(election::isLeader);
+        assertThat(election.leader()).contains("me");
+      }
+      assertThat(kv.count(KeyRange.prefix("USER#"))).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void waitersFollowHoldersThatSendNoSignal() throws Exception {
+    for (int permits = 1; permits <= 2; permits++) {
+      KvSemaphore semaphore = new KvSemaphore(kv, "silent", permits, TTL);
+      List<Lease> holders = Stream.generate(() -> kv.lease(TTL)).limit(permits).toList();
+      holders.forEach(lease -> kv.put("silent#" + UUID.randomUUID(), "", lease));
+      assertThat(semaphore.tryAcquire(ZERO)).isEmpty();
+      Background<KvLock.Held> waiter = start(semaphore::acquire);
+      eventually(() -> waiter.isIn(TurnWait.class));
+      holders.get(permits - 1).close();
+      waiter.result().close();
+      holders.forEach(Lease::close);
+    }
+  }
+
+  @Test
+  void tryLockAcceptsAnInterruptedThreadAndExtremeTimeouts() throws Exception {
+    KvReentrantLock lock = new KvReentrantLock(kv, "try", TTL);
+    KvReentrantLock other = new KvReentrantLock(kv, "try", TTL);
+    Thread.currentThread().interrupt();
+    assertThat(lock.tryLock()).isTrue();
+    assertThatThrownBy(() -> other.tryLock(1, TimeUnit.DAYS))
+        .isInstanceOf(InterruptedException.class);
+    for (long time : new long[] {Long.MIN_VALUE, -1, 0, 1}) {
+      assertThat(other.tryLock(time, TimeUnit.NANOSECONDS)).isFalse();
+    }
+    assertThat(new KvLock(kv, "try", TTL).tryAcquire(Duration.ofSeconds(Long.MIN_VALUE))).isEmpty();
+    Background<Boolean> patient = start(() -> other.tryLock(Long.MAX_VALUE, TimeUnit.DAYS));
+    eventually(() -> patient.isIn(TurnWait.class));
+    Thread.currentThread().interrupt();
+    lock.unlock();
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(patient.result()).isTrue();
+  }
+
+  @Test
+  void aCandidateSurvivesAnErrorResignsAndNoticesThatItsKeyIsDeleted() throws Exception {
+    BlockingQueue<String> keys = new LinkedBlockingQueue<>();
+    AtomicBoolean hasFailed = new AtomicBoolean();
+    LeaderElection.Listener listener =
+        new LeaderElection.Listener() {
+          @Override
+          public void elected(String key, long token) {
+            if (!hasFailed.getAndSet(true)) {
+              throw new AssertionError("expected by the test");
+            }
+            keys.add(key);
+          }
+        };
+    LeaderElection election = LeaderElection.join(kv, "repair", "only", TTL, listener);
+    kv.delete(keys.poll(1, TimeUnit.MINUTES));
+    String second = keys.poll(1, TimeUnit.MINUTES);
+    election.resign();
+    assertThat(keys.poll(1, TimeUnit.MINUTES)).isNotNull().isNotEqualTo(second);
+    Thread.currentThread().interrupt();
+    election.close();
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(kv.count(KeyRange.prefix("repair#"))).isZero();
+  }
+
+  @Test
+  void aMemberRestoresItsKeyAndSurvivesItsActions() throws Exception {
+    try (KvGroup group = KvGroup.join(kv, "group", "me", "data", TTL)) {
+      eventually(() -> group.members().containsKey("me"));
+      CountDownLatch failed = new CountDownLatch(1);
+      group.onChange(
+          () -> {
+            failed.countDown();
+            throw new AssertionError("expected by the test");
+          });
+      kv.delete("group#me");
+      eventually(() -> failed.getCount() == 0 && kv.get("group#me").found());
+      group.setData("new");
+      eventually(() -> group.members().equals(Map.of("me", "new")));
+    }
+  }
+
+  @Test
+  void theJobsOfOneProducerArriveInOrderWhateverTheirSize() throws Exception {
+    KvWorkQueue queue = new KvWorkQueue(kv, "order", TTL);
+    List<String> jobs = new ArrayList<>(List.of("x".repeat(1 << 20), "", "y".repeat(70_000)));
+    jobs.forEach(queue::add);
+    Transaction together = new Transaction();
+    for (int i = 0; i < 20; i++) {
+      queue.add(together, "job " + i);
+      jobs.add("job " + i);
+    }
+    kv.commit(together);
+    assertThat(queue.size()).isEqualTo(jobs.size());
+    queue.take().close();
+    jobs.add(jobs.remove(0));
+    assertThat(drain(queue).equals(jobs)).as("in order, with the failed job last").isTrue();
+    assertThat(kv.count(KeyRange.prefix("order#"))).isZero();
+  }
+
+  @Test
+  void jobsOfOlderReleasesAreDeliveredAndOlderWorkersSeeNoOtherKeyAsAJob() throws Exception {
+    KvWorkQueue queue = new KvWorkQueue(kv, "stored", TTL);
+    kv.put("stored#0000001700000000000-" + UUID.randomUUID(), "old");
+    kv.put("stored#0000004000000000000-" + UUID.randomUUID(), "from a fast clock");
+    queue.add("delayed", TTL);
+    try (KvWorkQueue.Job job = queue.take();
+        Stream<Entry> keys = kv.scan(KeyRange.prefix("stored#"))) {
+      assertThat(job.text() + job.attempt()).isEqualTo("old1");
+      assertThat(keys.filter(key -> !key.keyAsString().endsWith("/worker"))).hasSize(3);
+      job.finish();
+    }
+    assertThat(drain(queue)).containsExactly("from a fast clock");
+    assertThat(queue.size()).isEqualTo(1);
+  }
+
+  @Test
+  void aFailingJobIsDelayedWhileOthersRunAndEndsAsADeadLetter() throws Exception {
+    KvWorkQueue plain = new KvWorkQueue(kv, "poison", TTL);
+    plain.add("bad");
+    plain.withRetryBackoff(TTL, TTL).take().close();
+    plain.add("good");
+    assertThat(drain(plain)).containsExactly("good");
+
+    plain.add("not a number", Duration.ofMillis(50));
+    KvTypedQueue<Long> queue = plain.withDeadLetters(3, "poison/dead").typed(Codec.longs());
+    for (int attempt = 1; attempt <= 3; attempt++) {
+      try (KvTypedQueue.Job<Long> job = queue.take()) {
+        assertThat(job.attempt()).isEqualTo(attempt);
+        assertThatThrownBy(job::value).isInstanceOf(DecodingException.class);
+      }
+    }
+    assertThat(drain(new KvWorkQueue(kv, "poison/dead", TTL))).containsExactly("not a number");
+    queue.add(7L);
+    assertThat(queue.take().value()).isEqualTo(7);
+  }
+
+  @Test
+  void aJobThatCrashesItsWorkersIsCountedAndMakesWayForOthers() throws Exception {
+    KvWorkQueue queue = new KvWorkQueue(kv, "crash", TTL).withRetryBackoff(ZERO, ZERO);
+    queue.add("bad");
+    queue.add("good");
+    assertThat(crashOn("crash")).isEqualTo("bad1");
+    assertThat(crashOn("crash")).isEqualTo("bad2");
+    try (KvWorkQueue.Job job = queue.take()) {
+      assertThat(job.text()).isEqualTo("good");
+      job.finish();
+    }
+    assertThat(crashOn("crash")).isEqualTo("bad3");
+    assertThat(queue.withDeadLetters(3, "crash/dead").tryTake(ZERO)).isEmpty();
+    assertThat(drain(new KvWorkQueue(kv, "crash/dead", TTL))).containsExactly("bad");
+    assertThat(kv.count(KeyRange.prefix("crash#"))).isZero();
+  }
+
+  /** Takes a job and ends the worker's lease, as its expiry would. */
+  private String crashOn(String queue) throws InterruptedException {
+    try (KvClient worker = server.client().build()) {
+      KvWorkQueue.Job job = new KvWorkQueue(worker, queue, TTL).take();
+      return job.text() + job.attempt();
+    }
+  }
+
+  static List<String> drain(KvWorkQueue queue) throws InterruptedException {
+    List<String> texts = new ArrayList<>();
+    for (var next = queue.tryTake(ZERO); next.isPresent(); next = queue.tryTake(ZERO)) {
+      try (KvWorkQueue.Job job = next.get()) {
+        texts.add(job.text());
+        assertThat(job.finish()).isTrue();
+      }
+    }
+    return texts;
+  }
+}
