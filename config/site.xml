@@ -29,6 +29,7 @@
       <item name="Operations" href="docs/operations.html"/>
       <item name="Troubleshooting" href="docs/troubleshooting.html"/>
       <item name="Containers and Kubernetes" href="docs/kubernetes.html"/>
+      <item name="Import and export" href="docs/import-export.html"/>
       <item name="Monitoring" href="docs/monitoring.html"/>
       <item name="Security" href="docs/security.html"/>
       <item name="Performance" href="docs/performance.html"/>
