@@ -1,159 +1,150 @@
 package io.ratiskv.redis;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import java.math.BigDecimal;
-import java.math.MathContext;
+import io.ratiskv.redis.lua.Lua;
+import io.ratiskv.redis.lua.LuaNumbers;
+import io.ratiskv.redis.lua.LuaTable;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import org.luaj.vm2.LuaString;
-import org.luaj.vm2.LuaTable;
-import org.luaj.vm2.LuaValue;
-import org.luaj.vm2.Varargs;
 
-/** Turns answers into values of Lua, and back, as Redis does. */
+/** Converts replies to Lua values and back, as Redis does. */
 final class ScriptValues {
   static final String ERROR = "err";
   static final String STATUS = "ok";
 
-  private static final Session VERSION_2 = new Session();
+  private static final Session RESP2 = new Session();
   private static final int LINE_END = 2;
   private static final int MAX_DEPTH = 100;
 
-  /** Of numbers in texts; a command gets all. */
-  private static final int DIGITS = 14;
-
-  private static final int ALL_DIGITS = 17;
-
   private ScriptValues() {}
 
-  static LuaTable field(String name, String text) {
-    LuaTable table = new LuaTable();
-    table.set(name, text);
-    return table;
+  /** Returns the Lua string with these bytes. */
+  static String string(byte[] bytes) {
+    return new String(bytes, ISO_8859_1);
+  }
+
+  static byte[] bytes(String string) {
+    return string.getBytes(ISO_8859_1);
+  }
+
+  /** Decodes a Lua string for a message. */
+  static String text(String string) {
+    return new String(bytes(string), UTF_8);
+  }
+
+  static LuaTable field(String name, String string) {
+    return new LuaTable().set(name, string);
   }
 
   static LuaTable list(List<byte[]> words) {
-    return LuaValue.listOf(words.stream().map(LuaString::valueOf).toArray(LuaValue[]::new));
+    return LuaTable.of(words.stream().map(ScriptValues::string).toList());
   }
 
-  /**
-   * What a script gets from a command: what a client would read, with version 2 of the protocol.
-   */
-  static LuaValue of(Reply reply, ScriptSteps steps) {
-    // MGET can name a long value thousands of times.
-    ByteBuf bytes = Unpooled.buffer(0, steps.bytesLeft());
+  /** Returns what a script receives from a command: what a client would read with RESP2. */
+  static Object of(Reply reply, Lua lua) {
+    // MGET can name a large value thousands of times.
+    ByteBuf bytes = Unpooled.buffer(0, lua.bytesLeft());
     try {
-      reply.write(bytes, VERSION_2);
+      reply.write(bytes, RESP2);
     } catch (IndexOutOfBoundsException e) {
-      throw new ScriptSteps.Exceeded();
+      throw Lua.exceeded();
     }
-    steps.takeForBytes(bytes.readableBytes());
+    lua.takeForBytes(bytes.readableBytes());
     return read(bytes);
   }
 
-  private static LuaValue read(ByteBuf in) {
+  private static Object read(ByteBuf in) {
     byte type = in.readByte();
-    String line = new String(readBytes(in, in.bytesBefore((byte) '\r')), UTF_8);
+    String line = readString(in, in.bytesBefore((byte) '\r'));
     return switch (type) {
       case '+' -> field(STATUS, line);
       case '-' -> field(ERROR, line);
-      case ':' -> LuaValue.valueOf((double) Long.parseLong(line));
-      default -> line.equals("-1") ? LuaValue.FALSE : read(type, Integer.parseInt(line), in);
+      case ':' -> (double) Long.parseLong(line);
+      default -> line.equals("-1") ? false : read(type, Integer.parseInt(line), in);
     };
   }
 
-  private static LuaValue read(byte type, int length, ByteBuf in) {
+  private static Object read(byte type, int length, ByteBuf in) {
     if (type == '$') {
-      return LuaString.valueOf(readBytes(in, length));
+      return readString(in, length);
     }
-    LuaTable table = new LuaTable(length, 0);
-    for (int i = 1; i <= length; i++) {
-      table.set(i, read(in));
+    List<Object> elements = new ArrayList<>();
+    for (int i = 0; i < length; i++) {
+      elements.add(read(in));
     }
-    return table;
+    return LuaTable.of(elements);
   }
 
-  private static byte[] readBytes(ByteBuf in, int length) {
-    byte[] bytes = ByteBufUtil.getBytes(in, in.readerIndex(), length);
+  private static String readString(ByteBuf in, int length) {
+    String string = in.toString(in.readerIndex(), length, ISO_8859_1);
     in.skipBytes(length + LINE_END);
-    return bytes;
+    return string;
   }
 
-  /** The words of a command that a script calls. */
-  static List<byte[]> words(Varargs values) {
+  /** Returns the words of a command that a script calls. */
+  static List<byte[]> words(List<Object> values, Lua lua) {
     List<byte[]> words = new ArrayList<>();
-    for (int i = 1; i <= values.narg(); i++) {
-      LuaValue value = values.arg(i);
-      switch (value.type()) {
-        case LuaValue.TNUMBER -> words.add(text(value.todouble(), ALL_DIGITS).getBytes(UTF_8));
-        case LuaValue.TSTRING -> words.add(bytes(value.checkstring()));
-        default ->
-            throw new CommandError(
-                "ERR Lua redis lib command arguments must be strings or integers");
+    for (Object value : values) {
+      Object word = value instanceof Double number ? LuaNumbers.toExactText(number) : value;
+      if (!(word instanceof String string)) {
+        throw new CommandError("ERR Lua redis lib command arguments must be strings or integers");
       }
+      lua.takeForBytes(string.length());
+      words.add(bytes(string));
     }
     CommandError.require(
         !words.isEmpty(), "ERR Please specify at least one argument for this redis lib call");
     return words;
   }
 
-  static byte[] bytes(LuaString text) {
-    return Arrays.copyOfRange(text.m_bytes, text.m_offset, text.m_offset + text.m_length);
-  }
-
   /**
-   * What a client gets for a value that a script returns.
+   * Returns the reply for a value that a script returns.
    *
-   * @param depth of the table that it is in
+   * @param depth the number of tables that enclose it
    */
-  static Reply reply(LuaValue value, ScriptSteps steps, int depth) {
-    steps.take(1);
-    steps.takeFor(value);
-    return switch (value.type()) {
-      case LuaValue.TSTRING -> Reply.bytes(bytes(value.checkstring()));
-      case LuaValue.TNUMBER -> Reply.number((long) value.todouble());
-      case LuaValue.TBOOLEAN -> value.toboolean() ? Reply.ONE : Reply.NIL;
-      case LuaValue.TTABLE -> reply(value.checktable(), steps, depth);
-      default -> Reply.NIL;
-    };
+  static Reply reply(Object value, Lua lua, int depth) {
+    lua.take(1);
+    if (value instanceof String string) {
+      lua.takeForBytes(string.length());
+      return Reply.bytes(bytes(string));
+    } else if (value instanceof Double number) {
+      return Reply.number(LuaNumbers.toLong(number));
+    } else if (value instanceof LuaTable table) {
+      return tableReply(table, lua, depth);
+    }
+    return value.equals(true) ? Reply.ONE : Reply.NIL;
   }
 
-  private static Reply reply(LuaTable table, ScriptSteps steps, int depth) {
+  private static Reply tableReply(LuaTable table, Lua lua, int depth) {
     if (depth == MAX_DEPTH) {
       return Reply.error("ERR reached lua stack limit");
     }
-    if (table.rawget(ERROR).isstring()) {
-      return Reply.error(table.rawget(ERROR).tojstring());
+    if (table.get(ERROR) instanceof String error) {
+      return Reply.error(text(line(error, lua)));
     }
-    if (table.rawget(STATUS).isstring()) {
-      return Reply.simple(table.rawget(STATUS).tojstring().replaceAll("[\r\n]+", " "));
+    if (table.get(STATUS) instanceof String status) {
+      return Reply.simple(line(status, lua));
+    }
+    if (table.get("double") instanceof Double
+        || table.get("big_number") instanceof String
+        || List.of("map", "set", "verbatim_string").stream()
+            .anyMatch(type -> table.get(type) instanceof LuaTable)) {
+      throw new CommandError("ERR scripts cannot return RESP3 types such as double, map or set");
     }
     List<Reply> elements = new ArrayList<>();
-    for (int i = 1; !table.rawget(i).isnil(); i++) {
-      elements.add(reply(table.rawget(i), steps, depth + 1));
+    for (int i = 1; table.get((double) i) != Lua.NIL; i++) {
+      elements.add(reply(table.get((double) i), lua, depth + 1));
     }
     return Reply.array(elements);
   }
 
-  /** A number as scripts write it. */
-  static LuaString text(LuaValue number) {
-    return LuaString.valueOf(text(number.todouble(), DIGITS));
-  }
-
-  private static String text(double number, int digits) {
-    if (Double.isNaN(number) || Double.isInfinite(number)) {
-      return Double.isNaN(number) ? "nan" : number > 0 ? "inf" : "-inf";
-    }
-    BigDecimal rounded =
-        BigDecimal.valueOf(number).round(new MathContext(digits)).stripTrailingZeros();
-    int exponent = rounded.precision() - rounded.scale() - 1;
-    return exponent >= -4 && exponent < digits
-        ? rounded.toPlainString()
-        : "%se%+03d".formatted(rounded.scaleByPowerOfTen(-exponent).toPlainString(), exponent);
+  /** Redis ends such a line at a zero byte. */
+  private static String line(String string, Lua lua) {
+    lua.takeForBytes(string.length());
+    return string.split("\0", 2)[0].replaceAll("[\r\n]", " ");
   }
 }

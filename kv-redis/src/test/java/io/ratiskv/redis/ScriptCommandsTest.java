@@ -86,7 +86,7 @@ class ScriptCommandsTest extends RedisPort {
         > EVAL "redis.call('DEL', KEYS[1]); return redis.call('INCR', KEYS[2])" 2 b a
         (error) ERR value is not an integer or out of range
         > EVAL "redis.call('DEL', KEYS[1]); while true do end" 1 a
-        (error) ERR the script takes more than 500000 steps, or 5 s
+        (error) ERR the script exceeded 500000 steps or 5 s
         > GET a
         "x"
         > EVAL "return redis.pcall('INCR', KEYS[1]).err" 1 a
@@ -95,7 +95,7 @@ class ScriptCommandsTest extends RedisPort {
         1) (nil)
         2) "ERR value is not an integer or out of range"
         > EVAL "return redis.call('GET', 'b')" 1 a
-        (error) ERR the script uses the key 'b', which isn't among its KEYS: name it behind the script
+        (error) ERR the script accesses the undeclared key 'b'; pass it in KEYS
         > EVAL "return redis.call('FLUSHALL')" 0
         (error) ERR This Redis command is not allowed from script
         > EVAL "return redis.call('EVAL', 'return 1', 0)" 0
@@ -105,7 +105,7 @@ class ScriptCommandsTest extends RedisPort {
         > EVAL "return" -1
         (error) ERR Number of keys can't be negative
         > EVAL "return +" 0
-        (error) ERR Error compiling script (new function): user_script:1: unexpected symbol 43 (+)
+        (error) ERR Error compiling script (new function): user_script:1: unexpected symbol near '+'
         """);
   }
 
@@ -114,31 +114,31 @@ class ScriptCommandsTest extends RedisPort {
     check(
         """
         > EVAL "local s = 'x' while true do s = s .. s end" 0
-        (error) ERR the script takes more than 500000 steps, or 5 s
+        (error) ERR the script exceeded 500000 steps or 5 s
         > EVAL "local t = {} while true do t[#t + 1] = {} end" 0
-        (error) ERR the script takes more than 500000 steps, or 5 s
+        (error) ERR the script exceeded 500000 steps or 5 s
         > EVAL "while true do pcall(function() while true do end end) end" 0
-        (error) ERR the script takes more than 500000 steps, or 5 s
+        (error) ERR the script exceeded 500000 steps or 5 s
         > EVAL "return unpack({}, 1, 1000000000)" 0
-        (error) ERR the script takes more than 500000 steps, or 5 s
+        (error) ERR the script exceeded 500000 steps or 5 s
         > EVAL "return unpack({}, 4294967297, 300000000)" 0
-        (error) ERR the script takes more than 500000 steps, or 5 s
+        (error) ERR the script exceeded 500000 steps or 5 s
         > EVAL "return #{unpack({1}, 2000000000, -2000000000)}" 0
         (integer) 0
         > EVAL "local f = function(...) while true do select('#', ...) end end f(unpack({}, 1, 99999))" 0
-        (error) ERR the script takes more than 500000 steps, or 5 s
+        (error) ERR the script exceeded 500000 steps or 5 s
         > SETRANGE long 1000000 x
         (integer) 1000001
         > EVAL "local s, t = redis.call('GET', KEYS[1]), {} for i = 1, 9999 do t[i] = s end return t" 1 long
-        (error) ERR the script takes more than 500000 steps, or 5 s
+        (error) ERR the script exceeded 500000 steps or 5 s
         > EVAL "local t = {} for i = 1, 9999 do t[i] = KEYS[1] end redis.call('MGET', unpack(t))" 1 long
-        (error) ERR the script takes more than 500000 steps, or 5 s
+        (error) ERR the script exceeded 500000 steps or 5 s
         > EVAL "for i = 1, 9 do redis.call('SETRANGE', KEYS[i], 2000000, 'x') end" 9 a b c d e f g h i
         (error) ERR the commands write 18000009 bytes together, at most 16777216
         > EVAL "return tostring(setmetatable({}, {__tostring = tostring}))" 0
-        (error) ERR the interpreter failed: java.lang.StackOverflowError
+        (error) ERR stack overflow: more than 200 nested calls
         > EVAL "local function f() return 1 + f() end return f()" 0
-        (error) ERR user_script:1: stack overflow
+        (error) ERR user_script:1: stack overflow: more than 200 nested calls
         """);
   }
 
@@ -147,15 +147,15 @@ class ScriptCommandsTest extends RedisPort {
     check(
         """
         > EVAL "return os.time()" 0
-        (error) ERR user_script:1: scripts have no 'os' here
+        (error) ERR user_script:1: 'os' is not supported
         > EVAL "return io" 0
-        (error) ERR user_script:1: scripts have no 'io' here
+        (error) ERR user_script:1: Script attempted to access nonexistent global variable 'io'
         > EVAL "return load('return 1')" 0
-        (error) ERR user_script:1: scripts have no 'load' here
+        (error) ERR user_script:1: 'load' is not supported
         > EVAL "return luajava" 0
-        (error) ERR user_script:1: scripts have no 'luajava' here
+        (error) ERR user_script:1: Script attempted to access nonexistent global variable 'luajava'
         > EVAL "return string.rep('x', 1000000000)" 0
-        (error) ERR user_script:1: scripts have no 'rep' here
+        (error) ERR user_script:1: 'string.rep' is not supported
         > EVAL "string.len = nil; return getmetatable('') or 'hidden'" 0
         "hidden"
         > EVAL "return string.len('abc')" 0

@@ -1,0 +1,169 @@
+package io.ratiskv.redis.lua;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of a script: its globals, its call stack and its budget. Not thread-safe.
+ *
+ * <p>Each statement takes a step, and so do 64 bytes that are copied or compared. Steps are taken
+ * before memory is allocated, so they also bound the memory. A time limit bounds the remaining
+ * work.
+ */
+public final class Lua {
+  /** Lua's {@code nil}. */
+  public static final Object NIL = new Object();
+
+  private static final int MAX_STEPS = 500_000;
+  private static final int MAX_SECONDS = 5;
+  private static final int BYTES_PER_STEP = 64;
+  private static final int MAX_DEPTH = 200;
+
+  /** A function that is running. */
+  private static final class Activation {
+    /** The line that it executes; 0 for a function of the library. */
+    private int line;
+
+    /** Whether it has replaced its caller by a tail call. */
+    private boolean isTail;
+  }
+
+  private final long startNanos = System.nanoTime();
+  private final List<Activation> stack = new ArrayList<>();
+  private final LuaTable strings = StringLibrary.create();
+  private final LuaTable globals = BaseLibrary.create().set("string", strings);
+  private long steps;
+
+  public LuaTable globals() {
+    return globals;
+  }
+
+  LuaTable strings() {
+    return strings;
+  }
+
+  /**
+   * Runs a script, and returns its first result.
+   *
+   * @throws LuaError if it fails or exceeds its budget
+   */
+  public Object run(LuaScript script) {
+    return nth(call(script.main(), List.of()), 0);
+  }
+
+  /** Takes steps from the budget. */
+  public void take(long count) {
+    steps += count;
+    if (steps > MAX_STEPS
+        || System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(MAX_SECONDS)) {
+      throw exceeded();
+    }
+  }
+
+  public void takeForBytes(long bytes) {
+    take(bytes / BYTES_PER_STEP);
+  }
+
+  /** Returns how many bytes may still be copied. */
+  public int bytesLeft() {
+    return (int) (MAX_STEPS - steps) * BYTES_PER_STEP;
+  }
+
+  /** Returns the error for an exhausted budget. */
+  public static LuaError exceeded() {
+    return LuaError.fatal("the script exceeded " + MAX_STEPS + " steps or " + MAX_SECONDS + " s");
+  }
+
+  List<Object> call(Object callee, List<Object> arguments) {
+    if (!(callee instanceof LuaFunction function)) {
+      if (!(Operators.metamethod(callee, "__call") instanceof LuaFunction handler)) {
+        throw error("attempt to call a " + type(callee) + " value");
+      }
+      List<Object> all = new ArrayList<>(arguments);
+      all.add(0, callee);
+      return call(handler, all);
+    }
+    if (stack.size() >= MAX_DEPTH) {
+      throw LuaError.fatal(where(0) + "stack overflow: more than " + MAX_DEPTH + " nested calls");
+    }
+    take(1 + arguments.size() / 2);
+    stack.add(new Activation());
+    try {
+      return function.call(this, new Arguments(this, arguments));
+    } finally {
+      stack.remove(stack.size() - 1);
+    }
+  }
+
+  /** Records the line that the current function executes. */
+  void at(int line) {
+    stack.get(stack.size() - 1).line = line;
+  }
+
+  void tailCalled() {
+    stack.get(stack.size() - 1).isTail = true;
+  }
+
+  /** Returns the position of the function so many calls up, as a prefix for a message. */
+  String where(long level) {
+    long left = level;
+    for (int i = stack.size() - 1; i >= 0 && left >= 0; i--) {
+      Activation activation = stack.get(i);
+      if (left == 0) {
+        return activation.line == 0 ? "" : LuaScript.position(activation.line);
+      }
+      left -= activation.isTail ? 2 : 1;
+    }
+    return "";
+  }
+
+  LuaError error(String message) {
+    return LuaError.of(where(0) + message);
+  }
+
+  /** Returns the error for something that Redis has and this interpreter lacks. */
+  LuaError unsupported(int level, String what) {
+    return LuaError.fatal(where(level) + what + " is not supported");
+  }
+
+  /** Returns the length of a table, and fails if it is undefined. */
+  int length(LuaTable table, int level) {
+    int length = table.length();
+    if (length < 0) {
+      throw unsupported(level, "the length of a table with nil between its elements");
+    }
+    return length;
+  }
+
+  /** Returns a number, or a string converted to one; else null. */
+  @Nullable Double toNumber(Object value) {
+    if (value instanceof String text) {
+      takeForBytes(text.length());
+      return LuaNumbers.parse(text);
+    }
+    return value instanceof Double number ? number : null;
+  }
+
+  static Object nth(List<Object> values, int index) {
+    return index < values.size() ? values.get(index) : NIL;
+  }
+
+  static boolean isTrue(Object value) {
+    return value != NIL && !value.equals(false);
+  }
+
+  static String type(Object value) {
+    if (value instanceof Double) {
+      return "number";
+    } else if (value instanceof String) {
+      return "string";
+    } else if (value instanceof Boolean) {
+      return "boolean";
+    } else if (value instanceof LuaTable) {
+      return "table";
+    }
+    return value == NIL ? "nil" : "function";
+  }
+}

@@ -1,0 +1,151 @@
+package io.ratiskv.redis.lua;
+
+import static io.ratiskv.redis.lua.Lua.NIL;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A table. All methods are raw: they ignore the metatable. Traversal visits the keys 1, 2, … first,
+ * and then the others in the order of their first insertion.
+ */
+public final class LuaTable {
+  /** The values of the keys from 1 on; some may be nil. */
+  private final List<Object> array = new ArrayList<>();
+
+  /** Other keys and their values, in turns. A removed key stays, so that traversal can continue. */
+  private final List<Object> pairs = new ArrayList<>();
+
+  private final Map<Object, Integer> positions = new HashMap<>();
+
+  /** The keys 1 to this have values, and the next has none. */
+  private int border;
+
+  /** How many positive integers have values. */
+  private int positives;
+
+  /** The size of the constructor's list, until a key is added afterwards; then 0. */
+  private int constructed;
+
+  @Nullable LuaTable metatable;
+
+  /** Creates a table with these values at the keys from 1 on. */
+  public static LuaTable of(List<?> values) {
+    LuaTable table = new LuaTable();
+    table.setList(values);
+    return table;
+  }
+
+  public void metatable(LuaTable table) {
+    metatable = table;
+  }
+
+  /** Stores the list part of a constructor. */
+  void setList(List<?> values) {
+    for (int i = 0; i < values.size(); i++) {
+      set(i + 1.0, values.get(i));
+    }
+    constructed = values.size();
+  }
+
+  public Object get(Object key) {
+    int index = index(key);
+    if (index > 0 && index <= array.size()) {
+      return array.get(index - 1);
+    }
+    Integer position = positions.get(normal(key));
+    return position == null ? NIL : pairs.get(position + 1);
+  }
+
+  /** Sets a value, or removes it if it is nil. The key must be neither nil nor NaN. */
+  public LuaTable set(Object key, Object value) {
+    int index = index(key);
+    Object old = get(key);
+    Integer position = positions.get(normal(key));
+    if (index > 0 && index <= array.size()) {
+      array.set(index - 1, value);
+    } else if (position != null && index != array.size() + 1) {
+      pairs.set(position + 1, value);
+    } else if (index == array.size() + 1) {
+      constructed = 0;
+      append(value);
+    } else {
+      constructed = 0;
+      positions.put(normal(key), pairs.size());
+      pairs.addAll(List.of(normal(key), value));
+    }
+    if (index > 0) {
+      positives += (value == NIL ? 0 : 1) - (old == NIL ? 0 : 1);
+      border = value == NIL ? Math.min(border, index - 1) : border;
+      while (border < array.size() && array.get(border) != NIL) {
+        border++;
+      }
+    }
+    return this;
+  }
+
+  /** Also moves the keys that now continue the array into it. */
+  private void append(Object value) {
+    array.add(value);
+    for (Object next = get(array.size() + 1.0); next != NIL; next = get(array.size() + 1.0)) {
+      pairs.set(positions.getOrDefault(array.size() + 1.0, 0) + 1, NIL);
+      array.add(next);
+    }
+  }
+
+  /**
+   * Returns the length; -1 if the table has holes that make it depend on Redis's memory layout. It
+   * does not for an unchanged constructor whose list ends with a value, such as {@code {...}}.
+   */
+  int length() {
+    if (positives == border) {
+      return border;
+    }
+    return constructed > 0
+            && constructed == array.size()
+            && get((double) constructed) != NIL
+            && get(constructed + 1.0) == NIL
+        ? constructed
+        : -1;
+  }
+
+  /** Returns the key and value after a key; nil at the end; null if the key is not in the table. */
+  @Nullable List<Object> next(Object key) {
+    int index = index(key);
+    int from = 0;
+    if (key != NIL && (index == 0 || index > array.size())) {
+      Integer position = positions.get(normal(key));
+      if (position == null) {
+        return null;
+      }
+      index = array.size();
+      from = position + 2;
+    }
+    for (int i = index; i < array.size(); i++) {
+      if (array.get(i) != NIL) {
+        return List.of(i + 1.0, array.get(i));
+      }
+    }
+    for (int i = from; i < pairs.size(); i += 2) {
+      if (pairs.get(i + 1) != NIL) {
+        return List.of(pairs.get(i), pairs.get(i + 1));
+      }
+    }
+    return List.of(NIL);
+  }
+
+  /** Returns the key if it is a positive int; else 0. */
+  private static int index(Object key) {
+    return key instanceof Double number && number > 0 && number == number.intValue()
+        ? number.intValue()
+        : 0;
+  }
+
+  /** Negative zero is the same key as zero. */
+  private static Object normal(Object key) {
+    return key instanceof Double number && number == 0 ? (Object) 0.0 : key;
+  }
+}
