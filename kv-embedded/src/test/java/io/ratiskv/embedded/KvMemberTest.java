@@ -88,6 +88,12 @@ class KvMemberTest {
       assertThat(member.awaitRunning(AMPLE)).as(member::status).isTrue();
     }
     assertThat(fifth.members().members()).hasSize(5);
+    // The leader has metrics for each follower, and Spring Boot's library wants each name once.
+    for (KvMember member : List.of(first, second, third, fourth, fifth)) {
+      assertThat(member.metrics().collect())
+          .extracting(metric -> metric.getMetadata().getName())
+          .doesNotHaveDuplicates();
+    }
 
     first.removeMember("n1");
     assertThat(fifth.removeMember("n2").members())
