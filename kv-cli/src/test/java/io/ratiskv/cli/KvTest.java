@@ -197,7 +197,7 @@ class KvTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "put k v --if-version -1 | version is -1, at least 0",
+        "put k v --if-version -1 | version must be at least 0, got -1",
         "append k --lines --if-exists | --lines cannot be combined with conditions",
         "delete | specify exactly one of: KEY, --prefix, --from/--to, --all",
         "delete k --all | specify exactly one of",

@@ -86,6 +86,11 @@ final class KvLeaderEvents implements SmartLifecycle {
     }
 
     @Override
+    public void yield() {
+      election.join().resign();
+    }
+
+    @Override
     public String getRole() {
       return role;
     }

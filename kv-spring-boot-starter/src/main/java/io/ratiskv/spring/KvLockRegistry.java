@@ -32,10 +32,28 @@ final class KvLockRegistry implements LockRegistry {
     this.prefix = prefix;
   }
 
-  /**
-   * @param count how often threads hold the lock or wait for it
-   */
-  private record Use(KvReentrantLock lock, int count) {}
+  /** A lock while threads hold it or wait for it. */
+  private static final class Use {
+    final KvReentrantLock lock;
+
+    /** The holds and the waiting threads. Guarded by the map's entry. */
+    int count;
+
+    /** Null while no thread of this process holds the lock. Changed only by the holder. */
+    volatile @Nullable Thread holder;
+
+    int holds;
+
+    Use(KvReentrantLock lock) {
+      this.lock = lock;
+    }
+
+    /** Spring's leader initiator ends its thread without unlocking a lock that it has lost. */
+    boolean isAbandoned() {
+      Thread thread = holder;
+      return thread != null && !thread.isAlive();
+    }
+  }
 
   @FunctionalInterface
   private interface Attempt<E extends Exception> {
@@ -48,14 +66,16 @@ final class KvLockRegistry implements LockRegistry {
     return new NamedLock(prefix + StoreKeys.fit(prefix + LOCK_SUFFIX, name));
   }
 
-  private Use begin(String name, @Nullable Use use) {
-    return use == null
-        ? new Use(new KvReentrantLock(kv, name, TTL), 1)
-        : new Use(use.lock, use.count + 1);
+  private Use begin(String name, @Nullable Use known) {
+    Use use =
+        known == null || known.isAbandoned() ? new Use(new KvReentrantLock(kv, name, TTL)) : known;
+    use.count++;
+    return use;
   }
 
-  private static @Nullable Use end(String name, Use use) {
-    return use.count == 1 ? null : new Use(use.lock, use.count - 1);
+  @SuppressWarnings("ReferenceEquality") // An abandoned use may have been replaced.
+  private void end(String name, Use use) {
+    uses.computeIfPresent(name, (same, known) -> known == use && --use.count == 0 ? null : known);
   }
 
   private final class NamedLock implements Lock {
@@ -66,13 +86,17 @@ final class KvLockRegistry implements LockRegistry {
     }
 
     private <E extends Exception> boolean attempt(Attempt<E> attempt) throws E {
+      Use use = uses.compute(name, KvLockRegistry.this::begin);
       boolean locked = false;
       try {
-        locked = attempt.locks(uses.compute(name, KvLockRegistry.this::begin).lock);
+        locked = attempt.locks(use.lock);
         return locked;
       } finally {
-        if (!locked) {
-          uses.computeIfPresent(name, KvLockRegistry::end);
+        if (locked) {
+          use.holds++;
+          use.holder = Thread.currentThread();
+        } else {
+          end(name, use);
         }
       }
     }
@@ -88,7 +112,11 @@ final class KvLockRegistry implements LockRegistry {
 
     @Override
     public void lockInterruptibly() throws InterruptedException {
-      boolean unused = tryLock(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+      attempt(
+          lock -> {
+            lock.lockInterruptibly();
+            return true;
+          });
     }
 
     @Override
@@ -104,11 +132,17 @@ final class KvLockRegistry implements LockRegistry {
     @Override
     public void unlock() {
       Use use = uses.get(name);
-      if (use == null) {
+      if (use == null || use.holder != Thread.currentThread()) {
         throw new IllegalMonitorStateException("the current thread does not hold the lock " + name);
       }
-      use.lock.unlock();
-      uses.computeIfPresent(name, KvLockRegistry::end);
+      if (--use.holds == 0) {
+        use.holder = null;
+      }
+      try {
+        use.lock.unlock();
+      } finally {
+        end(name, use);
+      }
     }
 
     @Override

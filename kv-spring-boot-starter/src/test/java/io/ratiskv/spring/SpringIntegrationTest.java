@@ -3,6 +3,7 @@ package io.ratiskv.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
@@ -47,6 +48,18 @@ class SpringIntegrationTest {
     }
     assertThat(elsewhere(here, "order #1")).isTrue();
     assertThatThrownBy(lock::unlock).isInstanceOf(IllegalMonitorStateException.class);
+  }
+
+  /** Spring's leader initiator does not unlock a lock that it has lost. */
+  @Test
+  void aLostLockOfAThreadThatHasEndedBlocksNobody() throws InterruptedException {
+    LockRegistry registry = new KvLockRegistry(kv, "abandoned/");
+    Thread initiator = new Thread(registry.obtain("leader")::lock);
+    initiator.start();
+    initiator.join();
+    assertThat(elsewhere(registry, "leader")).isFalse();
+    kv.deleteRange(KeyRange.prefix("abandoned/"));
+    assertThat(elsewhere(registry, "leader")).isTrue();
   }
 
   /** Whether another thread gets the lock; it releases it again. */
@@ -97,8 +110,9 @@ class SpringIntegrationTest {
       KvLeaderEvents two = new KvLeaderEvents(other, "leaders/", List.of("reports"), others::add);
       two.start();
       assertThat(granted.getContext().getRole()).isEqualTo("reports");
+      granted.getContext().yield();
+      assertThat(events.poll(20, TimeUnit.SECONDS)).isInstanceOf(OnRevokedEvent.class);
       one.stop();
-      assertThat(events.poll()).isInstanceOf(OnRevokedEvent.class);
       assertThat(granted.getContext().isLeader()).isFalse();
       assertThat(others.poll(20, TimeUnit.SECONDS)).isInstanceOf(OnGrantedEvent.class);
       two.stop();

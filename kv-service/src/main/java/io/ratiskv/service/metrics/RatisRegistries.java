@@ -1,24 +1,24 @@
 package io.ratiskv.service.metrics;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toMap;
+
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.core.metrics.MetricWithFixedMetadata;
 import io.prometheus.metrics.model.registry.Collector;
 import io.prometheus.metrics.model.registry.MultiCollector;
-import io.prometheus.metrics.model.snapshots.Labels;
-import static java.util.stream.Collectors.groupingBy;
-import static java.util.stream.Collectors.toMap;
-import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import io.prometheus.metrics.model.snapshots.MetricSnapshot;
-import io.prometheus.metrics.model.snapshots.DataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.DataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
-
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -69,15 +69,18 @@ public final class RatisRegistries extends MetricRegistries {
   private static MetricSnapshot merge(List<MetricSnapshot> sameName) {
     MetricSnapshot first = sameName.get(0);
     if (first instanceof CounterSnapshot) {
-      return new CounterSnapshot(first.getMetadata(), points(sameName, CounterDataPointSnapshot.class));
+      return new CounterSnapshot(
+          first.getMetadata(), points(sameName, CounterDataPointSnapshot.class));
     }
     if (first instanceof HistogramSnapshot) {
-      return new HistogramSnapshot(first.getMetadata(), points(sameName, HistogramDataPointSnapshot.class));
+      return new HistogramSnapshot(
+          first.getMetadata(), points(sameName, HistogramDataPointSnapshot.class));
     }
     return new GaugeSnapshot(first.getMetadata(), points(sameName, GaugeDataPointSnapshot.class));
   }
 
-  private static <P extends DataPointSnapshot> Collection<P> points(List<MetricSnapshot> metrics, Class<P> type) {
+  private static <P extends DataPointSnapshot> Collection<P> points(
+      List<MetricSnapshot> metrics, Class<P> type) {
     return metrics.stream()
         .flatMap(metric -> metric.getDataPoints().stream())
         .filter(type::isInstance)
