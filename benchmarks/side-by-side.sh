@@ -1,16 +1,20 @@
 #!/usr/bin/env bash
 #
-# Measures this store beside others with a harness that knows those.
+# Compares this store with others, using the harness in stores/.
 #
-# Usage: side-by-side.sh HARNESS_DIR [TARGET...]     e.g. side-by-side.sh ~/bench etcd zookeeper
+# Usage: side-by-side.sh [TARGET...]     e.g. side-by-side.sh etcd zookeeper jgroups
 # MODES         what to run; default: "cells heavy report"; empty: only build
 # SERVER_HEAP   as in -Xmx, of each of our servers; default: 2g
-# Everything else, like ROUNDS, CELLS, EXTRA, OUT and DATA, is as in the harness's README.
+# Everything else, like ROUNDS, CELLS, EXTRA, OUT and DATA, is as in stores/README.md.
 
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-harness=$(cd "${1:?usage: side-by-side.sh HARNESS_DIR [TARGET...]}" && pwd)
-shift
+harness=$here/stores
+# Another harness may be named first.
+if [ -x "${1:-}/bench.sh" ]; then
+  harness=$(cd "$1" && pwd)
+  shift
+fi
 
 [ -e "$harness/core/target/classes" ] || "$harness/bench.sh" build
 "$here/../kv" --version # builds the servers and the client
@@ -22,7 +26,7 @@ export OURS_CP="$classes:$lib/*"
 export OURS_CLIENT=SideBySide
 export OURS_SERVER="$here/side-by-side-java-server.sh {id} {dir} {endpoints} {peers}"
 export OURS_SETTINGS="defaults: log fsynced by a majority before an answer; linearizable reads; \
-heartbeat at most 250 ms, election 500-1000 ms; snapshot each 64 MiB of log, or half of the last; G1 -Xmx${SERVER_HEAP:-2g}"
+heartbeat 100 ms, election 1000-1500 ms; snapshot each 64 MiB of log, or half of the last; G1 -Xmx${SERVER_HEAP:-2g}"
 
 for mode in ${MODES-cells heavy report}; do
   case $mode in
