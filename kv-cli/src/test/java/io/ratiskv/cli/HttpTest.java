@@ -158,7 +158,8 @@ class HttpTest {
   }
 
   private void theDashboardAndTheAlertsAskForWhatThereIs() throws IOException {
-    Set<String> there = new TreeSet<>();
+    // Micrometer's names for two JVM metrics, which the dashboard uses for embedded members.
+    Set<String> there = new TreeSet<>(Set.of("jvm_gc_pause_seconds", "process_cpu_time_ns_total"));
     for (int i = 0; i < 3; i++) {
       body(i, "/metrics")
           .lines()

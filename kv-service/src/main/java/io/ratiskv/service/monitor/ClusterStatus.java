@@ -1,5 +1,7 @@
 package io.ratiskv.service.monitor;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.service.grpc.NoAnswer;
 import java.time.Duration;
@@ -77,6 +79,9 @@ final class ClusterStatus {
         .put("cluster", own.getCluster())
         .put("server", own.getServer())
         .put("servers", servers)
+        .put(
+            "release",
+            requireNonNullElse(ClusterStatus.class.getPackage().getImplementationVersion(), ""))
         .toString();
   }
 

@@ -84,7 +84,7 @@ public record ServerGauges(
     out.add("ratiskv_has_leader", "1 if the server knows a leader.", raft.leader() == null ? 0 : 1);
     out.add(
         "ratiskv_ready",
-        "1 if /readyz answers 200.",
+        "1 if /readyz returns 200.",
         StatusReport.Readiness.of(raft, progress, "").isReady() ? 1 : 0);
     out.add(
         "ratiskv_apply_delay_seconds",
@@ -145,7 +145,7 @@ public record ServerGauges(
     out.add("ratiskv_expired_keys_total", "Expired keys.", state.expiredKeys());
     out.add(
         "ratiskv_duplicates_total",
-        "Repeated batches that were answered from the session table.",
+        "Retried batches that were deduplicated by the session table.",
         state.duplicates());
     out.addLimited("ratiskv_sessions", "Open sessions.", state.sessions(), Limits.MAX_SESSIONS);
     out.add("ratiskv_sessions_expired_total", "Expired sessions.", state.expired());
@@ -158,7 +158,7 @@ public record ServerGauges(
   private void requests(Values out, Committer.Load load) {
     out.addLimited(
         "ratiskv_pending_requests",
-        "Requests that are not answered yet.",
+        "Requests that await a response.",
         load.requests(),
         limits.pendingRequests());
     out.addLimited(
@@ -184,13 +184,13 @@ public record ServerGauges(
     out.add("ratiskv_scan_entries_total", "Entries sent by scans.", scans.entries());
     out.add(
         "ratiskv_scan_timeouts_total",
-        "Scans that ended because their client read nothing.",
+        "Scans that were aborted because their client stopped reading.",
         scans.timeouts());
     out.addLimited("ratiskv_watches", "Open watches.", watches.open(), limits.watches());
     out.add("ratiskv_watch_changes_total", "Changes sent to watches.", watches.changes());
     out.add(
         "ratiskv_watch_restarts_total",
-        "How often a watch got the state anew, because the history didn't reach back.",
+        "Watches that were resynchronized because the change history was too short.",
         watches.restarts());
     out.add(
         "ratiskv_certificate_expires_timestamp_seconds",

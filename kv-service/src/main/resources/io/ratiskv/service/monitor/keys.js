@@ -65,7 +65,7 @@ async function search(from) {
   note(place("found").childElementCount === 0 ? "No key found" + (anywhere ? " among " + whole(looked) : "") + "." : "");
 }
 
-const lookFor = from => search(from).catch(e => note("This server doesn't answer: " + e.message, true));
+const lookFor = from => search(from).catch(e => note("This server is not responding: " + e.message, true));
 
 // Shows a value, or the form for a new key.
 async function open(key) {
@@ -87,7 +87,7 @@ async function open(key) {
   place("download").hidden = !key;
   if (key) place("download").href = address(key);
   say("about", key ? "version " + opened.etag.replaceAll('"', "") + ", " + size(value.length) + (text === null ? ", not a text" : "")
-    : "A new key");
+    : "New key");
   place("entry").hidden = false;
   note("");
   place("entry").scrollIntoView({ block: "nearest" });
@@ -105,7 +105,7 @@ async function write(method, key, condition, body) {
       said = await answer.text();
       if (![429, 503, 504].includes(answer.status)) return { ok: answer.ok, said };
     } catch (e) {
-      said = "No answer, so nobody knows whether this was done: " + e.message;
+      said = "No response; the outcome is unknown: " + e.message;
     }
     note(said + " Trying again …", true);
   }

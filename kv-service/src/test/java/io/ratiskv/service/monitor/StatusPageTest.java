@@ -35,7 +35,9 @@ class StatusPageTest {
   @BeforeAll
   static void find() {
     Optional<Path> found = BROWSERS.stream().filter(Files::isExecutable).findFirst();
-    assumeTrue(found.isPresent(), "skipped: no Chromium in " + BROWSERS);
+    assumeTrue(
+        found.isPresent() || "true".equals(System.getenv("CI")),
+        "skipped: no Chromium in " + BROWSERS);
     browser = found.get();
   }
 
@@ -53,14 +55,17 @@ class StatusPageTest {
 
     assertThat(text(page, "cluster")).isEqualTo("Cluster shop <1>");
     assertThat(text(page, "words"))
-        .isEqualTo("n1 leads; 2 of 3 servers answer; digests agree, last compared at index 77.");
+        .isEqualTo(
+            "n1 is the leader; 2 of 3 servers respond; digests agree, last compared at index 77.");
     assertThat(page).contains("role=\"status\" class=\"warn\"").doesNotContain("<td class=\"bad\"");
     assertThat(text(page, "writes")).as("500 in half a second").isEqualTo("1,000");
     assertThat(text(page, "reads")).isEqualTo("0");
-    assertThat(text(page, "rate")).isEqualTo("Writes a second; maximum 2,000 in the last 4 s");
-    assertThat(text(page, "time")).isEqualTo("Time of a write; maximum 1.5 ms in the last 4 s");
+    assertThat(text(page, "rates-top")).isEqualTo("2,000/s");
+    assertThat(text(page, "times-top")).isEqualTo("1.5 ms");
     assertThat(text(page, "sessions")).isEqualTo("12");
     assertThat(text(page, "bytes")).isEqualTo("5.0 MiB");
+    assertThat(text(page, "limit")).isEqualTo("25 % of 20.0 MiB");
+    assertThat(text(page, "product")).isEqualTo("Ratis KV 1.2.3");
     assertThat(text(page, "version")).isEqualTo("1,234,567");
     assertThat(page)
         .contains("<td class=\"word leader\">leader</td>", "<td class=\"word\">follower</td>")
@@ -104,7 +109,7 @@ class StatusPageTest {
 
     assertThat(text(page, "words"))
         .isEqualTo(
-            "No leader that a majority agrees on; 1 of 3 servers answer."
+            "No leader with a quorum; 1 of 3 servers respond."
                 + " n2 knows no leader, and can't reach n1.");
   }
 
@@ -127,7 +132,8 @@ class StatusPageTest {
         .setAppliedIndex(applied)
         .setSnapshotIndex(-1)
         .setSessions(12)
-        .setBytes(5 << 20)
+        .setDataBytes(5 << 20)
+        .setDataBytesLimit(20 << 20)
         .setVersion(1_234_567)
         .setDigest(0xabcL)
         .setDigestIndex(77);
@@ -144,6 +150,7 @@ class StatusPageTest {
     }
     return new Json()
         .put("cluster", "shop <1>")
+        .put("release", "1.2.3")
         .put("server", "n1")
         .put("servers", servers)
         .toString();
