@@ -126,7 +126,18 @@ final class InteractiveCommand extends DataCommand {
     int exitCode = ExitCode.DONE.number();
     WordReader reader = new WordReader(input);
     try {
-      for (List<String> words = reader.next(); words != null; words = reader.next()) {
+      while (true) {
+        List<String> words;
+        try {
+          words = reader.next();
+        } catch (WordReader.StrayApostropheException e) {
+          shell.note("error: " + e.getMessage());
+          exitCode = ExitCode.USAGE.number();
+          continue;
+        }
+        if (words == null) {
+          return exitCode;
+        }
         if (END.contains(words.get(0))) {
           isOver = true;
           return exitCode;
@@ -137,7 +148,6 @@ final class InteractiveCommand extends DataCommand {
         int code = Kv.run(inner, clients, words.toArray(String[]::new));
         exitCode = code == ExitCode.DONE.number() ? exitCode : code;
       }
-      return exitCode;
     } catch (IOException e) {
       shell.note("error: " + e.getMessage());
       return ExitCode.USAGE.number();
@@ -184,6 +194,9 @@ final class InteractiveCommand extends DataCommand {
       for (String end : completes ? List.of(CURSOR, CURSOR + "'", CURSOR + '"') : List.of("")) {
         try {
           return parse(typed, end);
+        } catch (WordReader.StrayApostropheException e) {
+          // The line is complete; running it reports the error.
+          return new ArgumentList(typed, List.of(typed), 0, 0, 0, null, 0, 0);
         } catch (IOException e) {
           problem = String.valueOf(e.getMessage());
         }

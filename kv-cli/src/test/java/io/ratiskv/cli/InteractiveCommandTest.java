@@ -47,6 +47,17 @@ class InteractiveCommandTest {
   }
 
   @Test
+  void anApostropheDoesNotSwallowTheFollowingLines(TestCluster cluster) {
+    Run run =
+        shell(
+            cluster, "put b O'Brien\nput c Smith\nput d D'Arcy\nput e 'it'\\''s\nfine'\nget c e\n");
+
+    assertThat(run.err()).contains("line 1: an apostrophe", "line 3: an apostrophe");
+    assertThat(run.out()).isEqualTo("c\tSmith\ne\tit's\nfine\n");
+    assertThat(run.exitCode()).isEqualTo(2);
+  }
+
+  @Test
   void theExitCodeIsThatOfTheLastLineThatFailed(TestCluster cluster) {
     assertThat(shell(cluster, "put a 1\nget a\n").exitCode()).isZero();
     assertThat(shell(cluster, "get nothing\nput a 2 --if-absent\nget a\n").exitCode()).isEqualTo(9);

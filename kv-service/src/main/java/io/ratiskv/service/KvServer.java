@@ -147,7 +147,8 @@ public final class KvServer implements AutoCloseable {
         if (http == null) {
           return new Surroundings(security, null, hears, status, fatal);
         }
-        MonitoringServer observation = MonitoringServer.open(http.address(), security);
+        MonitoringServer observation =
+            MonitoringServer.open(http.address(), security, config.httpHosts());
         return new Surroundings(
             security, observation, hears, status.andThen(observation::starting), fatal);
       } catch (IOException | RuntimeException e) {

@@ -28,11 +28,31 @@ public final class WordReader {
   private boolean isJson;
   private int line = 1;
 
+  /** The last two characters that were read. */
+  private int previous;
+
+  private int current;
+
   /** In characters: how many were read, also before this command, and before its last word. */
   private long position;
 
   private long commandStart;
   private long wordStart;
+
+  /**
+   * A line has an apostrophe inside a word, and no closing quote. Reading can continue after it.
+   */
+  public static final class StrayApostropheException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    StrayApostropheException(int line) {
+      super(
+          "line "
+              + line
+              + ": an apostrophe inside a word opens a quote that is not closed on this line;"
+              + " put the word in double quotes");
+    }
+  }
 
   public WordReader(Reader in) {
     this.in = new BufferedReader(in);
@@ -42,6 +62,8 @@ public final class WordReader {
    * Returns the words of the next command, or null at the end.
    *
    * @throws EOFException if the input ends within a quote, or after a backslash
+   * @throws StrayApostropheException for a line such as {@code put name O'Brien}, which would
+   *     otherwise swallow the following lines
    * @throws IOException if the input can't be read, or the command is too long
    */
   public @Nullable List<String> next() throws IOException {
@@ -92,9 +114,17 @@ public final class WordReader {
 
   private void quote(int quote) throws IOException {
     int opened = line;
+    boolean isApostrophe =
+        quote == '\''
+            && !isJson
+            && Character.isLetterOrDigit(previous)
+            && Character.isLetter(peek());
     String kept = isJson ? Character.toString(quote) : "";
     word.append(kept);
     for (int c = inside(opened); c != quote; c = inside(opened)) {
+      if (c == '\n' && isApostrophe) {
+        throw new StrayApostropheException(opened);
+      }
       if (c != '\\' || quote == '\'') {
         word.append((char) c);
       } else if (isJson || !skipsLineEnd()) {
@@ -116,6 +146,8 @@ public final class WordReader {
 
   private int read() throws IOException {
     int c = in.read();
+    previous = current;
+    current = c;
     position++;
     if (c == '\n') {
       line++;

@@ -106,11 +106,7 @@ public final class WriteCommands {
     if (typed != null && !typed.equals("-")) {
       return typed.getBytes(UTF_8);
     }
-    if (typed == null && isBegun(shell.in())) {
-      throw DataCommand.usage(
-          "VALUE is missing, and standard input has already been partly read: quote \"$variable\""
-              + " if it may be empty, or pass - to read the rest of the input");
-    }
+    boolean wasBegun = isBegun(shell.in());
     if (shell.readsFromPerson() && shell.hasInput()) {
       shell.note("(type the value, then press Ctrl-D)");
     }
@@ -131,7 +127,7 @@ public final class WriteCommands {
     }
     long lines = new String(value, ISO_8859_1).lines().count();
     // Of a single line, nobody can tell whether it was meant.
-    if (typed == null && lines > 1 && shell.hasInput() && isShared()) {
+    if (typed == null && (wasBegun || (lines > 1 && shell.hasInput() && isShared()))) {
       shell.note(
           "VALUE is missing, so it was read from the rest of the script's input, "
               + lines

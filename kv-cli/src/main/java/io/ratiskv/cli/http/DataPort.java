@@ -119,7 +119,8 @@ public final class DataPort implements HttpData, AutoCloseable {
   }
 
   private Answer get(DataRequest request) {
-    request.allow();
+    // The response is the value anyway; clients of release 0.1.0 may send this.
+    request.allow("values");
     request.require(Action.READ, request.key);
     GetResult found = kv.get(request.key);
     if (!found.found()) {

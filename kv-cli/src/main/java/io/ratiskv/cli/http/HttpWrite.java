@@ -14,7 +14,6 @@ import io.ratiskv.service.security.Action;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.ratis.thirdparty.com.google.common.hash.Hashing;
@@ -27,6 +26,8 @@ final class HttpWrite {
   /** The keys of the records begin with it. */
   private static final String RECORDS = "~idempotency/";
 
+  private static final String CREATED = "/created";
+  private static final int MAX_ATTEMPTS = 16;
   private static final Expiry KEPT = Expiry.after(Duration.ofMinutes(10));
   private static final int MAX_SECONDS = 100_000_000;
 
@@ -40,12 +41,9 @@ final class HttpWrite {
   private final HttpCall call;
   private final byte[] key;
   private final boolean isConditional;
-  private final Transaction write = new Transaction();
 
   /** What the answer says. */
   private String done = "";
-
-  private Predicate<TransactionResult> hasCreated = result -> false;
 
   HttpWrite(KvClient kv, DataRequest request) {
     this.kv = kv;
@@ -66,47 +64,75 @@ final class HttpWrite {
    *     another request's
    */
   Answer execute() {
-    prepare();
+    Transaction write = prepare();
     checkWhole();
     request.require(Action.WRITE, key);
     if (isConditional || request.has("increment")) {
       request.require(Action.READ, key);
-      addConditions();
     }
     String id = call.header("Idempotency-Key");
-    byte[] content = id == null ? new byte[0] : content();
-    boolean isPlainAppend = id == null && request.has("append") && !isConditional;
-    if (id != null) {
-      byte[] record = record(id);
-      write.when(record, If.absent()).put(record, content, KEPT).otherwise().get(record);
-    } else if (isPlainAppend) {
-      // This tells whether the key was there: the length can't if the value was empty.
-      write.when(key, If.absent()).otherwise().append(key, request.body);
+    boolean isPut = call.method().equals("PUT");
+    // The status says whether the key was created. The result of an append cannot tell, and that of
+    // a put comes too late for the record. These writes predict it, and retry if they were wrong.
+    boolean predicts = request.has("append") || (isPut && id != null);
+    boolean creates =
+        predicts && ("*".equals(call.header("If-None-Match")) || (isPut && !isConditional));
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      addConditions(write);
+      if (predicts) {
+        write.when(key, creates ? If.absent() : If.exists());
+      }
+      if (id != null) {
+        addRecord(write, record(id), creates);
+      }
+      TransactionResult result = kv.commit(write);
+      if (result.applied()) {
+        return answer(result.version(), predicts ? creates : isPut && result.number(0) == 0);
+      }
+      if (id != null && result.value(0).found()) {
+        return repeat(result.value(0), result.value(1).found());
+      }
+      // Without a condition, the caller may have no permission to read.
+      long version = isConditional ? kv.get(key).version() : 0;
+      if (!predicts || (isConditional && creates == (version == 0))) {
+        throw conditionFailed(version);
+      }
+      creates = !creates;
+      write = prepare();
     }
-    TransactionResult result = kv.commit(write);
-    if (result.applied() || isPlainAppend) {
-      return answer(result.version(), result.applied() && hasCreated.test(result));
+    throw new HttpError(
+        503, "not applied: other clients keep creating and deleting this key; retry");
+  }
+
+  /** The second key marks a creation. It is separate because older servers compare the first. */
+  private void addRecord(Transaction write, String record, boolean creates) {
+    write.when(record, If.absent()).put(record, content(), KEPT);
+    if (creates) {
+      write.put(record + CREATED, "", KEPT);
     }
-    if (id == null || !result.value(0).found()) {
-      throw conditionFailed();
-    }
-    GetResult earlier = result.value(0);
-    if (!Arrays.equals(earlier.value(), content)) {
+    write.otherwise().get(record).get(record + CREATED);
+  }
+
+  /** Returns the response that the request got the first time. */
+  private Answer repeat(GetResult record, boolean hasCreated) {
+    if (!Arrays.equals(record.value(), content())) {
       throw new HttpError(
           422,
           "this Idempotency-Key was already used for a different request; nothing was changed");
     }
-    return answer(earlier.version(), "*".equals(call.header("If-None-Match")));
+    return answer(record.version(), hasCreated || "*".equals(call.header("If-None-Match")));
   }
 
-  private void prepare() {
+  /** Returns the operations of the request, without its conditions. */
+  private Transaction prepare() {
+    Transaction write = new Transaction();
     switch (call.method()) {
       case "PUT" -> {
         request.allow("ttl");
         done = "stored";
         // Says whether the key exists, and otherwise does what the put does anyway.
         write.expire(key, Expiry.never());
-        hasCreated = result -> result.number(0) == 0;
+
         if (request.has("ttl")) {
           Duration life = Duration.ofSeconds(request.number("ttl", 1, MAX_SECONDS));
           write.put(key, request.body, Expiry.after(life));
@@ -123,8 +149,6 @@ final class HttpWrite {
           request.allow("append");
           done = "appended";
           write.append(key, request.body);
-          // The length afterwards. An empty value counts as none.
-          hasCreated = result -> result.number(0) == request.body.length;
         } else {
           throw new HttpError(
               400, "POST needs ?append or ?increment=NUMBER, as in POST /kv/greeting?append");
@@ -140,6 +164,7 @@ final class HttpWrite {
               request.withMethods(
                   Answer.text(405, "supported methods: GET, HEAD, PUT, POST, DELETE")));
     }
+    return write;
   }
 
   private long signed(String parameter) {
@@ -162,7 +187,7 @@ final class HttpWrite {
     }
   }
 
-  private void addConditions() {
+  private void addConditions(Transaction write) {
     List<String> match = request.etags("If-Match");
     if (match.contains("*")) {
       write.when(key, If.exists());
@@ -198,9 +223,8 @@ final class HttpWrite {
     return ours.matches() ? Long.parseLong(ours.group(1)) : NO_VERSION;
   }
 
-  private byte[] record(String id) {
-    return (RECORDS + Hashing.sha256().hashString(call.caller() + "\n" + id, UTF_8))
-        .getBytes(UTF_8);
+  private String record(String id) {
+    return RECORDS + Hashing.sha256().hashString(call.caller() + "\n" + id, UTF_8);
   }
 
   /** Equal for the same request, if it comes again. */
@@ -219,9 +243,7 @@ final class HttpWrite {
     return done.equals("deleted") ? answer : answer.with("ETag", DataPort.etag(version));
   }
 
-  private HttpError conditionFailed() {
-    // Without a condition, the caller may have no right to read.
-    long version = isConditional ? kv.get(key).version() : 0;
+  private HttpError conditionFailed(long version) {
     if (version == 0 && done.equals("deleted")) {
       return new HttpError(404, "there is no such key");
     }

@@ -36,8 +36,12 @@ class WordReaderTest {
       StringBuilder typed = new StringBuilder("w ");
       random.ints(12, 0, 11).forEach(i -> typed.append("aaé  ''\"\"\\\n".charAt(i)));
       typed.append('\n');
-      script.append("(eval ").append(ShellWords.quote(typed.toString())).append("); echo .\n");
-      expected.append(firstCommand(typed.toString())).append(".\n");
+      try {
+        expected.append(firstCommand(typed.toString())).append(".\n");
+        script.append("(eval ").append(ShellWords.quote(typed.toString())).append("); echo .\n");
+      } catch (WordReader.StrayApostropheException e) {
+        // The one deliberate difference; see InteractiveCommandTest.
+      }
     }
     Process shell = new ProcessBuilder("sh").redirectError(ProcessBuilder.Redirect.DISCARD).start();
     try (var in = shell.getOutputStream()) {

@@ -2,14 +2,14 @@ package io.ratiskv.cli.data;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.Shell;
+import java.io.ByteArrayOutputStream;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,7 +23,7 @@ class ValueTest {
   }
 
   @Test
-  void aMissingValueIsReadFromAFileButNotFromTheRestOfALoopsInput(@TempDir Path folder)
+  void aMissingValueIsReadFromAFileAndWithAWarningFromTheRestOfOne(@TempDir Path folder)
       throws Exception {
     Path list = Files.writeString(folder.resolve("list"), "a\nb 2\n");
     try (FileInputStream in = new FileInputStream(list.toFile())) {
@@ -31,10 +31,12 @@ class ValueTest {
     }
     try (FileInputStream in = new FileInputStream(list.toFile())) {
       assertThat(in.readNBytes(2)).hasSize(2);
-      assertThatThrownBy(() -> WriteCommands.read(null, shell(in)))
-          .isInstanceOf(CommandException.class)
-          .hasMessageStartingWith("VALUE is missing");
-      assertThat(WriteCommands.read("-", shell(in))).asString(UTF_8).isEqualTo("b 2\n");
+      ByteArrayOutputStream err = new ByteArrayOutputStream();
+      Shell shell =
+          new Shell(
+              in, System.out, new PrintStream(err, true, UTF_8), Map.of(), false, false, "kv");
+      assertThat(WriteCommands.read(null, shell)).asString(UTF_8).isEqualTo("b 2\n");
+      assertThat(err.toString(UTF_8)).contains("VALUE is missing");
     }
   }
 

@@ -54,7 +54,9 @@ class DataPortTest {
     for (int port : PORTS) {
       MonitoringServer server =
           MonitoringServer.open(
-              new InetSocketAddress(InetAddress.getLoopbackAddress(), port), security);
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
+              security,
+              List.of("Proxy.Example"));
       data = new DataPort(cluster.client().timeout(Duration.ofSeconds(3)));
       server.serve(data);
       OPEN.addAll(List.of(data, server));
@@ -215,6 +217,29 @@ class DataPortTest {
   }
 
   @Test
+  void aRepeatedWriteGetsTheStatusOfTheFirst() {
+    for (int status : new int[] {201, 200}) {
+      for (HttpRequest.Builder write :
+          List.of(
+              to(0, "again/put").PUT(BodyPublishers.ofString("x")),
+              to(1, "again/append?append").POST(BodyPublishers.ofString("")))) {
+        write.header("Idempotency-Key", write.build().method() + status);
+        assertThat(List.of(send(write).statusCode(), send(write).statusCode()))
+            .containsOnly(status);
+      }
+    }
+  }
+
+  @Test
+  void anAppendMayBeAsLargeAsAValue(KvClient kv) {
+    HttpRequest.Builder append = to(0, "large-append?append");
+    assertThat(send(append.POST(BodyPublishers.ofByteArray(new byte[1 << 20]))).statusCode())
+        .isEqualTo(201);
+    assertThat(kv.get("large-append").value()).hasSize(1 << 20);
+    assertThat(send(to(0, "large-append?values")).statusCode()).isEqualTo(200);
+  }
+
+  @Test
   void whatDoesNotFitARequestIsRefusedAndNothingIsChanged(KvClient kv) {
     kv.put("fits", "whole");
     HttpRequest.Builder put = to(0, "fits").PUT(BodyPublishers.ofString("x"));
@@ -228,7 +253,7 @@ class DataPortTest {
             post,
             post.copy().uri(uri("fits")),
             to(0, "fits?ttl=5").DELETE(),
-            to(0, "fits?values"),
+            to(0, "fits?limit=1"),
             to(0, "?watch&limit=5"));
     for (HttpRequest.Builder request : wrong) {
       assertThat(send(request).statusCode()).as(request.build().toString()).isEqualTo(400);
@@ -280,7 +305,7 @@ class DataPortTest {
                   .build(),
               BodyHandlers.ofString()));
     }
-    assertThat(answers.stream().map(answer -> answer.join().body()).distinct())
+    assertThat(answers.stream().map(answer -> answer.join().body()).distinct().toList())
         .containsExactly("appended, version " + kv.get("log").version() + "\n");
     assertThat(kv.get("log").valueAsString()).isEqualTo("x");
     HttpResponse<String> other = send(post.copy().POST(BodyPublishers.ofString("y")));
@@ -454,6 +479,7 @@ class DataPortTest {
     assertThat(post("Host: evil.example\r\nOrigin: http://evil.example"))
         .as("a name that points to this machine")
         .startsWith("HTTP/1.1 403 ");
+    assertThat(post("Host: proxy.example:8080")).as("in http-hosts").startsWith("HTTP/1.1 200 ");
   }
 
   private static String post(String headers) throws IOException {

@@ -27,13 +27,16 @@ final class HttpAccess {
   private final @Nullable SSLContext tls;
   private final boolean isLocal;
   private final Set<String> forAll;
+  private final List<String> hosts;
   private final Quotas quotas;
 
   /**
    * @param isLocal whether only this machine reaches the port
    * @param forAll the paths that need no certificate
+   * @param hosts further host names that may be used without TLS
    */
-  HttpAccess(Security security, boolean isLocal, Set<String> forAll) {
+  HttpAccess(Security security, boolean isLocal, Set<String> forAll, List<String> hosts) {
+    this.hosts = hosts;
     Credentials credentials = security.clients();
     this.security = security;
     this.tls = credentials == null ? null : credentials.javaContext();
@@ -60,26 +63,35 @@ final class HttpAccess {
         && !forAll.contains(call.path())) {
       return Answer.text(
           403,
-          "this page requires a certificate of an authority that this server trusts, with one URI"
+          "this page requires a client certificate from a trusted CA, with exactly one URI"
               + " ratiskv://ROLE/NAME");
     }
     String host = call.header("Host");
-    boolean isOpen = tls == null && (isLocal || call.isForData());
-    if (isOpen && host != null && !SAFE_HOST.matcher(host).matches()) {
+    boolean isProbe = forAll.contains(call.path()) || call.path().equals("/metrics");
+    boolean isOpen = tls == null && !isProbe && (isLocal || call.isForData());
+    if (isOpen && host != null && !isTrusted(host)) {
       return Answer.text(
           403,
-          "without TLS this is only for requests to an IP address or a name without a dot, as in"
-              + " http://127.0.0.1 or http://localhost");
+          "without TLS, the Host header must be an IP address, a name without a dot, or a name in"
+              + " the setting http-hosts");
     }
     if (!call.isForData()) {
       return null;
     }
     if (isFromElsewhere(call, host)) {
-      return Answer.text(403, "pages of other web sites may not use the data");
+      return Answer.text(403, "cross-site requests may not access the data");
     }
     return quotas.takesRequest(call.caller())
         ? null
-        : Answer.text(429, "not done: " + call.caller() + " makes too many requests a second");
+        : Answer.text(
+            429, "not applied: " + call.caller() + " exceeds its limit of requests per second");
+  }
+
+  private boolean isTrusted(String host) {
+    String name = host.replaceFirst(":[0-9]+$", "");
+    return SAFE_HOST.matcher(host).matches()
+        || hosts.stream()
+            .anyMatch(each -> each.equalsIgnoreCase(name) || each.equalsIgnoreCase(host));
   }
 
   /** Browsers send these headers themselves; pages can't change them. */

@@ -99,7 +99,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private @Nullable Answer read(HttpObject part) {
     Throwable failure = part.decoderResult().cause();
     if (failure instanceof TooLongHttpLineException) {
-      return Answer.text(414, "the address is too long");
+      return Answer.text(414, "the URL is too long");
     }
     if (failure instanceof TooLongHttpHeaderException) {
       return Answer.text(431, "the headers are too long");
@@ -117,10 +117,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private @Nullable Answer begin(HttpRequest head) {
     int hosts = head.headers().getAll("Host").size();
     if (hosts > 1 || (hosts == 0 && isVersion11(head))) {
-      return Answer.text(400, "a request has one header Host, this one has " + hosts);
+      return Answer.text(400, "a request must have exactly one Host header, got " + hosts);
     }
     if (!head.headers().get("Transfer-Encoding", "chunked").equalsIgnoreCase("chunked")) {
-      return Answer.text(501, "of transfer encodings there is chunked alone");
+      return Answer.text(501, "the only supported Transfer-Encoding is chunked");
     }
     long length = HttpUtil.getContentLength(head, 0L);
     if (length > Limits.MAX_VALUE_BYTES) {
@@ -129,7 +129,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (HttpCall.isForData(head)) {
       hasPlace = server.places.tryAcquire();
       if (!hasPlace) {
-        return Answer.text(503, "not done: too many requests are under way");
+        return Answer.text(503, "not applied: too many requests are in progress; retry later");
       }
     }
     if (HttpUtil.is100ContinueExpected(head)) {
@@ -162,7 +162,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (request == null) {
       channel.close();
     } else {
-      refuse(Answer.text(408, "the request came too slowly, and nothing was changed"));
+      refuse(Answer.text(408, "the request timed out before it was complete; nothing was changed"));
     }
   }
 

@@ -111,11 +111,13 @@ public final class MonitoringServer implements AutoCloseable {
    * @param silence how long a client may send nothing when it is its turn, and half of how long it
    *     may read nothing
    */
-  MonitoringServer(InetSocketAddress address, Security security, Duration silence)
+  MonitoringServer(
+      InetSocketAddress address, Security security, List<String> hosts, Duration silence)
       throws IOException {
     this.security = security;
     access =
-        new HttpAccess(security, address.getAddress().isLoopbackAddress(), Set.of(ALIVE, READY));
+        new HttpAccess(
+            security, address.getAddress().isLoopbackAddress(), Set.of(ALIVE, READY), hosts);
     silenceMillis = silence.toMillis();
     cluster = new ClusterStatus(new PeerAdminClient(security.asking())::status, asking);
     threads.allowCoreThreadTimeOut(true);
@@ -146,9 +148,9 @@ public final class MonitoringServer implements AutoCloseable {
    *
    * @throws IOException if the address can't be used; the message names it
    */
-  public static MonitoringServer open(InetSocketAddress address, Security security)
-      throws IOException {
-    return new MonitoringServer(address, security, Duration.ofSeconds(30));
+  public static MonitoringServer open(
+      InetSocketAddress address, Security security, List<String> hosts) throws IOException {
+    return new MonitoringServer(address, security, hosts, Duration.ofSeconds(30));
   }
 
   private void connect(Channel channel) {
@@ -197,7 +199,7 @@ public final class MonitoringServer implements AutoCloseable {
     try {
       threads.execute(() -> answer(call));
     } catch (RejectedExecutionException e) {
-      call.answer(Answer.text(503, "not done: too many requests are waiting"));
+      call.answer(Answer.text(503, "not applied: too many requests are queued; retry later"));
     }
   }
 
@@ -213,11 +215,13 @@ public final class MonitoringServer implements AutoCloseable {
         answers.handle(call);
       } else {
         call.answer(
-            Answer.text(503, view == null ? "starting: " + start : "the data isn't served here"));
+            Answer.text(
+                503,
+                view == null ? "starting: " + start : "this port does not serve the data API"));
       }
     } catch (RuntimeException e) {
-      LOG.error("could not answer a request by HTTP", e);
-      call.answer(Answer.text(500, "an internal error; the server's log has the cause"));
+      LOG.error("failed to handle an HTTP request", e);
+      call.answer(Answer.text(500, "internal error; see the server's log"));
     }
   }
 

@@ -35,7 +35,7 @@ class MonitoringServerTest {
   }
 
   private void open(InetAddress address) throws IOException {
-    server = new MonitoringServer(new InetSocketAddress(address, 0), security, SILENCE);
+    server = new MonitoringServer(new InetSocketAddress(address, 0), security, List.of(), SILENCE);
     server.serve(this::data);
   }
 
@@ -159,7 +159,7 @@ class MonitoringServerTest {
       assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(SILENCE);
       write(socket, "PUT /kv/1 HTTP/1.1\r\nHost: here\r\nContent-Length: 8\r\n\r\nx");
       assertThat(read(socket))
-          .containsSubsequence("HTTP/1.1 200 OK", "5 8 bytes", "HTTP/1.1 408 ", "too slowly");
+          .containsSubsequence("HTTP/1.1 200 OK", "5 8 bytes", "HTTP/1.1 408 ", "timed out");
     }
   }
 
@@ -195,12 +195,16 @@ class MonitoringServerTest {
   @Test
   void aPortForThisMachineAloneAnswersOnlyToItsOwnNames() throws IOException {
     List<String> own = List.of("localhost:7201", "127.0.0.1", "[::1]:7201", "kv1");
-    for (String path : List.of("/livez", "/other", "/kv/1")) {
+    for (String path : List.of("/status", "/other", "/kv/1")) {
       String request = "GET " + path + " HTTP/1.0\r\nHost: ";
       for (String host : own) {
         assertThat(send(request + host + "\r\n\r\n")).as(host).doesNotContain(" 403 ");
       }
       assertThat(send(request + "evil.example\r\n\r\n")).startsWith("HTTP/1.1 403 ");
+    }
+    for (String probe : List.of("/livez", "/readyz", "/metrics")) {
+      assertThat(send("GET " + probe + " HTTP/1.0\r\nHost: proxy.example\r\n\r\n"))
+          .doesNotContain(" 403 ");
     }
     server.close();
     open(new InetSocketAddress(0).getAddress());
