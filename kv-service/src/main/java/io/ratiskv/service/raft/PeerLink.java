@@ -137,7 +137,9 @@ final class PeerLink {
       inTransit += pending.isEmpty() ? 0 : pending.element().bytes();
     }
     long transfer = TimeUnit.SECONDS.toNanos(inTransit) / MIN_BYTES_PER_SECOND;
-    return heartbeats.nanos(now) > allowed || data.nanos(now) > allowed + transfer;
+    // While pings succeed, the peer is more likely busy than only one connection dead.
+    long heartbeatAllowed = data.nanos(now) > allowed ? allowed : timeout.toNanos() * MAX_PATIENCE;
+    return heartbeats.nanos(now) > heartbeatAllowed || data.nanos(now) > allowed + transfer;
   }
 
   /** Restarts the timeouts for new connections, and returns the streams of the old ones. */

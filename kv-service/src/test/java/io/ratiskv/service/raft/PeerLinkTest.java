@@ -45,7 +45,8 @@ class PeerLinkTest {
     link.closed(heartbeats);
     link.pingAnswered(link.pinged());
 
-    assertThat(isDeadAfter(1100)).isTrue();
+    assertThat(isDeadAfter(2900)).as("the peer may be busy").isFalse();
+    assertThat(isDeadAfter(200)).isTrue();
     link.replicationStopped();
     assertThat(isDeadAfter(0)).isFalse();
   }
@@ -75,6 +76,15 @@ class PeerLinkTest {
     assertThat(link.unacknowledgedBytes()).isEqualTo(1 << 20);
     link.pinged();
     assertThat(isDeadAfter(18_000)).isTrue();
+  }
+
+  @Test
+  void aLargeMessageDoesNotDelayTheReconnectIfHeartbeatsFailToo() {
+    link.sent(entries, 4 << 20);
+    link.sent(heartbeats, 0);
+    link.pinged();
+
+    assertThat(isDeadAfter(1100)).isTrue();
   }
 
   @Test
