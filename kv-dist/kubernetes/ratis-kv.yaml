@@ -16,6 +16,17 @@ spec:
     - {name: servers, port: 7101}
     - {name: http, port: 7201}
 ---
+# One address for clients, also behind a load balancer: any server relays to the leader. For TLS, the
+# servers' certificates must also contain this name.
+apiVersion: v1
+kind: Service
+metadata:
+  name: kv-client
+spec:
+  selector: {app: kv}
+  ports:
+    - {name: clients, port: 7001}
+---
 # One pod at a time may be moved to another machine.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
