@@ -73,10 +73,10 @@
     <!-- Six minutes for a test (see surefire), and so many seconds for those of a module. -->
     <test.timeout.mode>enabled</test.timeout.mode>
     <test.jvm.seconds>2400</test.jvm.seconds>
-    <!-- Left to "mvn verify -Plab": five minutes, and more on a busy machine. -->
-    <it.excluded>**/Lab*IT.java</it.excluded>
     <!-- Left to "mvn verify -Psoak", which takes as long as one says. -->
     <it.excluded.soak>**/SoakIT.java</it.excluded.soak>
+    <jacoco.version>0.8.16</jacoco.version>
+    <japicmp.version>0.27.0</japicmp.version>
     <jdeb.version>1.14</jdeb.version>
     <jedis.version>7.5.3</jedis.version>
     <jetcd.version>0.8.7</jetcd.version>
@@ -106,6 +106,8 @@
     <!-- Of tests and examples, nothing is published or signed. -->
     <maven.deploy.skip>false</maven.deploy.skip>
     <micrometer.version>1.16.5</micrometer.version>
+    <!-- The Automatic-Module-Name of a jar; each library sets its own. -->
+    <module.name>io.ratiskv.unpublished</module.name>
     <netty.version>4.2.21.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
@@ -126,6 +128,8 @@
     <spring-boot.version>3.5.16</spring-boot.version>
     <!-- JVM flags of the tests that depend on the JDK; see the profile jdk24. -->
     <test.jvm.flags/>
+    <!-- Set by the profile coverage. -->
+    <test.coverage.agent/>
   </properties>
 
   <dependencyManagement>
@@ -438,7 +442,7 @@
           <configuration>
             <forkCount>1</forkCount>
             <reuseForks>true</reuseForks>
-            <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags}</argLine>
+            <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags} @{test.coverage.agent}</argLine>
             <!-- A test that hangs fails, with what each thread was at. -->
             <forkedProcessTimeoutInSeconds>${test.jvm.seconds}</forkedProcessTimeoutInSeconds>
             <properties>
@@ -462,6 +466,16 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>${maven-jar-plugin.version}</version>
+          <configuration>
+            <archive>
+              <manifest>
+                <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
+              </manifest>
+              <manifestEntries>
+                <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+              </manifestEntries>
+            </archive>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -486,7 +500,7 @@
             <reuseForks>true</reuseForks>
             <!-- First the classes of a module's root package: they start servers, and take longest. -->
             <runOrder>alphabetical</runOrder>
-            <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags}</argLine>
+            <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags} @{test.coverage.agent}</argLine>
             <!-- A test that hangs fails, with what each thread was at. -->
             <forkedProcessTimeoutInSeconds>${test.jvm.seconds}</forkedProcessTimeoutInSeconds>
             <properties>
@@ -811,10 +825,32 @@
       </modules>
     </profile>
     <profile>
-      <id>lab</id>
-      <properties>
-        <it.excluded>none</it.excluded>
-      </properties>
+      <!-- Writes the coverage of each module's own tests to its target/site/jacoco. -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>${jacoco.version}</version>
+            <configuration>
+              <propertyName>test.coverage.agent</propertyName>
+              <excludes>
+                <exclude>io/ratiskv/protocol/v1/*</exclude>
+              </excludes>
+            </configuration>
+            <executions>
+              <execution>
+                <id>coverage</id>
+                <goals>
+                  <goal>prepare-agent</goal>
+                  <goal>report</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- Runs the soak alone of the integration tests: -Dsoak.minutes=30 -Dseed=17 -->

@@ -61,6 +61,17 @@
     </dependency>
     <dependency>
       <groupId>io.ratiskv</groupId>
+      <artifactId>kv-embedded</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
       <artifactId>kv-spring-boot-starter</artifactId>
       <scope>test</scope>
       <exclusions>
@@ -81,29 +92,10 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- For the programs of 0.1.0, which ReleaseIT runs. -->
     <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java</artifactId>
-      <version>4.35.1</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-netty-shaded</artifactId>
-      <version>1.83.1</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-protobuf</artifactId>
-      <version>1.83.1</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-stub</artifactId>
-      <version>1.83.1</version>
+      <groupId>com.github.siom79.japicmp</groupId>
+      <artifactId>japicmp</artifactId>
+      <version>${japicmp.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -197,8 +189,10 @@
                first, while the tests of the packages run beside them. -->
           <forkCount>2</forkCount>
           <runOrder>alphabetical</runOrder>
+          <systemPropertyVariables>
+            <maven.home>${maven.home}</maven.home>
+          </systemPropertyVariables>
           <excludes>
-            <exclude>${it.excluded}</exclude>
             <exclude>${it.excluded.soak}</exclude>
           </excludes>
         </configuration>

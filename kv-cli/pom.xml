@@ -16,6 +16,7 @@
   <description>The kv command: client verbs, server, administration</description>
 
   <properties>
+    <module.name>io.ratiskv.cli</module.name>
     <test.forks>3</test.forks>
   </properties>
 

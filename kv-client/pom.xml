@@ -15,6 +15,10 @@
   <name>Ratis KV: client</name>
   <description>The Java client</description>
 
+  <properties>
+    <module.name>io.ratiskv.client</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.ratiskv</groupId>
@@ -104,7 +108,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- With fewer CPUs the JDK bypasses the common pool, which would hide a dependency on it. -->
-          <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ActiveProcessorCount=4 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags}</argLine>
+          <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ActiveProcessorCount=4 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags} @{test.coverage.agent}</argLine>
         </configuration>
       </plugin>
       <plugin>

@@ -15,6 +15,10 @@
   <name>Ratis KV: embedded</name>
   <description>A member of a cluster in the process of an application</description>
 
+  <properties>
+    <module.name>io.ratiskv.embedded</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.ratiskv</groupId>

@@ -15,6 +15,10 @@
   <name>Ratis KV: protocol</name>
   <description>The messages, the service and the limits that clients and servers share</description>
 
+  <properties>
+    <module.name>io.ratiskv.protocol</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.apache.ratis</groupId>

@@ -15,6 +15,10 @@
   <name>Ratis KV: recipes</name>
   <description>Locks, leaders, a work queue and others for applications, on the Java client</description>
 
+  <properties>
+    <module.name>io.ratiskv.recipes</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.ratiskv</groupId>
@@ -56,7 +60,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- With fewer CPUs the JDK bypasses the common pool, which would hide a dependency on it. -->
-          <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ActiveProcessorCount=4 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags}</argLine>
+          <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ActiveProcessorCount=4 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags} @{test.coverage.agent}</argLine>
         </configuration>
       </plugin>
     </plugins>

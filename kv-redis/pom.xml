@@ -16,6 +16,10 @@
   <description>A port that speaks the protocol of Redis, on the Java client</description>
 
   <!-- Here alone: gRPC and Ratis bring their own Netty, shaded. -->
+  <properties>
+    <module.name>io.ratiskv.redis</module.name>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <dependency>

@@ -16,6 +16,7 @@
   <description>The gRPC service around a Ratis server</description>
 
   <properties>
+    <module.name>io.ratiskv.service</module.name>
     <test.forks>3</test.forks>
   </properties>
 

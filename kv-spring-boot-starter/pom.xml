@@ -16,6 +16,7 @@
   <description>A client, its health and its metrics in a Spring Boot application</description>
 
   <properties>
+    <module.name>io.ratiskv.spring</module.name>
     <!-- Here and in the tests, libraries have Spring Boot's versions, as in a user's application. The parent names
          these three itself, which goes before Spring Boot's list. -->
     <logback.version>1.5.34</logback.version>
@@ -182,7 +183,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- With fewer CPUs the JDK bypasses the common pool, which would hide a dependency on it. -->
-          <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ActiveProcessorCount=4 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags}</argLine>
+          <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ActiveProcessorCount=4 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags} @{test.coverage.agent}</argLine>
           <classpathDependencyExcludes>org.springframework.boot:spring-boot-health</classpathDependencyExcludes>
         </configuration>
       </plugin>

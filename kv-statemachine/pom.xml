@@ -15,6 +15,10 @@
   <name>Ratis KV: state machine</name>
   <description>The replicated store and its Ratis adapter</description>
 
+  <properties>
+    <module.name>io.ratiskv.statemachine</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.ratiskv</groupId>

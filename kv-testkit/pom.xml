@@ -16,6 +16,7 @@
   <description>A real cluster of three servers in the JVM of a user's test</description>
 
   <properties>
+    <module.name>io.ratiskv.testkit</module.name>
     <test.forks>4</test.forks>
   </properties>
 

@@ -95,11 +95,13 @@ class ExamplesTest {
 
   @Test
   void aPythonProgramWritesAndReads(@TempDir Path generated) throws Exception {
+    // The system's packages are only for the system's Python, which may not be first in the PATH.
+    String python = "$(/usr/bin/python3 -c 'import grpc' 2> /dev/null && echo /usr/bin/)python3";
     assumeFalse(
-        shell("python3 -c 'import grpc' 2> /dev/null && protoc --version").isEmpty(),
+        shell(python + " -c 'import grpc' 2> /dev/null && protoc --version").isEmpty(),
         "the example in Python needs python3 with grpcio, and protoc");
     String generate = "protoc -I ../kv-protocol/src/main/proto --python_out=%s ratiskv/v1/kv.proto";
-    String run = "PYTHONPATH=%s:$PYTHONPATH python3 client.py %s";
+    String run = "PYTHONPATH=%s:$PYTHONPATH " + python + " client.py %s";
     assertThat(shell((generate + " && " + run).formatted(generated, generated, endpoints[0])))
         .isEqualTo("bytes written: 17\nhello from Python\n");
   }

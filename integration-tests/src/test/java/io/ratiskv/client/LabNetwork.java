@@ -11,9 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
- * A bad network between clients and servers, with the figures of the lab: each message takes 0 to
- * 26 ms, one in ten is lost, one in ten comes twice; and of one request in ten a copy is held back
- * for 0.2 to 2.2 s, and then arrives after all.
+ * A bad network between clients and servers: each message takes 0 to 26 ms, one in ten is lost, one
+ * in ten comes twice; and of one request in ten a copy is held back for 0.2 to 2.2 s, and then
+ * arrives after all.
  *
  * <p>A lost request was never executed, a lost reply was. Streams stay as they are: the clients
  * must notice by themselves. Seeded; how threads interleave is not. Any number of clients may share

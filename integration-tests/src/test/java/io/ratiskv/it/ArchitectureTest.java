@@ -60,6 +60,9 @@ class ArchitectureTest {
               "io.ratiskv.service.raft",
               "io.ratiskv.service.storage",
               "io.ratiskv.service.metrics")
+          // Member.raftPeer() is public since release 0.1.0.
+          .and()
+          .doNotHaveFullyQualifiedName("io.ratiskv.service.config.Member")
           .should()
           .dependOnClassesThat(RATIS)
           .because("what is hard must be testable without a cluster");

@@ -3,7 +3,6 @@ package io.ratiskv.it;
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.raft.RaftPorts;
-import io.ratiskv.service.storage.NewCluster;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -26,7 +25,7 @@ final class MiniRaft extends MiniRaftCluster.RpcBase {
                     id ->
                         Member.of(
                             id, "127.0.0.1:" + FreePorts.next(), "127.0.0.1:" + FreePorts.next()))
-                .map(NewCluster::raftPeer)
+                .map(Member::raftPeer)
                 .toList());
   }
 

@@ -1,8 +1,6 @@
 package io.ratiskv.cli;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.config.Settings;
@@ -17,7 +15,6 @@ import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.Fatal;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -26,8 +23,11 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -45,9 +45,9 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * Scripts, settings, dashboards and clients of Redis that were made for 0.1.0 go on working. The
- * list has a line for each thing that they can use. An old name may become another name of the same
- * thing.
+ * Scripts, settings, dashboards and Redis clients that were made for a release keep working. A
+ * release's list has a line for each thing that they can use; an old name may become an alias. The
+ * list of this version is written to {@code target/interfaces.txt}, for the next release.
  */
 class InterfacesTest {
   private static final List<Integer> PORTS = FreePorts.next(4);
@@ -68,6 +68,9 @@ class InterfacesTest {
   /** More than the arguments of any command that doesn't take as many as you like. */
   private static final int MANY = 3;
 
+  private static final Path RELEASES = Path.of("..", "integration-tests", "releases");
+  private static final Set<String> FOUND = new LinkedHashSet<>();
+
   private static LocalServers server;
 
   private static Member.Endpoint at(int port) {
@@ -86,25 +89,31 @@ class InterfacesTest {
   }
 
   @AfterAll
-  static void stop() {
+  static void stop() throws IOException {
     server.close();
+    Files.write(Path.of("target", "interfaces.txt"), FOUND);
   }
 
-  /** The lines of the list that begin with this word. */
-  private static List<String> promised(String kind) throws IOException {
-    try (InputStream list = InterfacesTest.class.getResourceAsStream("interfaces-0.1.0.txt")) {
-      return new String(requireNonNull(list).readAllBytes(), UTF_8)
-          .lines()
-          .filter(line -> line.startsWith(kind + " "))
-          .toList();
+  /** The lines of a release's list that start with this word. */
+  private static List<String> promised(String release, String kind) throws IOException {
+    return Files.readAllLines(RELEASES.resolve(release).resolve("interfaces.txt")).stream()
+        .filter(line -> line.startsWith(kind + " "))
+        .toList();
+  }
+
+  private static void check(String kind, Collection<String> there) throws IOException {
+    there.forEach(each -> FOUND.add(kind + " " + each));
+    List<String> exceptions = Files.readAllLines(RELEASES.resolve("exceptions.txt"));
+    for (String release : List.of("0.1.0", "0.2.0")) {
+      List<String> missing = new ArrayList<>(promised(release, kind));
+      assertThat(missing).isNotEmpty();
+      missing.removeAll(FOUND);
+      missing.removeIf(
+          line ->
+              exceptions.stream()
+                  .anyMatch(each -> each.startsWith(release + " | " + line + " | ")));
+      assertThat(missing).as("in %s, and missing", release).isEmpty();
     }
-  }
-
-  private static void check(String kind, Set<String> there) throws IOException {
-    List<String> missing = new ArrayList<>(promised(kind));
-    assertThat(missing).isNotEmpty();
-    there.forEach(each -> missing.remove(kind + " " + each));
-    assertThat(missing).as("in 0.1.0, and missing").isEmpty();
   }
 
   @Test
@@ -158,13 +167,13 @@ class InterfacesTest {
   void theHttpPortAnswersAndMeasuresAsItDid() throws Exception {
     List<String> answers = new ArrayList<>();
     Set<String> names = new TreeSet<>();
-    for (String request : promised("http")) {
+    for (String request : promised("0.1.0", "http")) {
       String[] words = request.split(" ", -1);
       HttpResponse<String> answer = ask(words[1], words[2]);
-      answers.add("http " + words[1] + " " + words[2] + " " + answer.statusCode());
+      answers.add(words[1] + " " + words[2] + " " + answer.statusCode());
       addNames(words[2], answer.body(), names);
     }
-    assertThat(answers).isNotEmpty().isEqualTo(promised("http"));
+    check("http", answers);
     for (String command : List.of("status", "get", "scan")) {
       addNames("kv " + command, kv(command, "--json", command.equals("status") ? "" : "k"), names);
     }

@@ -1,122 +1,154 @@
 package io.ratiskv.it.compatibility;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.it.process.Release;
+import japicmp.cmp.JApiCmpArchive;
+import japicmp.cmp.JarArchiveComparator;
+import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.model.AccessModifier;
+import japicmp.model.JApiBehavior;
+import japicmp.model.JApiClass;
+import japicmp.model.JApiCompatibility;
+import japicmp.model.JApiHasAccessModifier;
+import japicmp.model.JApiParameter;
+import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.regex.Matcher;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Programs that were written against 0.1.0 still compile and run.
- *
- * <p>The list is what {@code javap -public} printed of the libraries that users import, and of
- * {@code KvServer} with its configuration. It lacks the constructors of {@code ServerConfig},
- * {@code KvProperties} and of what {@code KvAdmin} answers: these records get more components.
- * Whoever adds one to another record keeps the old constructor beside it.
- */
+/** Programs that were written against a release still compile and run, as japicmp judges it. */
 class PublicApiTest {
-  private static final Pattern TYPE =
+  /** The libraries that users import, and {@code KvServer} with its configuration. */
+  private static final Pattern PROMISED =
       Pattern.compile(
-          "public (?<flags>[a-z ]*)(?<kind>class|interface) (?<name>[\\w.$]+)(?<rest>.*) \\{");
+          "io\\.ratiskv\\.((client|micrometer|recipes|embedded|testkit|spring|json)\\.[A-Z].*"
+              + "|service\\.KvServer"
+              + "|service\\.config\\.(ServerConfig|Member|ServiceLimits).*"
+              + "|service\\.security\\.(SecurityConfig|TlsFiles|ClientLimits)"
+              + "|statemachine\\.(Fatal|SnapshotPolicy).*)");
 
-  /** By the name: the first line of the type, then a line for each member. */
-  private static final Map<String, Set<String>> PROMISED = new LinkedHashMap<>();
-
-  private static final Map<String, Set<String>> THERE = new LinkedHashMap<>();
+  private static final List<JApiCmpArchive> CURRENT = new ArrayList<>();
 
   @BeforeAll
-  static void read() throws IOException {
-    try (InputStream list = PublicApiTest.class.getResourceAsStream("public-api-0.1.0.txt")) {
-      read(new String(requireNonNull(list).readAllBytes(), UTF_8), PROMISED);
-    }
-    List<String> arguments = new ArrayList<>();
-    arguments.addAll(List.of("-public", "-cp", System.getProperty("java.class.path")));
-    arguments.addAll(PROMISED.keySet());
-    StringWriter printed = new StringWriter();
-    PrintWriter out = new PrintWriter(printed);
-    ToolProvider.findFirst("javap").orElseThrow().run(out, out, arguments.toArray(new String[0]));
-    read(printed.toString(), THERE);
-  }
-
-  private static void read(String text, Map<String, Set<String>> types) {
-    Set<String> members = new LinkedHashSet<>();
-    for (String line : text.lines().toList()) {
-      Matcher type = TYPE.matcher(line);
-      if (type.matches()) {
-        members = new LinkedHashSet<>();
-        types.put(type.group("name"), members);
-      }
-      members.add(line.strip().replace(" synchronized ", " "));
-    }
-  }
-
-  @Test
-  void whatAProgramCouldUseIsStillThere() {
-    List<String> missing = new ArrayList<>();
-    PROMISED.forEach(
-        (type, members) -> {
-          Set<String> there = THERE.getOrDefault(type, Set.of());
-          if (there.isEmpty()) {
-            missing.add(type);
-          } else {
-            members.stream()
-                .filter(member -> !there.contains(member) && !isStill(member, there))
-                .filter(member -> isLambda(members) || !there.contains(withDefault(member)))
-                .forEach(member -> missing.add(type + ": " + member));
-          }
-        });
-    assertThat(missing).as("public in 0.1.0, and missing or different").isEmpty();
-  }
-
-  private static boolean isLambda(Set<String> members) {
-    return members.stream().filter(member -> member.contains(" abstract ")).count() == 1;
-  }
-
-  private static String withDefault(String member) {
-    return member.replace(" abstract ", " default ");
-  }
-
-  /** A type may implement more than it did, and may be extended where it couldn't be. */
-  private static boolean isStill(String type, Set<String> there) {
-    Matcher old = TYPE.matcher(type);
-    Matcher now = TYPE.matcher(there.iterator().next());
-    return old.matches()
-        && now.matches()
-        && words(old, "flags").containsAll(words(now, "flags"))
-        && old.group("kind").equals(now.group("kind"))
-        && words(now, "rest").containsAll(words(old, "rest"));
-  }
-
-  private static List<String> words(Matcher type, String group) {
-    return List.of(type.group(group).split("[ ,]+", -1));
-  }
-
-  @Test
-  void noInterfaceAsksMoreOfThoseWhoImplementIt() throws ClassNotFoundException {
-    List<String> more = new ArrayList<>();
-    for (String type : PROMISED.keySet()) {
-      if (PROMISED.get(type).iterator().next().contains(" interface ")
-          && !Class.forName(type).isSealed()) {
-        THERE.getOrDefault(type, Set.of()).stream()
-            .filter(member -> member.contains(" abstract "))
-            .filter(member -> !PROMISED.get(type).contains(member))
-            .forEach(member -> more.add(type + ": " + member));
+  static void findModules(@TempDir Path directory) {
+    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+      File file = new File(entry);
+      if (entry.matches(".*[/\\\\]kv-[a-z-]+[/\\\\].*")) {
+        CURRENT.add(new JApiCmpArchive(file.isDirectory() ? jar(file, directory) : file, "now"));
       }
     }
-    assertThat(more).as("methods that need a default").isEmpty();
+  }
+
+  private static File jar(File classes, Path directory) {
+    File jar = directory.resolve(CURRENT.size() + ".jar").toFile();
+    ToolProvider.findFirst("jar")
+        .orElseThrow()
+        .run(System.out, System.err, "c0f", jar.getPath(), "-C", classes.getPath(), ".");
+    return jar;
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void whatAProgramCouldUseIsSourceAndBinaryCompatible(Release release) throws IOException {
+    JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
+    options.setAccessModifier(AccessModifier.PROTECTED);
+    options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true);
+    List<JApiCmpArchive> old =
+        Stream.of("ratis-kv.jar", "integrations.jar")
+            .map(name -> new JApiCmpArchive(release.file(name).toFile(), release.toString()))
+            .toList();
+
+    List<JApiClass> types =
+        new JarArchiveComparator(options)
+            .compare(old, CURRENT).stream()
+                .filter(type -> PROMISED.matcher(type.getFullyQualifiedName()).matches())
+                .filter(type -> type.getOldClass().isPresent() && wasVisible(type))
+                .toList();
+
+    Set<String> visible =
+        types.stream().map(JApiClass::getFullyQualifiedName).collect(Collectors.toSet());
+
+    assertThat(types).hasSizeGreaterThan(50);
+    Set<String> broken = new TreeSet<>();
+    for (JApiClass type : types) {
+      if (!visible.contains(type.getFullyQualifiedName().replaceFirst("\\$.*", ""))) {
+        continue; // It is nested in a package-private type.
+      }
+      String name = "api " + type.getFullyQualifiedName();
+      add(broken, name, type);
+      type.getInterfaces()
+          .forEach(each -> add(broken, name + " implements " + each.getFullyQualifiedName(), each));
+      add(broken, name + " extends", type.getSuperclass());
+      type.getFields().stream()
+          .filter(PublicApiTest::wasVisible)
+          .forEach(field -> add(broken, name + "#" + field.getName(), field));
+      type.getConstructors().stream()
+          .filter(PublicApiTest::wasVisible)
+          .forEach(each -> add(broken, name + "#new" + parameters(each), each));
+      type.getMethods().stream()
+          .filter(PublicApiTest::wasVisible)
+          // Users cannot implement a sealed interface, so it may gain methods.
+          .filter(each -> each.getOldMethod().isPresent() || !isSealed(type))
+          .forEach(each -> add(broken, name + "#" + each.getName() + parameters(each), each));
+    }
+
+    assertThat(broken)
+        .as("changes since %s", release)
+        .containsExactlyInAnyOrderElementsOf(release.exceptions("api "));
+  }
+
+  /** Whether it was public or protected in the release, or is new. */
+  private static boolean wasVisible(JApiHasAccessModifier element) {
+    return element
+        .getAccessModifier()
+        .getOldModifier()
+        .map(old -> old.getLevel() >= AccessModifier.PROTECTED.getLevel())
+        .orElse(true);
+  }
+
+  private static boolean isSealed(JApiClass type) {
+    return type.getOldClass().orElseThrow().getClassFile2().getAttribute("PermittedSubclasses")
+        != null;
+  }
+
+  private static String parameters(JApiBehavior behavior) {
+    return behavior.getParameters().stream()
+        .map(JApiParameter::getType)
+        .map(type -> type.substring(type.lastIndexOf('.') + 1))
+        .collect(Collectors.joining(",", "(", ")"));
+  }
+
+  private static void add(Set<String> broken, String name, JApiCompatibility element) {
+    element.getCompatibilityChanges().stream()
+        .filter(change -> !change.isBinaryCompatible() || !change.isSourceCompatible())
+        .forEach(change -> broken.add(name + " " + change.getType()));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void theFilesOfAReleaseAreAsTheyWereGenerated(Release release) throws Exception {
+    List<String> sums = Files.readAllLines(release.file("SHA256SUMS"));
+
+    assertThat(sums).hasSizeGreaterThan(5);
+    for (String line : sums) {
+      Path file = release.file(line.substring(line.lastIndexOf(' ') + 1));
+      byte[] sum = MessageDigest.getInstance("SHA-256").digest(Files.readAllBytes(file));
+      assertThat(line).startsWith(HexFormat.of().formatHex(sum));
+    }
   }
 }

@@ -4,7 +4,6 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -12,47 +11,83 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
 /**
- * The oldest release that this version has to get along with, as {@code releases/keep} has kept it.
- * It runs with the libraries of this build: one that only the release needs goes into the pom.
+ * The releases that this version is compatible with, as {@code releases/keep} has recorded them.
  */
-final class Release {
-  /** The highest feature level that it knows. */
-  static final int FEATURE_LEVEL = 2;
+public enum Release {
+  V0_1_0("0.1.0", 2),
+  V0_2_0("0.2.0", 3);
 
-  /** The cluster that its data folder is of; the server is n1. */
+  /** The cluster that their data directories belong to; the server is n1. */
   static final String CLUSTER = "kept";
 
-  private static final Path FOLDER = Path.of("releases", "0.1.0").toAbsolutePath();
+  private static final Path RELEASES = Path.of("releases").toAbsolutePath();
 
-  private Release() {}
+  private final String version;
 
-  static Path backup() {
-    return FOLDER.resolve("backup");
+  /** The highest feature level that it supports. */
+  final int featureLevel;
+
+  Release(String version, int featureLevel) {
+    this.version = version;
+    this.featureLevel = featureLevel;
   }
 
-  /** The data folder's content, as {@code kv scan --json} prints it. */
-  static List<String> contents() throws IOException {
-    return Files.readAllLines(FOLDER.resolve("contents.jsonl"));
+  public Path file(String name) {
+    return RELEASES.resolve(version).resolve(name);
   }
 
-  /** Its programs, and the libraries of this build. */
-  static String classPath() {
-    Stream<String> libraries =
-        Arrays.stream(KvProgram.classPath().split(File.pathSeparator, -1))
-            .filter(entry -> !entry.matches(".*/kv-[a-z-]+/target/.*"));
-    return Stream.concat(Stream.of(FOLDER.resolve("ratis-kv.jar").toString()), libraries)
-        .collect(Collectors.joining(File.pathSeparator));
+  /** The deliberate differences from this release that start with a prefix. */
+  public List<String> exceptions(String prefix) throws IOException {
+    return Files.readAllLines(RELEASES.resolve("exceptions.txt")).stream()
+        .filter(line -> line.startsWith(version + " | " + prefix))
+        .map(line -> line.split(" \\| ", -1)[1])
+        .toList();
   }
 
-  /** Copies the data folder of its server to a new folder. */
-  static void copyData(Path to) throws IOException {
-    try (ZipInputStream zip =
-        new ZipInputStream(Files.newInputStream(FOLDER.resolve("data.zip")))) {
+  /** The contents of its data directory, as {@code kv scan --json} printed them. */
+  List<String> contents() throws IOException {
+    return Files.readAllLines(file("contents.jsonl"));
+  }
+
+  /** Its programs with the library versions that it shipped, which Maven fetches once. */
+  synchronized String classPath() throws IOException {
+    Path libraries = Path.of("target", "releases", version).toAbsolutePath();
+    Path done = libraries.resolveSibling(version + ".done");
+    if (!Files.exists(done)) {
+      String home = System.getProperty("maven.home");
+      Shell.run(
+          home == null ? "mvn" : Path.of(home, "bin", "mvn").toString(),
+          "-q",
+          "-B",
+          "-f",
+          file("libraries.pom").toString(),
+          "-Dmaven.repo.local="
+              + System.getProperty(
+                  "localRepository", System.getProperty("user.home") + "/.m2/repository"),
+          "-DoutputDirectory=" + libraries,
+          "dependency:copy-dependencies");
+      Files.createFile(done);
+    }
+    try (Stream<Path> jars = Files.list(libraries)) {
+      return Stream.concat(Stream.of(file("ratis-kv.jar")), jars)
+          .map(Path::toString)
+          .collect(Collectors.joining(File.pathSeparator));
+    }
+  }
+
+  /** Copies the data directory of its server to a new directory. */
+  void copyData(Path to) throws IOException {
+    try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(file("data.zip")))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         Path file = to.resolve(entry.getName());
         Files.createDirectories(file.getParent());
         Files.copy(zip, file);
       }
     }
+  }
+
+  @Override
+  public String toString() {
+    return version;
   }
 }

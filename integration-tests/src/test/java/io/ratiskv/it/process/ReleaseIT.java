@@ -24,13 +24,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Data and programs of the oldest release, with those of this version. */
+/** Data and programs of the releases, with those of this version. */
 @ExtendWith(ServersTell.class)
 class ReleaseIT {
   /** Each kind of call, and what one after the other prints. */
@@ -65,9 +65,10 @@ class ReleaseIT {
     servers.close();
   }
 
-  @Test
-  void aServerGoesOnWithTheDataFolderOfTheRelease() throws IOException {
-    Release.copyData(folder.resolve("data"));
+  @ParameterizedTest
+  @EnumSource
+  void aServerGoesOnWithTheDataFolderOfTheRelease(Release release) throws IOException {
+    release.copyData(folder.resolve("data"));
     List<Integer> ports = FreePorts.next(2);
     Member self = Member.parse("n1=127.0.0.1:" + ports.get(0) + "/127.0.0.1:" + ports.get(1));
     ServerConfig config =
@@ -77,7 +78,7 @@ class ReleaseIT {
       try (KvClient kv = KvClient.builder().endpoints(self.client().toString()).build()) {
         kv.put("~" + round, "write");
         assertThat(scan(self.client().toString()))
-            .startsWith(Release.contents().toArray(String[]::new));
+            .startsWith(release.contents().toArray(String[]::new));
         assertThat(kv.get("~first").found()).isTrue();
       } finally {
         server.close();
@@ -97,11 +98,12 @@ class ReleaseIT {
     return KvProgram.run("scan", "--json", "--endpoints", endpoint).output().lines().toList();
   }
 
-  @Test
-  void aBackupOfTheReleaseBecomesANewCluster() throws IOException {
+  @ParameterizedTest
+  @EnumSource
+  void aBackupOfTheReleaseBecomesANewCluster(Release release) throws IOException {
     String[] restore = {
       "restore",
-      Release.backup().toString(),
+      release.file("backup").toString(),
       "--cluster",
       KvProcesses.CLUSTER,
       "--into",
@@ -113,19 +115,19 @@ class ReleaseIT {
     servers.startAll();
     assertThat(scan(servers.leader().endpoint()))
         .containsAll(
-            Release.contents().stream()
+            release.contents().stream()
                 .filter(line -> line.startsWith("{\"key\":\"snapshot/"))
                 .toList());
     servers.awaitEqualDigests();
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void programsAndServersOfBothVersionsUnderstandEachOther(boolean areServersOld)
+  @CsvSource({"V0_1_0, true", "V0_1_0, false", "V0_2_0, true", "V0_2_0, false"})
+  void programsAndServersOfBothVersionsUnderstandEachOther(Release release, boolean areServersOld)
       throws IOException, InterruptedException {
     if (areServersOld) {
-      servers.runFrom(Release.classPath());
-      servers.runAt(Release.FEATURE_LEVEL);
+      servers.runFrom(release.classPath());
+      servers.runAt(release.featureLevel);
     }
     servers.startAll();
     String endpoint = servers.leader().endpoint();
@@ -136,7 +138,7 @@ class ReleaseIT {
         new ProcessBuilder(
                 areServersOld
                     ? KvProgram.command(KvProgram.classPath(), FeatureLevel.NEWEST, shell)
-                    : KvProgram.command(Release.classPath(), Release.FEATURE_LEVEL, shell))
+                    : KvProgram.command(release.classPath(), release.featureLevel, shell))
             .redirectInput(input.toFile())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
@@ -146,23 +148,26 @@ class ReleaseIT {
     assertThat(program.exitValue()).isZero();
   }
 
-  @Test
-  void noCallFailsDuringARollingUpgradeFromTheReleaseAndThenTheNewOperationsWork()
+  @ParameterizedTest
+  @EnumSource
+  void noCallFailsDuringARollingUpgradeFromTheReleaseAndThenTheNewOperationsWork(Release release)
       throws Exception {
-    servers.runFrom(Release.classPath());
-    servers.runAt(Release.FEATURE_LEVEL);
+    servers.runFrom(release.classPath());
+    servers.runAt(release.featureLevel);
     servers.startAll();
     ServerProcess first = servers.leader();
     try (AppendLoad load = AppendLoad.start(3, servers::asyncClient);
-        OldAppends old = new OldAppends(servers, folder.resolve("old"));
+        OldAppends old = new OldAppends(release, servers, folder.resolve("old"));
         KvClient kv = servers.client().build()) {
       load.awaitMore(100);
       old.append(100);
       Transaction sale = new Transaction().when("stock", If.atLeast(1)).increment("stock", -1);
       kv.put("stock", "1");
-      assertThatThrownBy(() -> kv.commit(sale))
-          .isInstanceOf(RefusedException.class)
-          .hasMessageContaining("it needs feature level 3, and the cluster has 2 until all");
+      if (release.featureLevel < FeatureLevel.NUMBER_CONDITIONS) {
+        assertThatThrownBy(() -> kv.commit(sale))
+            .isInstanceOf(RefusedException.class)
+            .hasMessageContaining("it needs feature level 3, and the cluster has 2 until all");
+      }
 
       servers.runFrom(KvProgram.classPath());
       servers.runAt(FeatureLevel.NEWEST);
@@ -177,7 +182,15 @@ class ReleaseIT {
         old.append(100);
       }
 
-      Eventually.until("the cluster has the new feature level", () -> sells(kv, sale));
+      Eventually.until("number conditions work", () -> sells(kv, sale));
+      Eventually.until(
+          "all servers have the newest feature level",
+          () ->
+              servers
+                  .leader()
+                  .status()
+                  .filter(now -> now.featureLevel() == FeatureLevel.NEWEST)
+                  .isPresent());
       assertThat(kv.commit(sale).applied()).isFalse();
       assertThat(kv.get("stock").valueAsString()).isEqualTo("0");
       load.stop();
@@ -205,7 +218,7 @@ class ReleaseIT {
     private final Path output;
     private final Process process;
 
-    OldAppends(KvProcesses servers, Path output) throws IOException {
+    OldAppends(Release release, KvProcesses servers, Path output) throws IOException {
       this.output = output;
       List<String> command =
           List.of(
@@ -215,7 +228,7 @@ class ReleaseIT {
               "--endpoints",
               servers.all().stream().map(ServerProcess::endpoint).collect(Collectors.joining(",")));
       process =
-          new ProcessBuilder(KvProgram.command(Release.classPath(), Release.FEATURE_LEVEL, command))
+          new ProcessBuilder(KvProgram.command(release.classPath(), release.featureLevel, command))
               .redirectErrorStream(true)
               .redirectOutput(output.toFile())
               .start();

@@ -2,6 +2,7 @@ package io.ratiskv.service.config;
 
 import java.net.InetSocketAddress;
 import java.util.regex.Pattern;
+import org.apache.ratis.protocol.RaftPeer;
 
 /**
  * One server of a cluster. As text: {@code ID=HOST:PORT/HOST:PORT}, the port for clients first. The
@@ -53,6 +54,16 @@ public record Member(String id, Endpoint client, Endpoint raft) {
   /** With its endpoints as {@code HOST:PORT}. */
   public static Member of(String id, String client, String raft) {
     return new Member(id, Endpoint.parse(client), Endpoint.parse(raft));
+  }
+
+  /** Returns this member as a Ratis peer. */
+  public RaftPeer raftPeer() {
+    return RaftPeer.newBuilder()
+        .setId(id)
+        .setAddress(raft.toString())
+        // Only our own clients connect there, not Ratis's.
+        .setClientAddress(client.toString())
+        .build();
   }
 
   @Override

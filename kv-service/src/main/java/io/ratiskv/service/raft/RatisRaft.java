@@ -7,7 +7,6 @@ import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.service.commit.Raft;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.config.Member;
-import io.ratiskv.service.storage.NewCluster;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
@@ -162,8 +161,8 @@ public final class RatisRaft implements Raft {
             division.getMemberId().getGroupId(),
             CallId.getAndIncrement(),
             SetConfigurationRequest.Arguments.newBuilder()
-                .setServersInCurrentConf(from.stream().map(NewCluster::raftPeer).toList())
-                .setServersInNewConf(to.stream().map(NewCluster::raftPeer).toList())
+                .setServersInCurrentConf(from.stream().map(Member::raftPeer).toList())
+                .setServersInNewConf(to.stream().map(Member::raftPeer).toList())
                 .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
                 .build());
     CompletableFuture<RaftClientReply> reply;

@@ -1,10 +1,10 @@
 package io.ratiskv.service.raft;
 
+import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.storage.DataFolder;
 import io.ratiskv.service.storage.Incarnation;
-import io.ratiskv.service.storage.NewCluster;
 import io.ratiskv.service.storage.RaftMetaGuard;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.Fatal;
@@ -105,7 +105,7 @@ public final class RatisServer implements Closeable {
   private static List<RaftPeer> firstMembers(ServerConfig config, DataFolder folder) {
     return folder.incarnation().status() == Incarnation.Status.JOINED
         ? List.of()
-        : config.members().stream().map(NewCluster::raftPeer).toList();
+        : config.members().stream().map(Member::raftPeer).toList();
   }
 
   /**

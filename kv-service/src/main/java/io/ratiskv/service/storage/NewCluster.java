@@ -21,7 +21,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.protocol.RaftPeer;
 
 /**
  * The data that every server of a new cluster starts with: the same snapshot, its term, and the
@@ -76,21 +75,11 @@ public final class NewCluster {
 
   private static LogEntryProto entry(List<Member> members, long term, long index) {
     RaftConfigurationProto.Builder configuration = RaftConfigurationProto.newBuilder();
-    members.forEach(member -> configuration.addPeers(raftPeer(member).getRaftPeerProto()));
+    members.forEach(member -> configuration.addPeers(member.raftPeer().getRaftPeerProto()));
     return LogEntryProto.newBuilder()
         .setTerm(term)
         .setIndex(index)
         .setConfigurationEntry(configuration)
-        .build();
-  }
-
-  /** A member as Ratis has it. */
-  public static RaftPeer raftPeer(Member member) {
-    return RaftPeer.newBuilder()
-        .setId(member.id())
-        .setAddress(member.raft().toString())
-        // Only our own clients connect there, not Ratis's.
-        .setClientAddress(member.client().toString())
         .build();
   }
 

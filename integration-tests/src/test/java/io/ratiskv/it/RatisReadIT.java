@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * <p>If this test fails, Ratis may have been repaired (see {@code ReadIndexHeartbeats}): then its
  * read is worth another look, and this test may go.
  */
-class LabRatisReadIT {
-  private static final Logger LOG = LoggerFactory.getLogger(LabRatisReadIT.class);
+class RatisReadIT {
+  private static final Logger LOG = LoggerFactory.getLogger(RatisReadIT.class);
 
   /** Nearly each shows it, as the old leader has confirmed a read at its index just before. */
   private static final int MOST_PARTITIONS = 12;
