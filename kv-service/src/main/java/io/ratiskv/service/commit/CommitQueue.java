@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * when only reads wait, a leadership check begins for them.
  *
  * <p>An entry costs much the same whatever it holds. So one entry is in flight while the next one
- * fills. More are in flight when many bytes wait, or when the followers are distant: then an entry
- * mostly waits for the network, and entries leave at short, even intervals.
+ * fills. More are in flight when many bytes wait, or when the followers are distant ({@link
+ * Pipeline}).
  *
  * <p>Reads without a write take an entry, which is then empty, only if the leadership check fails.
  * A check covers the reads that came before it. With distant followers, checks overlap too, and
@@ -44,21 +44,8 @@ final class CommitQueue {
   /** With so many bytes waiting, an entry doesn't wait until the one in flight is applied. */
   private static final long MANY_BYTES = 256 << 10;
 
-  /** A check fails after this long plus two round trips; so would others in the next second. */
-  private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
+  /** After a check has timed out, reads take entries for this long. */
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  /** Above this round-trip time the followers are distant. On one machine it is far lower. */
-  private static final long DISTANT_NANOS = TimeUnit.MICROSECONDS.toNanos(1500);
-
-  /** The most entries and checks in flight to distant followers. */
-  private static final int MAX_PIPELINED = 32;
-
-  /** How many of them leave in a round trip; the rest is reserve for the time on disk. */
-  private static final int STEPS_PER_ROUND_TRIP = 24;
-
-  private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** Stands for "until woken", and is far from overflowing the clock. */
   private static final long LONG_NANOS = TimeUnit.HOURS.toNanos(1);
@@ -78,6 +65,7 @@ final class CommitQueue {
   private int waitingWrites;
   private long waitingBytes;
   private final CommitDelay commitDelay = new CommitDelay();
+  private final Pipeline pipeline;
 
   /** The checks in flight, oldest first. */
   private final ArrayDeque<Check> checks = new ArrayDeque<>();
@@ -96,12 +84,6 @@ final class CommitQueue {
 
   /** When the last check began. */
   private long checkedNanos;
-
-  /** When the last write arrived. */
-  private long writtenNanos;
-
-  /** When the last entry finished, or the first of those in flight was taken. */
-  private long progressNanos;
 
   /** A thread has taken an entry and not submitted it yet. Until then no other may take one. */
   private boolean submitting;
@@ -134,7 +116,7 @@ final class CommitQueue {
     this.raft = raft;
     this.nanoTime = nanoTime;
     this.noCheckBeforeNanos = nanoTime.getAsLong();
-    this.writtenNanos = noCheckBeforeNanos - LONG_NANOS;
+    this.pipeline = new Pipeline(raft::roundTripNanos, noCheckBeforeNanos);
   }
 
   /** Counts a request until its {@link #release}; or returns why there is no room for it. */
@@ -178,7 +160,7 @@ final class CommitQueue {
       long now = nanoTime.getAsLong();
       if (request instanceof Request.Write) {
         waitingWrites++;
-        writtenNanos = now;
+        pipeline.written(now);
       }
       commitDelay.arrived();
       if (maySubmit && waitNanos(now) <= 0 && isEntryWanted(now)) {
@@ -221,13 +203,13 @@ final class CommitQueue {
     if (submitting) {
       return LONG_NANOS;
     }
-    long roundTrip = distance();
-    long interval = Math.max(MIN_INTERVAL_NANOS, roundTrip / STEPS_PER_ROUND_TRIP);
     if (isEntryWanted(now)) {
-      if (roundTrip == 0) {
+      if (!pipeline.isDistant()) {
         return commitDelay.waitNanos(now);
       }
-      return entriesInFlight == 0 || waitingBytes >= MANY_BYTES ? 0 : takenNanos + interval - now;
+      return entriesInFlight == 0 || waitingBytes >= MANY_BYTES
+          ? 0
+          : takenNanos + pipeline.intervalNanos() - now;
     }
     // While an entry is in flight, it may hold what the client of a read wrote before.
     boolean mayCheck = !waiting.isEmpty() && waitingWrites == 0 && entriesInFlight == 0;
@@ -235,28 +217,16 @@ final class CommitQueue {
       return mayCheck ? 0 : LONG_NANOS;
     }
     long timeout = checks.getFirst().endNanos - now;
-    boolean overlaps =
-        roundTrip > 0 && checks.size() < MAX_PIPELINED && checks.getLast().upTo < checkable();
-    return mayCheck && overlaps ? Math.min(timeout, checkedNanos + interval - now) : timeout;
-  }
-
-  /** The round-trip time to the followers if they are distant, else 0. */
-  private long distance() {
-    long roundTrip = raft.roundTripNanos();
-    return roundTrip >= DISTANT_NANOS ? roundTrip : 0;
+    boolean overlaps = pipeline.admitsCheck(checks.size()) && checks.getLast().upTo < checkable();
+    return mayCheck && overlaps
+        ? Math.min(timeout, checkedNanos + pipeline.intervalNanos() - now)
+        : timeout;
   }
 
   /** Whether there is a reason for an entry, and room for it in flight. */
   private boolean isEntryWanted(long now) {
-    long roundTrip = distance();
-    // If nothing commits, more entries only pile up, and keep a partitioned leader from stepping
-    // down.
-    boolean isPipelining =
-        roundTrip > 0
-            && entriesInFlight > 0
-            && entriesInFlight < MAX_PIPELINED
-            && now - progressNanos < CHECK_NANOS + 2 * roundTrip;
-    boolean isBetweenWrites = isPipelining && now - writtenNanos < 4 * roundTrip;
+    boolean isPipelining = pipeline.admitsEntry(entriesInFlight, now);
+    boolean isBetweenWrites = isPipelining && pipeline.carriesWrites(now);
     boolean forReads =
         !waiting.isEmpty()
             && checks.isEmpty()
@@ -281,7 +251,7 @@ final class CommitQueue {
   }
 
   private Check beginCheck(long now) {
-    Check check = new Check(checkable(), now + CHECK_NANOS + 2 * raft.roundTripNanos());
+    Check check = new Check(checkable(), now + pipeline.timeoutNanos());
     checks.add(check);
     checkedNanos = now;
     return check;
@@ -302,7 +272,9 @@ final class CommitQueue {
     }
     checks.clear();
     needsEntry = false;
-    progressNanos = entriesInFlight == 0 ? now : progressNanos;
+    if (entriesInFlight == 0) {
+      pipeline.progressed(now);
+    }
     commitDelay.submitted();
     takenNanos = now;
     submitting = true;
@@ -341,7 +313,7 @@ final class CommitQueue {
     synchronized (this) {
       entriesInFlight--;
       long now = nanoTime.getAsLong();
-      progressNanos = now;
+      pipeline.progressed(now);
       commitDelay.answered(entry.size(), now - takenNanos, now);
       sleeper = sleeper(now);
       notifyAll();

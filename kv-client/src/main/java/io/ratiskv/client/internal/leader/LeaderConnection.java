@@ -14,7 +14,6 @@ import io.ratiskv.protocol.v1.Refusal.SubjectCase;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.Welcome;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,7 +26,6 @@ import org.slf4j.LoggerFactory;
 public final class LeaderConnection {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderConnection.class);
   private static final int PROTOCOL_VERSION = 1;
-  private static final long MAX_PROBE_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final Failure OTHERS_ANSWERED =
       new Failure(Kind.UNAVAILABLE, "the server responds to other requests");
@@ -54,12 +52,8 @@ public final class LeaderConnection {
   /** How many connections to a leader have fallen silent. */
   private final AtomicInteger outages = new AtomicInteger();
 
-  /** While the connection is relayed: the leader's own address, and the attempts to reach it. */
-  private @Nullable Endpoint behindRelay;
-
-  private @Nullable Probe directProbe;
-  private long probeAtNanos;
-  private long probePauseNanos;
+  /** Null unless the connection is relayed. */
+  private @Nullable DirectRoute direct;
 
   /**
    * The cluster's name. If the user names none it is that of the first server, since a session of
@@ -251,33 +245,26 @@ public final class LeaderConnection {
     // Another address may be a load balancer, whose next connection leads to a follower.
     boolean isOwn = advertised == null || advertised.equals(by.endpoint());
     endpoint = isOwn ? by.endpoint() : by.endpoint().relay();
-    behindRelay = by.endpoint().isRelay() ? advertised : null;
-    probePauseNanos = tuning.silenceNanos() / 2;
-    probeAtNanos = now + probePauseNanos;
-  }
-
-  /** Replaces a relayed connection as soon as the leader can be reached directly. */
-  private void tryDirect(Endpoint leader, long now) {
-    if (directProbe == null) {
-      directProbe = now - probeAtNanos >= 0 ? probe(leader) : null;
-    } else if (directProbe.isDone(now)) {
-      Welcome welcome = directProbe.finish();
-      directProbe = null;
-      probePauseNanos = Math.min(2 * probePauseNanos, MAX_PROBE_PAUSE_NANOS);
-      probeAtNanos = now + probePauseNanos;
-      if (welcome != null
-          && isLeader(welcome)
-          && connection != null
-          && welcome.getEpoch() == connection.epoch()) {
-        finder.prefer(leader);
-        leave(new Failure(Kind.UNAVAILABLE, "connecting to the leader directly"), now);
-      } else {
-        finder.unreachable(leader, now);
-      }
+    if (by.endpoint().isRelay() && advertised != null) {
+      direct =
+          new DirectRoute(
+              advertised, welcome.getEpoch(), this::probe, tuning.silenceNanos() / 2, now);
     }
   }
 
-  private static boolean isLeader(Welcome welcome) {
+  /** Replaces a relayed connection as soon as the leader can be reached directly. */
+  private void tryDirect(DirectRoute route, long now) {
+    switch (route.check(now)) {
+      case OPEN -> {
+        finder.prefer(route.leader);
+        leave(new Failure(Kind.UNAVAILABLE, "connecting to the leader directly"), now);
+      }
+      case BLOCKED -> finder.unreachable(route.leader, now);
+      case UNKNOWN -> {}
+    }
+  }
+
+  static boolean isLeader(Welcome welcome) {
     return welcome.hasLeader() && welcome.getLeader().getServer().equals(welcome.getServer());
   }
 
@@ -361,10 +348,9 @@ public final class LeaderConnection {
 
   private void disconnect() {
     endpoint = null;
-    behindRelay = null;
-    if (directProbe != null) {
-      var unused = directProbe.finish();
-      directProbe = null;
+    if (direct != null) {
+      direct.close();
+      direct = null;
     }
     if (connection != null) {
       connection.close();
@@ -379,8 +365,8 @@ public final class LeaderConnection {
    *     it is quiet, to find out whether it still leads
    */
   public void check(boolean isFollowed, long now) {
-    if (behindRelay != null) {
-      tryDirect(behindRelay, now);
+    if (direct != null) {
+      tryDirect(direct, now);
     }
     if (connection == null) {
       return;
