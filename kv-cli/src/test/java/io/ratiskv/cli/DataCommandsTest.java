@@ -225,7 +225,7 @@ class DataCommandsTest {
   void lockRunsNothingWhileSomebodyElseHasTheLock() {
     kv("put", "jobs/a#other", "", "--ttl", "2s");
     assertThat(kv("lock", "jobs/a", "true"))
-        .isEqualTo(new Answer(9, "", "not run: somebody else has the lock jobs/a\n"));
+        .isEqualTo(new Answer(9, "", "not run: another process holds the lock jobs/a\n"));
     assertThat(kv("lock", "jobs/a", "--wait", "1m", "true")).isEqualTo(new Answer(0, "", ""));
   }
 

@@ -134,7 +134,7 @@ class LockCommandTest {
     cluster.kill("n2");
     Run run = running.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     assertThat(run.exitCode()).isEqualTo(5);
-    assertThat(run.err()).contains("the lock is being lost; ending sh");
+    assertThat(run.err()).contains("the lock cannot be renewed; terminating sh");
     assertThat(children()).isEmpty();
   }
 
@@ -170,7 +170,7 @@ class LockCommandTest {
         """;
     Run run = Run.kv(environment(cluster), new byte[0], lock("10s", script));
     assertThat(run.exitCode()).isZero();
-    assertThat(run.err()).contains("sh has ended; the lock is held until these processes have: [");
+    assertThat(run.err()).contains("sh has exited; the lock is held until these processes exit: [");
     assertThat(folder.resolve("ended")).exists();
     assertThat(children()).hasSize(1);
     Files.createFile(folder.resolve("stop"));

@@ -123,7 +123,7 @@ record Command(
       // Redis shows the arguments, too. They may be values, and clients log errors.
       throw new CommandError(
           FUNCTIONS.contains(name)
-              ? "ERR functions can't be executed here: '" + name + "'"
+              ? "ERR '" + name + "' is not supported; use EVAL"
               : "ERR unknown command '"
                   + Call.shown(words.get(0))
                   + "', with args beginning with: ");

@@ -126,7 +126,7 @@ final class CommandReader extends ByteToMessageDecoder {
   private void finish(List<Object> out) {
     out.add(
         bytes > MAX_BYTES
-            ? Call.mistake("ERR the command has " + bytes + " bytes, at most " + MAX_BYTES)
+            ? Call.mistake("ERR command size must be at most " + MAX_BYTES + " bytes, got " + bytes)
             : Call.received(words, bytes));
     words = new ArrayList<>();
     bytes = 0;
@@ -139,7 +139,7 @@ final class CommandReader extends ByteToMessageDecoder {
     }
     if (line.length > 0 && Character.isISOControl(line[0]) && !Character.isWhitespace(line[0])) {
       // Nobody types this. Some page may have made a browser send it, and choose what follows.
-      throw new CommandError("a command doesn't begin with the byte " + line[0]);
+      throw new CommandError("a command must not start with the byte " + line[0]);
     }
     words = split(line);
     bytes = line.length + (long) WORD_BYTES * words.size();

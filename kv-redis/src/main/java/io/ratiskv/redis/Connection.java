@@ -115,8 +115,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   /** A page in a browser can send lines to any port of its machine, but not without these words. */
   Reply endBrowser() {
     server.warn(
-        "Ended a connection of {}, which sent POST or Host: as a browser does. A page on the web may"
-            + " have tried to use the store",
+        "Closed the connection from {}: it sent an HTTP request (POST or Host:), which may be a cross-protocol attack from a web page",
         address());
     return end(Reply.NOTHING);
   }

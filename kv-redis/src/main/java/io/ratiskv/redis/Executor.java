@@ -230,9 +230,9 @@ final class Executor {
     long now = System.nanoTime();
     if (now - startNanos > TimeUnit.SECONDS.toNanos(MAX_SECONDS)) {
       throw new CommandError(
-          "ERR others have changed the keys again and again for "
+          "ERR concurrent writes to the same keys prevented the command for "
               + MAX_SECONDS
-              + " s [NOT_APPLIED]");
+              + " s; retry it [NOT_APPLIED]");
     }
     long half = (now - readNanos) / 2;
     long nanos = half + ThreadLocalRandom.current().nextLong(half + 1);

@@ -82,9 +82,9 @@ final class KeyspaceCommands {
     if (after == null) {
       throw new CommandError(
           cursor.matches("\\d{1,20}")
-              ? "ERR unknown cursor: this server remembers its own last "
+              ? "ERR unknown cursor: this server keeps only its last "
                   + MAX_CURSORS
-                  + "; begin with 0"
+                  + " cursors; restart with 0"
               : "ERR invalid cursor");
     }
     Glob glob = Glob.ALL;
@@ -162,7 +162,7 @@ final class KeyspaceCommands {
       }
       if (bytes > MAX_BYTES) {
         end.completeExceptionally(
-            new CommandError("ERR the keys have more than " + MAX_BYTES + " bytes: use SCAN"));
+            new CommandError("ERR the matching keys exceed " + MAX_BYTES + " bytes; use SCAN"));
       }
     }
 

@@ -119,7 +119,7 @@ final class ReadKeys implements Keys {
     bytes += states.values().stream().mapToLong(State::writtenBytes).sum();
     if (bytes > MAX_WRITTEN_BYTES) {
       throw new CommandError(
-          "ERR the commands write %d bytes together, at most %d"
+          "ERR the transaction or script writes %d bytes, limit %d; split it"
               .formatted(bytes, MAX_WRITTEN_BYTES));
     }
     change(key, value, expiresAt(key));

@@ -30,11 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A port where a cluster can be used by the clients of Redis. Everybody who can connect has the
- * rights of the client that it was given.
+ * Serves a cluster to Redis clients. Anyone who can connect has the permissions of the Ratis KV
+ * client that the server was given.
  */
 public final class RedisServer implements AutoCloseable {
-  /** How many clients may be connected at a time. */
+  /** The maximum number of concurrent connections. */
   public static final int MAX_CONNECTIONS = 1000;
 
   private static final Logger LOG = LoggerFactory.getLogger(RedisServer.class);
@@ -124,17 +124,17 @@ public final class RedisServer implements AutoCloseable {
     channel.pipeline().addLast(new CommandReader(), new Connection(this, channel, lastId));
   }
 
-  /** The address where it listens. */
+  /** Returns the address on which the server listens. */
   public InetSocketAddress address() {
     return (InetSocketAddress) port.localAddress();
   }
 
-  /** How many clients are connected. */
+  /** Returns the number of open connections. */
   public int connections() {
     return connections.size();
   }
 
-  /** How many commands were begun. */
+  /** Returns the number of commands received. */
   public long commands() {
     return commands.sum();
   }
@@ -174,8 +174,7 @@ public final class RedisServer implements AutoCloseable {
           .ifPresent(
               largest -> {
                 warn(
-                    "Ended the connection of {}, which had the most waiting: commands and answers"
-                        + " that wait may take "
+"Closed the connection from {}, which had the largest backlog: pending commands and replies are limited to "
                         + maxHeldBytes
                         + " bytes for all clients together",
                     largest.address());
@@ -194,7 +193,7 @@ public final class RedisServer implements AutoCloseable {
     }
   }
 
-  /** Ends all connections, and closes the client. */
+  /** Closes all connections, and closes the client. */
   @Override
   public void close() {
     port.close().awaitUninterruptibly();

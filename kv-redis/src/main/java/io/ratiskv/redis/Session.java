@@ -68,7 +68,7 @@ final class Session {
     }
     if (queue.size() == MAX_PARTS || queuedBytes + call.bytes() > CommandReader.MAX_BYTES) {
       return fail(
-          "ERR a transaction has at most %d commands in %d bytes"
+          "ERR a transaction is limited to %d commands and %d bytes; split it"
               .formatted(MAX_PARTS, CommandReader.MAX_BYTES));
     }
     if (!hasFailed) {

@@ -1,6 +1,5 @@
 /**
- * A port that speaks the protocol of Redis. It stands on the client's API alone, so it can run in a
- * server or beside an application.
+ * The Redis port. It uses only the public client API, so it can run in a server or as a sidecar.
  */
 @NullMarked
 package io.ratiskv.redis;

@@ -339,7 +339,7 @@ class CommandsTest extends RedisPort {
         > SCAN x
         (error) ERR invalid cursor
         > SCAN 7
-        (error) ERR unknown cursor: this server remembers its own last 10000; begin with 0
+        (error) ERR unknown cursor: this server keeps only its last 10000 cursors; restart with 0
         > KEYS ?:3
         1) "a:3"
         """);
@@ -404,7 +404,7 @@ class CommandsTest extends RedisPort {
         > LPUSH a 1
         (error) ERR unknown command 'LPUSH', with args beginning with:\s
         > FCALL f 0
-        (error) ERR functions can't be executed here: 'fcall'
+        (error) ERR 'fcall' is not supported; use EVAL
         > QUIT
         "OK"
         """);

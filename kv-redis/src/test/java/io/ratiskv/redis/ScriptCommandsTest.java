@@ -134,7 +134,7 @@ class ScriptCommandsTest extends RedisPort {
         > EVAL "local t = {} for i = 1, 9999 do t[i] = KEYS[1] end redis.call('MGET', unpack(t))" 1 long
         (error) ERR the script exceeded 500000 steps or 5 s
         > EVAL "for i = 1, 9 do redis.call('SETRANGE', KEYS[i], 2000000, 'x') end" 9 a b c d e f g h i
-        (error) ERR the commands write 18000009 bytes together, at most 16777216
+        (error) ERR the transaction or script writes 18000009 bytes, limit 16777216; split it
         > EVAL "return tostring(setmetatable({}, {__tostring = tostring}))" 0
         (error) ERR stack overflow: more than 200 nested calls
         > EVAL "local function f() return 1 + f() end return f()" 0

@@ -25,15 +25,11 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "lock",
-    header = "Runs a command while it holds a lock.",
+    header = "Runs a command while holding a distributed lock.",
     description = {
-      "Only one holder in the whole cluster has the lock. The exit code is that of the command. If"
-          + " somebody else has the lock, the command is not run, and the exit code is 9.",
-      "The lock is released when the command and all that it has started have ended, except"
-          + " daemons. If 'kv lock' is ended, or can't keep the lock because no server can be"
-          + " reached, it ends them all before somebody else gets the lock.",
-      "The command finds a number in $KV_LOCK_TOKEN that is greater than those of all earlier"
-          + " holders, and in $KV_LOCK_KEY a key that exists as long as it has the lock."
+      "Exits with the command's exit code. If another process holds the lock, does not run the command and exits with 9.",
+      "The lock is released when the command and all its descendants, except daemons, have exited. If 'kv lock' receives a signal or cannot renew the lock, it terminates them before another process can acquire the lock.",
+      "The command receives the fencing token in $KV_LOCK_TOKEN, and in $KV_LOCK_KEY a key that exists while the lock is held."
     },
     footer = {
       "",
@@ -75,14 +71,14 @@ public final class LockCommand extends DataCommand {
       defaultValue = "10s",
       converter = DurationConverter.class,
       description =
-          "How long the lock outlives this machine if it fails; at least 1s. Default: 10s.")
+          "Time until the lock is released if this machine fails; at least 1s. Default: 10s.")
   private Duration ttl = Duration.ZERO;
 
   @Option(
       names = "--wait",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "Wait so long for the lock, in the order of arrival.")
+      description = "How long to wait for the lock. Waiters are served in order.")
   private @Nullable Duration wait;
 
   @Parameters(index = "0", paramLabel = "NAME", description = "The name of the lock, without #.")
@@ -92,7 +88,7 @@ public final class LockCommand extends DataCommand {
       index = "1..*",
       arity = "1..*",
       paramLabel = "COMMAND",
-      description = "What to run, after --.")
+      description = "The command to run, after --.")
   private List<String> command = List.of();
 
   /** Guarded by this object. */
@@ -114,7 +110,7 @@ public final class LockCommand extends DataCommand {
       KvLock lock = new KvLock(kv, name, ttl);
       Optional<KvLock.Held> acquired = lock.tryAcquire(wait == null ? Duration.ZERO : wait);
       if (acquired.isEmpty()) {
-        shell.note("not run: somebody else has the lock " + name);
+        shell.note("not run: another process holds the lock " + name);
         return ExitCode.CONDITION_FAILED.number();
       }
       try (KvLock.Held held = acquired.get()) {
@@ -153,7 +149,7 @@ public final class LockCommand extends DataCommand {
 
   private synchronized Running start(KvLock.Held held, String mark) throws IOException {
     if (isEnding) {
-      throw new IllegalStateException("the process is ending");
+      throw new IllegalStateException("the process is shutting down");
     }
     running = new Running(held, mark);
     return running;
@@ -217,8 +213,8 @@ public final class LockCommand extends DataCommand {
         long pause = SHORTEST_PAUSE_MILLIS;
         for (List<ProcessHandle> left = workers(); !left.isEmpty(); left = workers()) {
           if (pause < longest && 2 * pause >= longest) {
-            String ended = command.get(0) + " has ended; the lock is held until ";
-            shell.note(ended + "these processes have: " + left);
+            String ended = command.get(0) + " has exited; the lock is held until ";
+            shell.note(ended + "these processes exit: " + left);
           }
           pause = Math.min(2 * pause, longest);
           Thread.sleep(pause);
@@ -234,7 +230,7 @@ public final class LockCommand extends DataCommand {
     /** Ends everything while the lock is still held for certain, if it can't be renewed. */
     private void endIfDue() {
       if (held.remaining().toMillis() < marginMillis) {
-        shell.note("error: the lock is being lost; ending " + command.get(0));
+        shell.note("error: the lock cannot be renewed; terminating " + command.get(0));
         terminate(marginMillis / 2);
         process.destroyForcibly();
         endRest(marginMillis / 4);
@@ -245,7 +241,7 @@ public final class LockCommand extends DataCommand {
     void end() {
       terminate(PATIENCE_MILLIS);
       if (process.isAlive()) {
-        shell.note("the lock is held until " + command.get(0) + " has ended");
+        shell.note("the lock is held until " + command.get(0) + " exits");
         process.onExit().join();
       }
       endRest(PATIENCE_MILLIS);
