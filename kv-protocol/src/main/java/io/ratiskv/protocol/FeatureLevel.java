@@ -20,9 +20,6 @@ public final class FeatureLevel {
   /** The leader may refuse single operations of a batch for other reasons than the access rules. */
   public static final int REFUSALS = 2;
 
-  /** The leader applies the access rules of a relayed call to its original caller. */
-  public static final int RELAY = 4;
-
   /** Conditions on the number that a value shows. */
   public static final int NUMBER_CONDITIONS = 3;
 
@@ -31,6 +28,9 @@ public final class FeatureLevel {
 
   /** Selectors, and opening and closing a lease in a transaction. */
   public static final int SELECTORS = 4;
+
+  /** The leader applies the access rules of a relayed call to its original caller. */
+  public static final int RELAY = 4;
 
   /** The highest that this version knows. */
   public static final int NEWEST = SELECTORS;

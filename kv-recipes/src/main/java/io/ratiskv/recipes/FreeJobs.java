@@ -29,6 +29,9 @@ final class FreeJobs implements BackgroundWatchListener {
   /** Whether the watch starts at an unknown point, so that earlier changes are missed. */
   private boolean hasGap;
 
+  /** Whether the map has had every free job since the watch started. */
+  private boolean isComplete = true;
+
   private long emptyAtVersion;
   private boolean hasStarted;
   private @Nullable KvException end;
@@ -51,6 +54,7 @@ final class FreeJobs implements BackgroundWatchListener {
       boolean isIdle = free.isEmpty() && !isUncertain;
       long held = holdBackNanos / Math.max(1, free.size()) - (System.nanoTime() - idleUntil);
       if (!isIdle && (held <= 0 || deadline.isOver())) {
+        isComplete &= !isUncertain;
         isUncertain = false;
         return true;
       }
@@ -72,6 +76,11 @@ final class FreeJobs implements BackgroundWatchListener {
   /** Returns the version at which the newest of the free jobs became free; 0 if there is none. */
   synchronized long version() {
     return free.values().stream().mapToLong(Long::longValue).max().orElse(0);
+  }
+
+  /** Returns whether it is certain that no other job is free. */
+  synchronized boolean hasOnly(String job) {
+    return isComplete && !isUncertain && free.keySet().stream().allMatch(job::equals);
   }
 
   /** Forgets the jobs that became free up to a version at which a claim found none. */

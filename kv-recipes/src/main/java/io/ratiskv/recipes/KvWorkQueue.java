@@ -11,17 +11,12 @@ import io.ratiskv.client.KvInterruptedException;
 import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
-import io.ratiskv.client.Watch;
 import io.ratiskv.recipes.JobClaims.Attempt;
 import io.ratiskv.recipes.JobClaims.Claim;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A durable work queue for workers in several processes. A job stays in the queue until a worker
@@ -45,23 +40,12 @@ public final class KvWorkQueue {
   /** After this many crashes in a row a job moves to the end, so that it cannot starve others. */
   private static final int CRASHES_IN_PLACE = 2;
 
-  private static final long MIN_HOLD_BACK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final long MAX_HOLD_BACK_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
-
   private final KvClient kv;
   private final String name;
   private final JobKeys keys;
   private final JobClaims claims;
   private final RetryPolicy retries;
-
-  /** Held by the one idle worker of this instance that watches the queue. */
-  private final ReentrantLock watcher = new ReentrantLock(true);
-
-  /**
-   * How long that worker leaves a free job to other processes. It grows with each lost race and is
-   * reset by a success, so that idle processes do not all claim every job. Guarded by the lock.
-   */
-  private long holdBackNanos;
+  private final IdleWorkers idle;
 
   /**
    * Creates a queue. Does not contact the cluster.
@@ -75,6 +59,7 @@ public final class KvWorkQueue {
     this.keys = new JobKeys(name);
     this.claims = new JobClaims(kv, keys, Recipes.ttl(ttl));
     this.retries = RetryPolicy.DEFAULT;
+    this.idle = new IdleWorkers(kv, keys, this::claim);
   }
 
   private KvWorkQueue(KvWorkQueue queue, RetryPolicy retries) {
@@ -83,6 +68,7 @@ public final class KvWorkQueue {
     this.keys = queue.keys;
     this.claims = queue.claims;
     this.retries = retries;
+    this.idle = new IdleWorkers(kv, keys, this::claim);
   }
 
   /**
@@ -180,66 +166,10 @@ public final class KvWorkQueue {
       throw new InterruptedException();
     }
     try {
-      Attempt attempt = claim();
-      Claim claim = attempt.claim();
-      if (claim == null && !deadline.isOver()) {
-        claim = awaitAsWatcher(attempt, deadline);
-      }
-      return Optional.ofNullable(claim).map(taken -> new Job(this, taken));
+      return Optional.ofNullable(idle.take(deadline)).map(claim -> new Job(this, claim));
     } catch (KvInterruptedException e) {
       throw Recipes.interrupted(e);
     }
-  }
-
-  private @Nullable Claim awaitAsWatcher(Attempt first, Deadline deadline)
-      throws InterruptedException {
-    boolean isCurrent = watcher.tryLock(0, TimeUnit.NANOSECONDS);
-    if (!isCurrent && !watcher.tryLock(deadline.leftNanos(), TimeUnit.NANOSECONDS)) {
-      return claim().claim();
-    }
-    try {
-      Attempt attempt = isCurrent ? first : claim();
-      while (attempt.claim() == null && !deadline.isOver()) {
-        Claim claim = watchAndClaim(attempt.position(), deadline);
-        if (claim != null || deadline.isOver()) {
-          return claim;
-        }
-        attempt = claim();
-      }
-      return attempt.claim();
-    } finally {
-      watcher.unlock();
-    }
-  }
-
-  /** Returns null at the deadline, or if the watch ends. */
-  private @Nullable Claim watchAndClaim(String position, Deadline deadline)
-      throws InterruptedException {
-    FreeJobs free = new FreeJobs(keys, position.isEmpty());
-    Watch watch = kv.watchChanges(keys.range(), position, free);
-    try {
-      while (free.await(deadline, randomHoldBack())) {
-        long seen = free.version();
-        Attempt attempt = claim();
-        if (attempt.claim() != null) {
-          holdBackNanos = 0;
-          return attempt.claim();
-        }
-        free.noneAt(Math.max(seen, attempt.version()));
-        if (deadline.isOver()) {
-          break;
-        }
-        holdBackNanos =
-            Math.max(MIN_HOLD_BACK_NANOS, Math.min(2 * holdBackNanos, MAX_HOLD_BACK_NANOS));
-      }
-      return null;
-    } finally {
-      watch.close();
-    }
-  }
-
-  private long randomHoldBack() {
-    return ThreadLocalRandom.current().nextLong(holdBackNanos / 4, holdBackNanos + 1);
   }
 
   /**

@@ -20,6 +20,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -140,9 +141,24 @@ class CurrentServerTest extends RecipeContract {
       queue.add("job");
       assertThat(finished.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
     }
-    assertThat(kv.put("next", "").version() - before).as("writes").isLessThanOrEqualTo(8 * 20);
+    assertThat(kv.put("next", "").version() - before).as("writes").isLessThanOrEqualTo(5 * 20 + 10);
     workers.forEach(Background::interrupt);
     eventually(() -> workers.stream().allMatch(Background::isDone));
+  }
+
+  @Test
+  void aBurstOfJobsReachesAllIdleWorkersOfAllInstances() throws Exception {
+    List<KvWorkQueue> instances =
+        Stream.generate(() -> new KvWorkQueue(kv, "burst", TTL)).limit(4).toList();
+    for (int round = 0; round < 3; round++) {
+      List<Background<KvWorkQueue.Job>> workers =
+          IntStream.range(0, 16).mapToObj(i -> start(instances.get(i % 4)::take)).toList();
+      eventually(() -> workers.stream().filter(w -> w.isIn(FreeJobs.class)).count() == 4);
+      workers.forEach(worker -> instances.get(0).add("job"));
+      for (Background<KvWorkQueue.Job> worker : workers) {
+        assertThat(worker.result().finish()).isTrue();
+      }
+    }
   }
 
   @Test

@@ -174,7 +174,7 @@ public final class RedisServer implements AutoCloseable {
           .ifPresent(
               largest -> {
                 warn(
-"Closed the connection from {}, which had the largest backlog: pending commands and replies are limited to "
+                    "Closed the connection from {}, which had the largest backlog: pending commands and replies are limited to "
                         + maxHeldBytes
                         + " bytes for all clients together",
                     largest.address());

@@ -124,7 +124,8 @@ class ConnectionTest {
     String large =
         "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$" + length + "\r\n" + "x".repeat(length) + "\r\n";
     assertThat(answers(large + "*1\r\n$4\r\nPING\r\n*1\r\n$4\r\nQUIT\r\n"))
-        .isEqualTo("-ERR command size must be at most 2097152 bytes, got 3145924\r\n+PONG\r\n+OK\r\n");
+        .isEqualTo(
+            "-ERR command size must be at most 2097152 bytes, got 3145924\r\n+PONG\r\n+OK\r\n");
   }
 
   @Test

@@ -12,7 +12,6 @@ import io.ratiskv.protocol.v1.Transaction;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
@@ -32,16 +31,6 @@ public final class OperationDecoder {
   private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
   private static final int FIXED = WireFormat.WIRETYPE_FIXED64;
-
-  /** The operations that can apply to a selected key. */
-  private static final Set<Operation.Kind> SINGLE_KEY =
-      Set.of(
-          Operation.Kind.PUT,
-          Operation.Kind.APPEND,
-          Operation.Kind.DELETE,
-          Operation.Kind.INCREMENT,
-          Operation.Kind.EXPIRE,
-          Operation.Kind.GET);
 
   private final ByteString encoded;
   private final CodedInputStream in;
@@ -300,24 +289,10 @@ public final class OperationDecoder {
     }
     in.popLimit(outer);
     Transaction transaction = fields.build();
-    checkSuffixes(transaction.getThenList());
-    checkSuffixes(transaction.getOtherwiseList());
+    Suffixes.check(transaction.getThenList());
+    Suffixes.check(transaction.getOtherwiseList());
     selectorBytes += SelectorCost.of(transaction);
     return transaction;
-  }
-
-  /** Access rules see only the prefix, so it must be the one under which the key was selected. */
-  private static void checkSuffixes(List<Operation> branch) throws MalformedException {
-    ByteString prefix = ByteString.EMPTY;
-    for (Operation operation : branch) {
-      if (!operation.getSuffix().isEmpty()
-          && !(SINGLE_KEY.contains(operation.getKind()) && operation.getKey().equals(prefix))) {
-        throw new MalformedException("an operation with a suffix that fits no preceding select");
-      }
-      if (operation.getKind() == Operation.Kind.SELECT) {
-        prefix = operation.getKey();
-      }
-    }
   }
 
   /** Counts a part of a transaction before which there were {@code before} in the batch. */

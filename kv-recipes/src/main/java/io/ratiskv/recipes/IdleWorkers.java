@@ -1,0 +1,111 @@
+package io.ratiskv.recipes;
+
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Watch;
+import io.ratiskv.recipes.JobClaims.Attempt;
+import io.ratiskv.recipes.JobClaims.Claim;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets workers wait for jobs without all of them claiming each one. Of the idle workers that share
+ * an instance, one watches the queue and the others line up behind it. Between instances, a watcher
+ * that loses a race holds back the next time, and so usually sees the winner's claim first.
+ * Thread-safe.
+ */
+final class IdleWorkers {
+  private static final long MIN_HOLD_BACK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MAX_HOLD_BACK_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
+
+  private final KvClient kv;
+  private final JobKeys keys;
+  private final Supplier<Attempt> claims;
+
+  /** Held by the watcher. */
+  private final ReentrantLock line = new ReentrantLock(true);
+
+  /** Whether the watcher is waiting for a job, so that another attempt would be futile. */
+  private volatile boolean isWatching;
+
+  /**
+   * Doubles with each lost race, and is reset by a success. Guarded by the lock, as is the next.
+   */
+  private long holdBackNanos;
+
+  /** A watch position at which the last watcher left no job free; empty if there is none. */
+  private String emptyAt = "";
+
+  IdleWorkers(KvClient kv, JobKeys keys, Supplier<Attempt> claims) {
+    this.kv = kv;
+    this.keys = keys;
+    this.claims = claims;
+  }
+
+  /** Claims a job; null if there is none before the deadline. */
+  @Nullable Claim take(Deadline deadline) throws InterruptedException {
+    Attempt attempt = isWatching && !deadline.isOver() ? null : claims.get();
+    if (attempt != null && (attempt.claim() != null || deadline.isOver())) {
+      return attempt.claim();
+    }
+    boolean isFirst = line.tryLock(0, TimeUnit.NANOSECONDS);
+    if (!isFirst && !line.tryLock(deadline.leftNanos(), TimeUnit.NANOSECONDS)) {
+      return claims.get().claim();
+    }
+    try {
+      String inherited = emptyAt;
+      emptyAt = "";
+      if (!isFirst || attempt == null) {
+        attempt = inherited.isEmpty() ? claims.get() : new Attempt(null, inherited, 0);
+      }
+      while (attempt.claim() == null && !deadline.isOver()) {
+        Claim claim = watchAndClaim(attempt.position(), deadline);
+        if (claim != null || deadline.isOver()) {
+          return claim;
+        }
+        attempt = claims.get();
+      }
+      return attempt.claim();
+    } finally {
+      line.unlock();
+    }
+  }
+
+  /** Returns null at the deadline, or if the watch ends. */
+  private @Nullable Claim watchAndClaim(String position, Deadline deadline)
+      throws InterruptedException {
+    FreeJobs free = new FreeJobs(keys, position.isEmpty());
+    Watch watch = kv.watchChanges(keys.range(), position, free);
+    isWatching = true;
+    try {
+      while (free.await(deadline, randomHoldBack())) {
+        long seen = free.version();
+        Attempt attempt = claims.get();
+        Claim claim = attempt.claim();
+        if (claim != null) {
+          holdBackNanos = 0;
+          // Read first: a job that becomes free after this position is seen by the next watch.
+          String reached = watch.position();
+          emptyAt = free.hasOnly(claim.key()) ? reached : "";
+          return claim;
+        }
+        free.noneAt(Math.max(seen, attempt.version()));
+        if (deadline.isOver()) {
+          break;
+        }
+        holdBackNanos =
+            Math.max(MIN_HOLD_BACK_NANOS, Math.min(2 * holdBackNanos, MAX_HOLD_BACK_NANOS));
+      }
+      return null;
+    } finally {
+      isWatching = false;
+      watch.close();
+    }
+  }
+
+  private long randomHoldBack() {
+    return ThreadLocalRandom.current().nextLong(holdBackNanos / 4, holdBackNanos + 1);
+  }
+}

@@ -1,0 +1,35 @@
+package io.ratiskv.statemachine.core;
+
+import io.ratiskv.protocol.v1.Operation;
+import java.util.List;
+import java.util.Set;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/** Validates the operations of a transaction that apply to a selected key. */
+final class Suffixes {
+  /** The operations that can apply to a selected key. */
+  private static final Set<Operation.Kind> SINGLE_KEY =
+      Set.of(
+          Operation.Kind.PUT,
+          Operation.Kind.APPEND,
+          Operation.Kind.DELETE,
+          Operation.Kind.INCREMENT,
+          Operation.Kind.EXPIRE,
+          Operation.Kind.GET);
+
+  private Suffixes() {}
+
+  /** Access rules see only the prefix, so it must be the one under which the key was selected. */
+  static void check(List<Operation> branch) throws MalformedException {
+    ByteString prefix = ByteString.EMPTY;
+    for (Operation operation : branch) {
+      if (!operation.getSuffix().isEmpty()
+          && !(SINGLE_KEY.contains(operation.getKind()) && operation.getKey().equals(prefix))) {
+        throw new MalformedException("an operation with a suffix that fits no preceding select");
+      }
+      if (operation.getKind() == Operation.Kind.SELECT) {
+        prefix = operation.getKey();
+      }
+    }
+  }
+}
