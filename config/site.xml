@@ -28,6 +28,7 @@
     <menu name="Operating">
       <item name="Operations" href="docs/operations.html"/>
       <item name="Troubleshooting" href="docs/troubleshooting.html"/>
+      <item name="Networking" href="docs/networking.html"/>
       <item name="Containers and Kubernetes" href="docs/kubernetes.html"/>
       <item name="Import and export" href="docs/import-export.html"/>
       <item name="Monitoring" href="docs/monitoring.html"/>
