@@ -144,7 +144,8 @@ final class KeptLease implements Lease {
     }
     calls.engine().forget(ending);
     calls.engine().forget(reset);
-    lost.cancel(false);
+    // This may be a network thread, which must not run the application's dependent actions.
+    calls.inBackground(() -> lost.cancel(false));
   }
 
   /** A request that was first sent then has opened or renewed it. */

@@ -134,11 +134,20 @@ public final class LeaderElection implements AutoCloseable {
   private void lead(Term next) {
     term = next;
     try {
-      listener.elected(next.held().key(), next.held().token());
+      notifyListener(() -> listener.elected(next.held().key(), next.held().token()));
       awaitEnd(next);
     } finally {
       term = null;
-      listener.ended();
+      notifyListener(listener::ended);
+    }
+  }
+
+  /** A failed call of the listener, perhaps to another client, must not look like one of ours. */
+  private static void notifyListener(Runnable call) {
+    try {
+      call.run();
+    } catch (KvException e) {
+      throw new IllegalStateException("the listener threw an exception", e);
     }
   }
 

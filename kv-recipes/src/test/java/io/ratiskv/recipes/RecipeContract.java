@@ -27,7 +27,7 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -161,17 +161,20 @@ abstract class RecipeContract {
   }
 
   @Test
-  void aCandidateSurvivesAnErrorResignsAndNoticesThatItsKeyIsDeleted() throws Exception {
+  void aCandidateSurvivesItsListenerResignsAndNoticesThatItsKeyIsDeleted() throws Exception {
     BlockingQueue<String> keys = new LinkedBlockingQueue<>();
-    AtomicBoolean hasFailed = new AtomicBoolean();
+    AtomicInteger terms = new AtomicInteger();
+    KvClient closed = server.client().build();
+    closed.close();
     LeaderElection.Listener listener =
         new LeaderElection.Listener() {
           @Override
           public void elected(String key, long token) {
-            if (!hasFailed.getAndSet(true)) {
-              throw new AssertionError("expected by the test");
+            switch (terms.incrementAndGet()) {
+              case 1 -> throw new AssertionError("expected by the test");
+              case 2 -> closed.get("fails with ClientClosedException");
+              default -> keys.add(key);
             }
-            keys.add(key);
           }
         };
     LeaderElection election = LeaderElection.join(kv, "repair", "only", TTL, listener);
@@ -183,6 +186,15 @@ abstract class RecipeContract {
     election.close();
     assertThat(Thread.interrupted()).isTrue();
     assertThat(kv.count(KeyRange.prefix("repair#"))).isZero();
+  }
+
+  @Test
+  void anActionOnTheEndOfALockMayCallTheClient() throws Exception {
+    KvLock.Held held = new KvLock(kv, "action", TTL).acquire();
+    var isThere = held.lost().handle((lost, cancelled) -> kv.get(held.key()).version());
+    held.close();
+    assertThat(held.lost()).isCancelled();
+    assertThat(isThere.get(1, TimeUnit.MINUTES)).isZero();
   }
 
   @Test
