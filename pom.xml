@@ -741,8 +741,8 @@
       </build>
     </profile>
     <profile>
-      <!-- What a public repository wants beside the jars: sources, Javadoc, and poms that need no parent. See "How to
-           release" in CONTRIBUTING.md. -->
+      <!-- What a public repository wants beside the jars: sources, Javadoc, and poms that need no parent. See "Releasing"
+           in CONTRIBUTING.md. -->
       <id>release</id>
       <build>
         <plugins>
