@@ -57,16 +57,16 @@ public final class KvAdmin implements AutoCloseable {
   }
 
   /**
-   * Makes a client without TLS. It connects when it is used.
+   * Creates a client without TLS. It connects on each call.
    *
-   * @param timeout of each call; more than zero
+   * @param timeout the timeout of each call; must be positive
    */
   public static KvAdmin withTimeout(Duration timeout) {
     return withTimeout(timeout, null);
   }
 
   /**
-   * Makes a client. It connects when it is used.
+   * Creates a client. It connects on each call.
    *
    * @param tls null for plain text
    */
@@ -77,7 +77,7 @@ public final class KvAdmin implements AutoCloseable {
   }
 
   /**
-   * Returns how the server sees itself and the cluster. It doesn't ask the other servers.
+   * Returns the server's status and its view of the cluster, without contacting other servers.
    *
    * @param endpoint {@code host:port}
    */
@@ -108,7 +108,7 @@ public final class KvAdmin implements AutoCloseable {
 
   /**
    * Takes a snapshot on the server, and waits until it is on disk. If the outcome is unknown, the
-   * snapshot may still be taken, which does no harm.
+   * snapshot may still be taken.
    *
    * @param endpoint {@code host:port}
    * @return the log index of the snapshot
@@ -119,12 +119,11 @@ public final class KvAdmin implements AutoCloseable {
   }
 
   /**
-   * Changes, on all servers, how long a session may be silent before it expires. If the outcome is
-   * unknown, calling again does no harm.
+   * Sets how long an idle session lives, for the whole cluster. Idempotent.
    *
    * @param endpoint {@code host:port} of any server
-   * @param ttl from one second to thirty days, in milliseconds
-   * @return the time that holds now
+   * @param ttl from one second to thirty days, with millisecond precision
+   * @return the TTL that is now in effect
    * @throws IllegalArgumentException if {@code ttl} is out of bounds
    */
   public Duration changeSessionTtl(String endpoint, Duration ttl) {
@@ -148,13 +147,13 @@ public final class KvAdmin implements AutoCloseable {
   }
 
   /**
-   * Adds a server that was started to join, and waits until it has caught up and votes. Calling
-   * again does no harm.
+   * Adds a server that was started with {@code --join}, and waits until it has caught up and votes.
+   * Idempotent.
    *
    * @param endpoint {@code host:port} of any server
-   * @throws RefusedException if the id was used before, or the new server can't be reached
-   * @throws UnavailableException if the server cannot reach a leader, or another change is under
-   *     way
+   * @throws RefusedException if the id was used before, or the new server is unreachable
+   * @throws UnavailableException if the server cannot reach a leader, or another change is in
+   *     progress
    */
   public ClusterMembers addMember(String endpoint, ClusterMembers.Member member) {
     AddMemberRequest request =
@@ -169,13 +168,12 @@ public final class KvAdmin implements AutoCloseable {
   }
 
   /**
-   * Removes a server from the cluster for good: no server can join under its id again. Calling
-   * again does no harm.
+   * Removes a server permanently and retires its id. Idempotent.
    *
    * @param endpoint {@code host:port} of any server
-   * @throws RefusedException if there is no such member, or the running others aren't a majority
-   * @throws UnavailableException if the server cannot reach a leader, or another change is under
-   *     way
+   * @throws RefusedException if there is no such member, or the remaining members have no quorum
+   * @throws UnavailableException if the server cannot reach a leader, or another change is in
+   *     progress
    */
   public ClusterMembers removeMember(String endpoint, String id) {
     RemoveMemberRequest request =
@@ -184,14 +182,12 @@ public final class KvAdmin implements AutoCloseable {
   }
 
   /**
-   * Transfers the leadership to another member, and waits until it leads. Calling again does no
-   * harm.
+   * Transfers the leadership to another member, and waits until it is the leader. Idempotent.
    *
    * @param endpoint {@code host:port} of any server
    * @param id of the new leader
    * @throws RefusedException if there is no such member
-   * @throws UnavailableException if the server cannot reach a leader, or the other one didn't take
-   *     over
+   * @throws UnavailableException if the server cannot reach a leader, or the transfer fails
    */
   public void transferLeadership(String endpoint, String id) {
     TransferLeadershipRequest request =
@@ -204,9 +200,10 @@ public final class KvAdmin implements AutoCloseable {
    * the backup before you rely on it.
    *
    * @param endpoint {@code host:port} of any server
-   * @param out isn't closed; after a failure it may have a part of the backup
+   * @param out is not closed; after a failure it may contain a partial backup
    * @return the number of bytes
-   * @throws UnavailableException if the server cannot reach a leader, or is making another backup
+   * @throws UnavailableException if the server cannot reach a leader, or another backup is in
+   *     progress
    * @throws IOException if {@code out} throws it
    */
   public long backup(String endpoint, OutputStream out) throws IOException {
@@ -251,7 +248,7 @@ public final class KvAdmin implements AutoCloseable {
     return received;
   }
 
-  /** Refuses further calls. */
+  /** Rejects further calls. */
   @Override
   public void close() {
     closed = true;
