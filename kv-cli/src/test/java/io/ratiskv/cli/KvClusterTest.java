@@ -134,9 +134,11 @@ class KvClusterTest {
     assertThat(status.exitCode()).isZero();
     assertThat(status.out())
         .contains("leader", "follower", "cluster test: ", "3 of 3 servers answered");
-    String one = status.out().lines().toList().get(1).split(" +", -1)[1];
-    assertThat(kv("status", "--endpoints", one).out()).contains("3 of 3 servers answered");
-    assertThat(kv("status", "--endpoints", one, "--json").out()).hasLineCount(1);
+    for (String row : status.out().lines().toList().subList(1, 4)) {
+      String one = row.split(" +", -1)[1];
+      assertThat(kv("status", "--endpoints", one).out()).contains("3 of 3 servers answered");
+      assertThat(kv("status", "--endpoints", one, "--json").out()).hasLineCount(1);
+    }
     List<Long> applied = numbers(kv("status", "--json"), "appliedIndex");
     Answer snapshot = kv("snapshot", "--json");
     assertThat(snapshot.exitCode()).isZero();

@@ -45,6 +45,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
   private static final Set<MethodDescriptor<?, ?>> LOCAL =
       Set.of(
           AdminGrpc.getGetStatusMethod(),
+          AdminGrpc.getGetMemberStatusesMethod(),
           AdminGrpc.getTakeSnapshotMethod(),
           AdminGrpc.getGetBootstrapStateMethod());
 
