@@ -55,7 +55,8 @@ class KvFrameworksAutoConfigurationTest {
               for (Class<?> part : PARTS) {
                 assertThat(context).hasSingleBean(part);
               }
-              assertThat(context.getBean(KvLeaderEvents.class).isRunning()).isTrue();
+              assertThat(context.getBean("leaderEvents", KvLeaderEvents.class).isRunning())
+                  .isTrue();
               assertThat(
                       context
                           .getBean(SessionRepository.class)
