@@ -134,7 +134,6 @@ class ArchitectureTest {
               "io.ratiskv.client",
               "java..",
               "io.netty..",
-              "org.luaj..",
               "org.slf4j..",
               "org.jspecify..")
           .because("it must run beside an application, too");
