@@ -177,7 +177,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
         stream.complete();
         return;
       }
-      int featureLevel = committer.clock().featureLevel();
+      int featureLevel = committer.clock().announcedFeatureLevel();
       stream.welcomed(featureLevel, hello.getWantsProgress());
       Welcome.Builder welcome =
           Welcome.newBuilder()

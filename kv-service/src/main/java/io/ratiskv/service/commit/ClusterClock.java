@@ -53,6 +53,16 @@ public final class ClusterClock {
   }
 
   /**
+   * Returns the feature level to announce to a client. Level 4 is announced only once it is
+   * certain: the recipes use it whenever it is announced, and a batch above the cluster's level is
+   * rejected with all its other writes. Clients reconnect when the level rises.
+   */
+  public int announcedFeatureLevel() {
+    int certain = raft.state().featureLevel();
+    return Math.max(certain, Math.min(featureLevel(), FeatureLevel.SELECTORS - 1));
+  }
+
+  /**
    * Completes a log entry that is submitted next: with the time, if this server measures it, and
    * with the cluster's feature level, unless the entry has a higher one.
    */

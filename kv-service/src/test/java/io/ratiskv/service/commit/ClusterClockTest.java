@@ -84,6 +84,14 @@ class ClusterClockTest {
   }
 
   @Test
+  void aNewLeaderAnnouncesSelectorsOnlyIfItKnowsThatTheClusterHasThem() throws Exception {
+    assertThat(clock.announcedFeatureLevel()).isEqualTo(FeatureLevel.SELECTORS - 1);
+    submit(FeatureLevel.SELECTORS);
+    raft.beginTerm(2);
+    assertThat(clock.announcedFeatureLevel()).isEqualTo(FeatureLevel.SELECTORS);
+  }
+
+  @Test
   void aNewLeaderDoesNotSpeakOfALowerFeatureLevelBeforeItHasAppliedTheLog() throws Exception {
     assertThat(clock.featureLevel()).isEqualTo(FeatureLevel.NEWEST);
     submit(FeatureLevel.BASIC);
