@@ -58,7 +58,12 @@ final class IdleWorkers {
       String inherited = emptyAt;
       emptyAt = "";
       if (!isFirst || attempt == null) {
-        attempt = inherited.isEmpty() ? claims.get() : new Attempt(null, inherited, 0);
+        Claim claim = inherited.isEmpty() ? null : watchAndClaim(inherited, deadline);
+        if (claim != null) {
+          return claim;
+        }
+        // Also at the deadline: a short wait may end before its watch has started.
+        attempt = claims.get();
       }
       while (attempt.claim() == null && !deadline.isOver()) {
         Claim claim = watchAndClaim(attempt.position(), deadline);
@@ -78,6 +83,7 @@ final class IdleWorkers {
       throws InterruptedException {
     FreeJobs free = new FreeJobs(keys, position.isEmpty());
     Watch watch = kv.watchChanges(keys.range(), position, free);
+    String claimed = "";
     isWatching = true;
     try {
       while (free.await(deadline, randomHoldBack())) {
@@ -86,9 +92,7 @@ final class IdleWorkers {
         Claim claim = attempt.claim();
         if (claim != null) {
           holdBackNanos = 0;
-          // Read first: a job that becomes free after this position is seen by the next watch.
-          String reached = watch.position();
-          emptyAt = free.hasOnly(claim.key()) ? reached : "";
+          claimed = claim.key();
           return claim;
         }
         free.noneAt(Math.max(seen, attempt.version()));
@@ -101,6 +105,9 @@ final class IdleWorkers {
       return null;
     } finally {
       isWatching = false;
+      // Read first: a job that becomes free after this position is seen by the next watch.
+      String reached = watch.position().isEmpty() ? position : watch.position();
+      emptyAt = free.hasOnly(claimed) ? reached : "";
       watch.close();
     }
   }

@@ -21,7 +21,7 @@ import java.util.concurrent.locks.ReentrantLock;
  *
  * <p>{@link Lock} cannot report that a lock was lost, so fence the protected work with the key or
  * token of {@link #held}. If a thread locks again after it lost the lock, it acquires the lock
- * anew, with a new key and token, until the matching {@link #unlock}. The outer section keeps its
+ * again, with a new key and token, until the matching {@link #unlock}. The outer section keeps its
  * lost key and token, so its fencing checks still fail.
  */
 public final class KvReentrantLock implements Lock {

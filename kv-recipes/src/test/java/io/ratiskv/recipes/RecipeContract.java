@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -230,6 +231,25 @@ abstract class RecipeContract {
     jobs.add(jobs.remove(0));
     assertThat(drain(queue).equals(jobs)).as("in order, with the failed job last").isTrue();
     assertThat(kv.count(KeyRange.prefix("order#"))).isZero();
+  }
+
+  @Test
+  void workersThatPollWithAVeryShortTimeoutStillReceiveJobs() throws Exception {
+    KvWorkQueue queue = new KvWorkQueue(kv, "poll", TTL);
+    Callable<Boolean> poll =
+        () -> {
+          while (true) {
+            var job = queue.tryTake(Duration.ofMillis(3));
+            if (job.isPresent()) {
+              return job.get().finish();
+            }
+          }
+        };
+    List<Background<Boolean>> workers = Stream.generate(() -> start(poll)).limit(4).toList();
+    workers.forEach(worker -> queue.add("job"));
+    for (Background<Boolean> worker : workers) {
+      assertThat(worker.result()).isTrue();
+    }
   }
 
   @Test

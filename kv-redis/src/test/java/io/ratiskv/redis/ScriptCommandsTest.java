@@ -136,9 +136,9 @@ class ScriptCommandsTest extends RedisPort {
         > EVAL "for i = 1, 9 do redis.call('SETRANGE', KEYS[i], 2000000, 'x') end" 9 a b c d e f g h i
         (error) ERR the transaction or script writes 18000009 bytes, limit 16777216; split it
         > EVAL "return tostring(setmetatable({}, {__tostring = tostring}))" 0
-        (error) ERR stack overflow: more than 200 nested calls
+        (error) ERR stack overflow: more than 400 nested calls
         > EVAL "local function f() return 1 + f() end return f()" 0
-        (error) ERR user_script:1: stack overflow: more than 200 nested calls
+        (error) ERR user_script:1: stack overflow: more than 400 nested calls
         """);
   }
 

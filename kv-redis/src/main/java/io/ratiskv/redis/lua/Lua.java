@@ -19,7 +19,7 @@ public final class Lua {
   private static final int MAX_STEPS = 500_000;
   private static final int MAX_SECONDS = 5;
   private static final int BYTES_PER_STEP = 64;
-  private static final int MAX_DEPTH = 200;
+  private static final int MAX_DEPTH = 400;
 
   /** A function that is running. */
   private static final class Activation {
