@@ -2,7 +2,9 @@ package io.ratiskv.service.raft;
 
 import io.ratiskv.statemachine.KvStateMachine;
 import java.time.Duration;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
@@ -22,6 +24,12 @@ public final class Snapshots {
   private final RaftServer.Division division;
   private final KvStateMachine machine;
 
+  /** A request for a snapshot that contains at least the entry at {@code index}. */
+  private record Request(long index, CompletableFuture<Long> taken) {}
+
+  /** Each check removes the requests that have completed or timed out. */
+  private final Queue<Request> waiting = new ConcurrentLinkedQueue<>();
+
   /** What the checks saw last. Used by their thread alone, as is the field below. */
   private long lastApplied = -1;
 
@@ -40,13 +48,15 @@ public final class Snapshots {
    */
   public CompletableFuture<Long> take() {
     long last = raft.snapshotIndex();
-    if (last >= Math.max(0, division.getInfo().getLastAppliedIndex())) {
+    long needed = Math.max(0, division.getInfo().getLastAppliedIndex());
+    if (last >= needed) {
       return CompletableFuture.completedFuture(last);
     }
-    CompletableFuture<Long> taken = machine.requestSnapshot();
-    wakeUpdater();
     // A copy, because others may wait for the same snapshot.
-    return taken.copy().orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    CompletableFuture<Long> taken = machine.requestSnapshot().copy();
+    waiting.add(new Request(needed, taken));
+    wakeUpdater();
+    return taken.orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -65,6 +75,14 @@ public final class Snapshots {
         && machine.isSnapshotDueWhenIdle()) {
       var unused = take();
     }
+    // If the snapshot that was being written has the last entry, Ratis never starts another.
+    long latest = raft.snapshotIndex();
+    for (Request request : waiting) {
+      if (latest >= request.index()) {
+        request.taken().complete(latest);
+      }
+    }
+    waiting.removeIf(request -> request.taken().isDone());
     // Ratis starts none while another is being written, and doesn't try again by itself until an
     // entry is applied.
     if (machine.awaitsSnapshot()) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -13,7 +14,11 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.statemachine.TransactionContext;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
@@ -73,6 +78,24 @@ class SnapshotsTest {
   void aServerThatHasNoDataYetHasNoSnapshotToOffer() {
     ratis.answer("getLastAppliedIndex", -1L);
     assertThat(snapshots.take()).isNotDone();
+  }
+
+  /** Ratis does not ask the state machine for a snapshot that would add no entry. */
+  @Test
+  void aRequestIsSatisfiedByTheSnapshotThatWasAlreadyBeingWritten() {
+    CompletableFuture<Long> taken = snapshots.take();
+    StateMachine withSnapshot =
+        new BaseStateMachine() {
+          @Override
+          public SnapshotInfo getLatestSnapshot() {
+            return new FileListSnapshotInfo(List.of(), 1, 7);
+          }
+        };
+    ratis.answer("getStateMachine", withSnapshot);
+
+    snapshots.check();
+
+    assertThat(taken).isCompletedWithValue(7L);
   }
 
   private void awaitWake() throws InterruptedException {
