@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import io.ratiskv.cli.connection.Endpoints;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.server.LocalServers;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.recipes.KvLock;
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
@@ -13,6 +15,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -222,10 +225,14 @@ class DataCommandsTest {
   }
 
   @Test
-  void lockRunsNothingWhileSomebodyElseHasTheLock() {
-    kv("put", "jobs/a#other", "", "--ttl", "2s");
-    assertThat(kv("lock", "jobs/a", "true"))
-        .isEqualTo(new Answer(9, "", "not run: another process holds the lock jobs/a\n"));
+  @SuppressWarnings("try") // The lock only has to be held.
+  void lockRunsNothingWhileSomebodyElseHasTheLock() throws InterruptedException {
+    try (KvClient other =
+            KvClient.builder().endpoints(environment.get(Endpoints.VARIABLE)).build();
+        KvLock.Held held = new KvLock(other, "jobs/a", Duration.ofMinutes(1)).acquire()) {
+      assertThat(kv("lock", "jobs/a", "true"))
+          .isEqualTo(new Answer(9, "", "not run: another process holds the lock jobs/a\n"));
+    }
     assertThat(kv("lock", "jobs/a", "--wait", "1m", "true")).isEqualTo(new Answer(0, "", ""));
   }
 

@@ -111,7 +111,7 @@ class UpgradeTest {
     stop("n1");
     start(FeatureLevel.BASIC);
     await().until(() -> !fatals.isEmpty());
-    assertThat(fatals.get(0)).startsWith("the cluster has the feature level 2, this server knows");
+    assertThat(fatals.get(0)).startsWith("the cluster is at feature level 2, but this server");
   }
 
   @Test

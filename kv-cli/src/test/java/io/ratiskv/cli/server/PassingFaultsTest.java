@@ -61,6 +61,6 @@ class PassingFaultsTest {
   @Test
   void aDataFolderThatCannotBeWritten() throws IOException {
     data = Files.createFile(folder.resolve("file")).resolve("data");
-    startFails("127.0.0.1", "expected a folder that this server can read and write");
+    startFails("127.0.0.1", "expected a directory that this server can read and write");
   }
 }

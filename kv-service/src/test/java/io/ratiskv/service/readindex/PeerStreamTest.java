@@ -102,15 +102,15 @@ class PeerStreamTest {
     server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
     server = listen(port, silent);
 
-    for (int i = 0; i < 20; i++) {
+    for (int i = 0; i < 70; i++) {
       ask("n2");
     }
-    silent.awaitQuestions(16);
+    silent.awaitQuestions(64);
 
     silent.answer(0, 7);
     await().until(() -> terms.size() == 1);
     ask("n2");
-    silent.awaitQuestions(17);
+    silent.awaitQuestions(65);
   }
 
   @Test
