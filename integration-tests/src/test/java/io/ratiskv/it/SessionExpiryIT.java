@@ -1,11 +1,8 @@
 package io.ratiskv.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.client.KvAdmin;
-import io.ratiskv.client.KvException;
-import io.ratiskv.client.Outcome;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Fence;
@@ -114,9 +111,12 @@ class SessionExpiryIT {
       assertThat(admin.changeSessionTtl(cluster.endpoint(leader), TTL)).isEqualTo(TTL);
       String follower =
           cluster.ids().stream().filter(id -> !id.equals(leader)).findAny().orElseThrow();
-      assertThatThrownBy(() -> admin.changeSessionTtl(cluster.endpoint(follower), TTL))
-          .isInstanceOfSatisfying(
-              KvException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
+      Eventually.until(
+          "the follower knows the leader",
+          () -> admin.status(cluster.endpoint(follower)).raft().leader().equals(leader));
+      assertThat(admin.changeSessionTtl(cluster.endpoint(follower), TTL))
+          .as("relayed by a follower")
+          .isEqualTo(TTL);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.ratiskv.it.chaos;
 
+import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.LabNetwork;
 import io.ratiskv.client.Outcome;
@@ -111,6 +112,7 @@ final class ChaosRun {
     network.setBad(false);
     network.observe(new AnswerWatch(cluster, coverage));
     AbandonedSession.shortenTtl(cluster);
+    warmUp(cluster);
     try (StatusWatch watch = new StatusWatch(cluster, coverage);
         ChaosLoad load = new ChaosLoad(cluster, network, history, coverage, watch);
         Transfers transfers = new Transfers(cluster, network, coverage);
@@ -137,6 +139,19 @@ final class ChaosRun {
       required.stream()
           .filter(event -> coverage.of(event) == 0)
           .forEach(event -> judgement.add("never happened: " + event));
+    }
+  }
+
+  /** The load's clients give up after 150 ms, which servers that have just started cannot meet. */
+  private static void warmUp(ChaosCluster cluster) {
+    for (String id : cluster.ids()) {
+      try (KvClient kv =
+          ChaosLoad.builder(cluster, List.of(id)).timeout(Eventually.TIMEOUT).build()) {
+        for (int i = 0; i < 30; i++) {
+          kv.put("warm-up", id);
+          kv.get("warm-up");
+        }
+      }
     }
   }
 

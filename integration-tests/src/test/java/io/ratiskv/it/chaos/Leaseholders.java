@@ -8,6 +8,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.LabNetwork;
 import io.ratiskv.client.Lease;
+import io.ratiskv.client.LeaseEndedException;
 import io.ratiskv.client.PutResult;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.chaos.Coverage.Event;
@@ -94,7 +95,17 @@ final class Leaseholders implements AutoCloseable {
   private void take(int client, Random random) {
     KvClient kv = clients.get(client);
     try (Lease lease = kv.lease(TTL)) {
-      PutResult put = kv.put(HELD, Integer.toString(client), lease, If.absent());
+      PutResult put;
+      try {
+        put = kv.put(HELD, Integer.toString(client), lease, If.absent());
+      } catch (LeaseEndedException e) {
+        // A fault can delay the put beyond the TTL. The client must know that by then.
+        if (lease.isHeld()) {
+          throw e;
+        }
+        coverage.count(Event.LEASE_LOST);
+        return;
+      }
       if (put.applied()) {
         add(new Holder(client, lease, put.version()));
         Pause.millis(random.nextInt(MAX_HELD_MILLIS));

@@ -95,7 +95,16 @@ class ReleaseIT {
   }
 
   private static List<String> scan(String endpoint) throws IOException {
-    return KvProgram.run("scan", "--json", "--endpoints", endpoint).output().lines().toList();
+    List<String> lines =
+        KvProgram.run("scan", "--json", "--endpoints", endpoint).output().lines().toList();
+    // The releases kept the TTL, but did not print it.
+    String ttl = ",\"expiresAfterMillis\":[0-9]+";
+    assertThat(lines)
+        .filteredOn(line -> line.contains("snapshot/expiring"))
+        .singleElement()
+        .asString()
+        .containsPattern(ttl);
+    return lines.stream().map(line -> line.replaceFirst(ttl, "")).toList();
   }
 
   @ParameterizedTest

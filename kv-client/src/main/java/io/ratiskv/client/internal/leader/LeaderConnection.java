@@ -385,7 +385,7 @@ public final class LeaderConnection {
         outages.incrementAndGet();
         transport.reset();
       } else {
-        finder.unreachable(connection.endpoint(), now);
+        finder.timedOut(connection.endpoint(), now);
       }
       lost(new Failure(Kind.UNAVAILABLE, connection.endpoint() + " is not responding"), now);
     }

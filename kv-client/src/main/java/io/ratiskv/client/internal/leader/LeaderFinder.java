@@ -60,6 +60,9 @@ public final class LeaderFinder {
   private int redirects;
   private int leaderless;
 
+  /** Connection attempts that have timed out since a request was last answered. */
+  private int timeouts;
+
   /** Calls of {@link #next} since a server last answered. */
   private int tries;
 
@@ -111,6 +114,12 @@ public final class LeaderFinder {
     }
   }
 
+  /** A connection attempt has timed out. */
+  void timedOut(Endpoint server, long now) {
+    timeouts = Math.min(timeouts + 1, MAX_TIMES);
+    unreachable(server, now);
+  }
+
   /** This server has responded to a probe, so it is tried next. */
   void prefer(Endpoint server) {
     unreachableUntil.remove(server);
@@ -137,11 +146,11 @@ public final class LeaderFinder {
   }
 
   /**
-   * How long to wait for the first words of the server that was chosen last. Grows while no server
-   * answers: on a busy machine the first connection may take long, and would take as long again.
+   * How long to wait for the welcome of the server that was chosen last. Grows while attempts fail:
+   * connections are expensive, so quick retries would keep an overloaded leader overloaded.
    */
   long firstAnswerNanos() {
-    return Math.min(tries, MAX_TIMES) * tuning.silenceNanos();
+    return Math.min(Math.max(tries, timeouts + 1), MAX_TIMES) * tuning.silenceNanos();
   }
 
   /** The server said nothing for too long. It has {@link #failed} as well. */
@@ -183,5 +192,6 @@ public final class LeaderFinder {
     backoff.reset();
     redirects = 0;
     leaderless = 0;
+    timeouts = 0;
   }
 }

@@ -94,4 +94,22 @@ class LeaderFinderTest {
     finder.next(0);
     assertThat(finder.firstAnswerNanos()).isEqualTo(SILENCE);
   }
+
+  @Test
+  void anUnreachableLeaderIsReachedThroughTheServerThatNamedItWithMorePatience() {
+    LeaderFinder finder = new LeaderFinder(List.of(ONE), Tuning.DEFAULT);
+    finder.redirected(OTHER, ONE, 0);
+    assertThat(finder.next(0)).isEqualTo(OTHER);
+    finder.timedOut(OTHER, 0);
+
+    assertThat(finder.next(0)).isEqualTo(ONE);
+    finder.reached();
+    finder.redirected(OTHER, ONE, 0);
+    assertThat(finder.next(0)).isEqualTo(ONE.relay());
+    assertThat(finder.firstAnswerNanos()).isEqualTo(2 * Tuning.DEFAULT.silenceNanos());
+
+    finder.found();
+    assertThat(finder.firstAnswerNanos()).isEqualTo(Tuning.DEFAULT.silenceNanos());
+    assertThat(finder.next(0)).as("not the address that cannot be reached").isEqualTo(ONE);
+  }
 }
