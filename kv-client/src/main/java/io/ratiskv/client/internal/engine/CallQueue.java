@@ -53,7 +53,7 @@ final class CallQueue<C extends PendingCall<?>> {
    */
   boolean isDue(int unanswered, long latencyNanos, long now) {
     intervalNanos = latencyNanos < DISTANT_NANOS ? 0 : latencyNanos / Limits.SESSION_WINDOW;
-    if (intervalNanos == 0 || unanswered == 0) {
+    if (intervalNanos == 0 || unanswered <= 1) {
       return isFull(unanswered);
     }
     return isLarge() || (!calls.isEmpty() && now - takenNanos >= intervalNanos);
