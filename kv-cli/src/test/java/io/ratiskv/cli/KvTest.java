@@ -209,7 +209,7 @@ class KvTest {
         "put k v --ttl 999999999h | must be between 1 ms and 36500 days",
         "watch p --previous | --previous needs --json",
         "lock a#b true | \"a#b\"",
-        "lock a --ttl 999ms true | ttl must be at least 1 second, got PT0.999S",
+        "lock a --ttl 999ms true | ttl must be at least 1 second, got 999 ms",
         "lock a | COMMAND",
         "increment k much | 'much'",
         "scan p --from a | a prefix cannot be combined with --from or --to",

@@ -13,7 +13,9 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.stream.Stream;
@@ -303,7 +305,9 @@ class ScanFaultsTest {
   void aParallelReaderDoesNotWaitForTheWholeScan() {
     try (Stream<Entry> entries = client.scan(KeyRange.all())) {
       acceptLargeScan().say(page("k ".repeat(2000).split(" ")));
-      assertThat(entries.parallel().spliterator().trySplit().estimateSize()).isLessThan(2000);
+      List<Entry> firstPart = new ArrayList<>();
+      entries.parallel().spliterator().trySplit().forEachRemaining(firstPart::add);
+      assertThat(firstPart).hasSizeBetween(1, 1999);
     }
   }
 

@@ -214,7 +214,7 @@ public final class FirstStart {
     if (!sameCluster || !answer.getServer().equals(peer.id())) {
       throw new IOException(
           String.format(
-              "%s is server %s of cluster %s, not %s of %s",
+              "%s is server %s of cluster %s, but the settings expect server %s of cluster %s. Check the settings 'servers' and 'cluster'",
               peer.client(), answer.getServer(), answer.getCluster(), peer.id(), config.cluster()));
     }
     // With different lists of members, two majorities could have no server in common.

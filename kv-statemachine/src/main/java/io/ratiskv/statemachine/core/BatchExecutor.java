@@ -118,7 +118,7 @@ final class BatchExecutor {
       case RENEW_LEASE -> renewLease(operation.getLease(), operation.getMillis());
       case CLOSE_LEASE -> closeLease(operation.getLease());
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
-          throw new IllegalStateException("the decoder refuses it");
+          throw new IllegalStateException("bug: an invalid command passed validation");
     };
   }
 
@@ -266,7 +266,7 @@ final class BatchExecutor {
       case AT_LEAST -> number(value).stream().anyMatch(number -> number >= wanted);
       case AT_MOST -> number(value).stream().anyMatch(number -> number <= wanted);
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
-          throw new IllegalStateException("the decoder refuses it");
+          throw new IllegalStateException("bug: an invalid command passed validation");
     };
   }
 

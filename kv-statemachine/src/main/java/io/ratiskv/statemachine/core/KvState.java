@@ -160,7 +160,8 @@ public final class KvState {
       case FENCE -> sessions.fence(index, principal, command.getFence());
       case EXPIRE -> sessions.expire(command.getExpire());
       case SET_PARAMETERS -> setParameters(command.getSetParameters());
-      case KIND_NOT_SET -> throw new IllegalStateException("the decoder refuses it");
+      case KIND_NOT_SET ->
+          throw new IllegalStateException("bug: an invalid command passed validation");
     };
   }
 

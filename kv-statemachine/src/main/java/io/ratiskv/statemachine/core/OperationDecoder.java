@@ -99,13 +99,13 @@ public final class OperationDecoder {
         }
       }
     } catch (IOException e) {
-      throw new MalformedException("bytes that are not encoded operations");
+      throw new MalformedException("the operations of the request cannot be parsed");
     }
     if (operations.isEmpty()) {
-      throw new MalformedException("a batch without operations");
+      throw new MalformedException("a batch must contain at least one operation");
     }
     if (operations.size() > 1 && operations.stream().anyMatch(OperationDecoder::reads)) {
-      throw new MalformedException("a transaction that reads values, with others in its batch");
+      throw new MalformedException("a transaction that reads values must be alone in its batch");
     }
     MalformedException.check(
         Code.ANSWER_TOO_LARGE,
@@ -151,7 +151,7 @@ public final class OperationDecoder {
         case Operation.TRANSACTION_FIELD_NUMBER << 3 | BYTES -> {
           // Refused before it is read, so that reading is not recursive.
           if (inTransaction) {
-            throw new MalformedException("a transaction in a transaction");
+            throw new MalformedException("transactions cannot be nested");
           }
           fields.setTransaction(transaction());
         }
@@ -201,7 +201,7 @@ public final class OperationDecoder {
     }
     in.popLimit(outer);
     if (fields.getOrder() == Selector.Order.UNRECOGNIZED) {
-      throw new MalformedException("a selector with the unknown order " + fields.getOrderValue());
+      throw new MalformedException("unknown selector order " + fields.getOrderValue());
     }
     return fields.build();
   }
@@ -209,7 +209,7 @@ public final class OperationDecoder {
   private void check(Operation operation, boolean inTransaction) throws MalformedException {
     needed = Math.max(needed, FeatureLevel.of(operation.getKind()));
     if (!operation.getSuffix().isEmpty() && !inTransaction) {
-      throw new MalformedException("an operation on a selected key outside of a transaction");
+      throw new MalformedException("a selected key can only be used in a transaction");
     }
     int key = operation.getKey().size();
     switch (needed > level ? Operation.Kind.UNRECOGNIZED : operation.getKind()) {
@@ -218,7 +218,7 @@ public final class OperationDecoder {
       case GET, SELECT -> {
         checkKey(key);
         if (!inTransaction) {
-          throw new MalformedException("a get or select outside of a transaction");
+          throw new MalformedException("get and select can only be used in a transaction");
         }
       }
       case EXPIRE -> {
@@ -226,7 +226,7 @@ public final class OperationDecoder {
         if (operation.getMillis() != 0) {
           checkMillis(operation.getMillis());
           if (operation.getLease() != 0) {
-            throw new MalformedException("a key that expires after a time and with a lease");
+            throw new MalformedException("a key can have a TTL or a lease, but not both");
           }
         }
       }
@@ -248,7 +248,7 @@ public final class OperationDecoder {
       case TRANSACTION, KIND_UNSPECIFIED, UNRECOGNIZED -> {
         if (!operation.hasTransaction() || operation.getKind() != Operation.Kind.TRANSACTION) {
           checkKey(key);
-          throw new MalformedException("an operation of unknown kind " + operation.getKindValue());
+          throw new MalformedException("unknown operation type " + operation.getKindValue());
         }
       }
     }
@@ -331,7 +331,7 @@ public final class OperationDecoder {
     if (needed > level
         || kind == Condition.Kind.KIND_UNSPECIFIED
         || kind == Condition.Kind.UNRECOGNIZED) {
-      throw new MalformedException("a condition of unknown kind " + fields.getKindValue());
+      throw new MalformedException("unknown condition type " + fields.getKindValue());
     }
     return fields.build();
   }

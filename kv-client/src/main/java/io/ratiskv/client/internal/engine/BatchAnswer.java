@@ -31,7 +31,9 @@ public final class BatchAnswer {
     int results = result.getNumbersCount();
     return result.getFenced() || results == writes
         ? null
-        : new Failure(Kind.PROTOCOL, results + " results for " + writes + " operations");
+        : new Failure(
+            Kind.PROTOCOL,
+            "the server returned %d results for %d operations".formatted(results, writes));
   }
 
   /** Null if the write was executed. */

@@ -28,7 +28,8 @@ public final class LeaderConnection {
   private static final int PROTOCOL_VERSION = 1;
 
   private static final Failure OTHERS_ANSWERED =
-      new Failure(Kind.UNAVAILABLE, "the server responds to other requests");
+      new Failure(
+          Kind.UNAVAILABLE, "the leader responds to other requests, but has not answered this one");
   private static final Failure WORKING =
       new Failure(
           Kind.UNAVAILABLE, "the leader is responsive, but the network or its disks are slow");
