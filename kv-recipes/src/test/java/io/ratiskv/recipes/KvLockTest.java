@@ -211,7 +211,7 @@ class KvLockTest {
     assertThatThrownBy(() -> new KvLock(kv, "", TTL)).isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> new KvLock(kv, "a", Duration.ofMillis(999)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("PT0.999S");
+        .hasMessageContaining("999 ms");
   }
 
   /** Adds a place as release 0.2.0 does. Like a crashed process, it signals no successor. */
