@@ -608,7 +608,7 @@
                   <fileset dir="." includes="*.md,docs/*.md,examples/*.md"/>
                 </copy>
                 <copy todir="${project.build.directory}/manual/resources">
-                  <fileset dir="." includes="LICENSE,examples/**/*.java,examples/*.py,monitoring/*"/>
+                  <fileset dir="." includes="LICENSE,docs/*.svg,examples/**/*.java,examples/*.py,monitoring/*"/>
                 </copy>
               </target>
             </configuration>
