@@ -27,6 +27,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.util.ExitUtils;
+import org.jspecify.annotations.Nullable;
 
 /** Starts and ends the Ratis server of one data folder. */
 public final class RatisServer implements Closeable {
@@ -44,6 +45,7 @@ public final class RatisServer implements Closeable {
   private final RaftServer server;
   private final CompletableFuture<FormerCluster> formerCluster = new CompletableFuture<>();
   private volatile boolean isCutOff;
+  private volatile RaftServer.@Nullable Division started;
 
   /**
    * Creates a server that waits for {@link #start}.
@@ -118,6 +120,7 @@ public final class RatisServer implements Closeable {
     try {
       guard.start(server, group);
       server.start();
+      started = server.getDivision(group);
     } catch (IOException | RuntimeException e) {
       // Ratis wraps the state machine's exceptions.
       for (Throwable cause = e; cause != null; cause = cause.getCause()) {
@@ -171,7 +174,21 @@ public final class RatisServer implements Closeable {
     cutOff();
     // Already before Ratis is closed, which can take long.
     guard.checkStopped();
+    awaitRoleChange();
     server.close();
     guard.checkStopped();
+  }
+
+  /**
+   * Ratis changes its role under the division's monitor, but closes without it. A step-down that
+   * overlaps the close would start a follower thread that never stops.
+   */
+  private void awaitRoleChange() {
+    RaftServer.Division division = started;
+    if (division != null) {
+      synchronized (division) {
+        started = null;
+      }
+    }
   }
 }
