@@ -134,7 +134,7 @@ final class Load implements AutoCloseable {
     }
 
     /**
-     * Goes on in this thread for as long as answers are there at once, so that the stack does not
+     * Loops in this thread while responses are available immediately, so that the stack does not
      * grow.
      */
     void pump() {
@@ -154,7 +154,7 @@ final class Load implements AutoCloseable {
         }
         f.whenComplete(this);
         if (state.compareAndSet(ISSUED, LEFT)) {
-          return; // the thread that brings the answer goes on
+          return; // the thread that completes the call continues
         }
       } while (answered());
     }
