@@ -225,7 +225,7 @@ final class CommitQueue {
 
   /** Whether there is a reason for an entry, and room for it in flight. */
   private boolean isEntryWanted(long now) {
-    boolean isPipelining = pipeline.admitsEntry(entriesInFlight, now);
+    boolean isPipelining = pipeline.admitsEntry(now);
     boolean isBetweenWrites = isPipelining && pipeline.carriesWrites(now);
     boolean forReads =
         !waiting.isEmpty()
@@ -272,9 +272,7 @@ final class CommitQueue {
     }
     checks.clear();
     needsEntry = false;
-    if (entriesInFlight == 0) {
-      pipeline.progressed(now);
-    }
+    pipeline.entryTaken(now);
     commitDelay.submitted();
     takenNanos = now;
     submitting = true;
@@ -313,7 +311,7 @@ final class CommitQueue {
     synchronized (this) {
       entriesInFlight--;
       long now = nanoTime.getAsLong();
-      pipeline.progressed(now);
+      pipeline.entryFinished();
       commitDelay.answered(entry.size(), now - takenNanos, now);
       sleeper = sleeper(now);
       notifyAll();

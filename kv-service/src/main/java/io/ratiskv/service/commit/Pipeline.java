@@ -1,5 +1,6 @@
 package io.ratiskv.service.commit;
 
+import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -20,6 +21,9 @@ final class Pipeline {
   /** How many of them leave in a round trip; the rest is reserve for the time on disk. */
   private static final int STEPS_PER_ROUND_TRIP = 24;
 
+  /** An entry that is in flight for more round trips than this is not waiting for the network. */
+  private static final int MAX_ROUND_TRIPS = 3;
+
   private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** Longer than most pauses of a follower. */
@@ -30,8 +34,8 @@ final class Pipeline {
   /** When the last write arrived. */
   private long writtenNanos;
 
-  /** When the last entry finished, or the first of those in flight was taken. */
-  private long progressNanos;
+  /** When each entry in flight was taken, oldest first. */
+  private final ArrayDeque<Long> takenNanos = new ArrayDeque<>();
 
   Pipeline(LongSupplier roundTripNanos, long now) {
     this.roundTripNanos = roundTripNanos;
@@ -42,8 +46,12 @@ final class Pipeline {
     writtenNanos = now;
   }
 
-  void progressed(long now) {
-    progressNanos = now;
+  void entryTaken(long now) {
+    takenNanos.add(now);
+  }
+
+  void entryFinished() {
+    takenNanos.poll();
   }
 
   boolean isDistant() {
@@ -66,11 +74,14 @@ final class Pipeline {
   }
 
   /**
-   * Whether another entry may overlap those in flight. If nothing commits, more entries would only
-   * pile up, and keep a partitioned leader from stepping down.
+   * Whether another entry may overlap those in flight. If the oldest is overdue, more entries would
+   * only queue up for a CPU or a disk, or keep a partitioned leader from stepping down.
    */
-  boolean admitsEntry(int inFlight, long now) {
-    return inFlight > 0 && admitsCheck(inFlight) && now - progressNanos < timeoutNanos();
+  boolean admitsEntry(long now) {
+    Long oldest = takenNanos.peek();
+    return oldest != null
+        && admitsCheck(takenNanos.size())
+        && now - oldest < MAX_ROUND_TRIPS * roundTripNanos.getAsLong();
   }
 
   /** Whether writes are frequent enough that reads should travel in their stream of entries. */

@@ -6,6 +6,8 @@ import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.core.KvState;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -75,6 +77,26 @@ class PipeliningTest {
   void noFurtherEntryLeavesOnceCommitsHaveStopped() {
     assertThat(leavesAfter(0, write())).isTrue();
     assertThat(leavesAfter(400, write())).isFalse();
+  }
+
+  /** Busy machines respond slowly, so near followers can look a few milliseconds away. */
+  @Test
+  void entriesDoNotQueueUpOnServersThatCommitSteadilyButSlowly() {
+    raft.roundTripNanos = TimeUnit.MILLISECONDS.toNanos(3);
+    Queue<PendingEntry> inFlight = new ArrayDeque<>();
+
+    for (int millis = 1; millis <= 1000; millis++) {
+      nanos += TimeUnit.MILLISECONDS.toNanos(1);
+      PendingEntry entry = millis % 5 == 0 ? queue.add(write(), true) : null;
+      if (entry != null) {
+        inFlight.add(entry);
+        queue.submitted();
+      }
+      if (millis % 30 == 0) {
+        queue.finished(inFlight.remove());
+      }
+      assertThat(queue.load().entries()).isLessThanOrEqualTo(2);
+    }
   }
 
   @Test
