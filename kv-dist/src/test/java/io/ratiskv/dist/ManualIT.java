@@ -86,9 +86,12 @@ class ManualIT {
     assertThat(failure).isEmpty();
   }
 
-  /** A value that is printed to a file may have no line end. */
+  /** Omits the JVM's warnings about Netty, and adds the line end that a printed value may lack. */
   private static String lines(Path printed) throws IOException {
     String text = Files.readString(printed);
+    if (Runtime.version().feature() >= 24) {
+      text = text.replaceAll("(?m)^(WARNING: .*\n)+\n?", "");
+    }
     return text.isEmpty() || text.endsWith("\n") ? text : text + "\n";
   }
 
