@@ -70,6 +70,11 @@ public final class LabNetwork implements AutoCloseable {
     return builder.transport(() -> new LabTransport(this)).tuning(LabTransport.QUICK);
   }
 
+  /** Like {@link #carry}, with timeouts that many clients on a busy machine can meet. */
+  public KvClientBuilder carryPatiently(KvClientBuilder builder) {
+    return carry(builder).tuning(LabTransport.PATIENT);
+  }
+
   /** Switches the faults on, as they are at first, or off. */
   public void setBad(boolean nowBad) {
     bad = nowBad;

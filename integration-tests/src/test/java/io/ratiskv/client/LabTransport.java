@@ -28,6 +28,18 @@ final class LabTransport implements Transport {
           Duration.ofMillis(5),
           Duration.ofMillis(50));
 
+  /**
+   * For many clients on a busy machine. Once responses take longer than the first timeout, all
+   * clients reconnect constantly, and that load keeps the responses slow.
+   */
+  static final Tuning PATIENT =
+      Tuning.of(
+          Duration.ofMillis(600),
+          Duration.ofMillis(1200),
+          Duration.ofMillis(10),
+          Duration.ofMillis(10),
+          Duration.ofMillis(100));
+
   private static final long GHOST_MICROS = 2_000_000;
 
   private final LabNetwork network;

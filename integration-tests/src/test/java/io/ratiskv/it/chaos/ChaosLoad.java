@@ -56,7 +56,8 @@ final class ChaosLoad implements AutoCloseable {
     List<String> ids = cluster.ids();
     for (int i = 0; i < CLIENTS; i++) {
       List<String> known = i < PINNED ? List.of(ids.get(i % ids.size())) : ids;
-      AsyncKvClient kv = network.carry(builder(cluster, known)).timeout(TIMEOUT).buildAsync();
+      AsyncKvClient kv =
+          network.carryPatiently(builder(cluster, known)).timeout(TIMEOUT).buildAsync();
       clients.add(new ChaosClient(i, kv, history, coverage, watch));
     }
   }

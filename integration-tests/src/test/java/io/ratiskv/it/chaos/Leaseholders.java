@@ -61,7 +61,10 @@ final class Leaseholders implements AutoCloseable {
     this.coverage = coverage;
     for (int i = 0; i < CLIENTS; i++) {
       clients.add(
-          network.carry(ChaosLoad.builder(cluster, cluster.ids())).timeout(TIMEOUT).build());
+          network
+              .carryPatiently(ChaosLoad.builder(cluster, cluster.ids()))
+              .timeout(TIMEOUT)
+              .build());
     }
   }
 

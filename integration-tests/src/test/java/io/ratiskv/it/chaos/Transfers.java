@@ -53,7 +53,10 @@ final class Transfers implements AutoCloseable {
     this.coverage = coverage;
     for (int i = 0; i < CLIENTS; i++) {
       clients.add(
-          network.carry(ChaosLoad.builder(cluster, cluster.ids())).timeout(TIMEOUT).build());
+          network
+              .carryPatiently(ChaosLoad.builder(cluster, cluster.ids()))
+              .timeout(TIMEOUT)
+              .build());
     }
   }
 

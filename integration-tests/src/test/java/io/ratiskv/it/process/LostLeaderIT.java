@@ -34,7 +34,9 @@ class LostLeaderIT {
 
   @AfterEach
   void stop() {
-    servers.close();
+    if (servers != null) {
+      servers.close();
+    }
   }
 
   @Test
