@@ -238,8 +238,9 @@ public final class OperationDecoder {
             inTransaction && (needed > level || operation.getKind() == Operation.Kind.RENEW_LEASE);
         if (isMisplaced || operation.getLease() == 0) {
           throw new MalformedException(
-              "an operation on a lease "
-                  + (isMisplaced ? "in a transaction" : "without its number"));
+              isMisplaced
+                  ? "this lease operation cannot be used in a transaction"
+                  : "a lease operation needs a lease ID");
         }
         if (operation.getKind() != Operation.Kind.CLOSE_LEASE) {
           checkMillis(operation.getMillis());
