@@ -248,7 +248,7 @@ class CoordinationTest {
     assertThatThrownBy(() -> new KvBarrier(kv, "a", 301, TTL))
         .hasMessageContaining("between 1 and 300, got 301");
     assertThatThrownBy(() -> new KvReadWriteLock(kv, "a", Duration.ZERO))
-        .hasMessageContaining("at least 1 second, got PT0S");
+        .hasMessageContaining("at least 1 second, got 0 ms");
     assertThatThrownBy(() -> new KvLatch(kv, "a", TTL).trySetCount(0))
         .hasMessageContaining("at least 1, got 0");
   }
