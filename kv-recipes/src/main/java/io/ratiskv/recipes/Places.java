@@ -26,6 +26,7 @@ final class Places {
   record Place(String key, String value) {}
 
   private static final int KEYS_PER_READ = 64;
+  private static final int HALF_UUID_CHARS = 18;
 
   private final String prefix;
 
@@ -33,8 +34,22 @@ final class Places {
     this.prefix = Recipes.prefix(name);
   }
 
+  String prefix() {
+    return prefix;
+  }
+
   String newKey() {
-    return prefix + UUID.randomUUID();
+    return newKey(prefix);
+  }
+
+  /** Returns a new key that starts with a result of {@link #newKeyPrefix}. */
+  String newKey(String keyPrefix) {
+    return keyPrefix + (prefix + UUID.randomUUID()).substring(keyPrefix.length());
+  }
+
+  /** Returns the first half of a new key, up to 60 of the UUID's 122 random bits. */
+  String newKeyPrefix() {
+    return newKey().substring(0, prefix.length() + HALF_UUID_CHARS);
   }
 
   KeyRange range() {

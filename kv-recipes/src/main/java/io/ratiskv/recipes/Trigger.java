@@ -16,11 +16,6 @@ final class Trigger implements AutoCloseable {
   private final CompletableFuture<Optional<String>> fired = new CompletableFuture<>();
   private final Watch watch;
 
-  /** Fires at the first change under a prefix after a watch position. */
-  Trigger(KvClient kv, String prefix, String position) {
-    watch = kv.watchChanges(KeyRange.prefix(prefix), position, new Listener(prefix));
-  }
-
   /** Fires when a key is absent or is written. */
   Trigger(KvClient kv, String key) {
     watch = kv.watch(KeyRange.of(key, key + "\0"), new Listener(key));

@@ -38,9 +38,9 @@ final class TurnQueue {
    *
    * @param blocker an older place whose departure may bring the turn; null if the turn has come, or
    *     if the place no longer exists
-   * @param position the watch position from which signals count; null if none is expected
+   * @param check the transaction after which signals count; null if none is expected
    */
-  record Standing(boolean exists, @Nullable String blocker, @Nullable String position) {
+  record Standing(boolean exists, @Nullable String blocker, @Nullable TransactionResult check) {
     static final Standing TURN = new Standing(true, null, null);
     static final Standing GONE = new Standing(false, null, null);
   }
@@ -90,12 +90,12 @@ final class TurnQueue {
         throw new InterruptedException();
       }
       Lease lease = Lease.unopened(kv, ttl);
-      try {
-        Joined joined = join(lease, deadline);
+      try (LocalWaiters.Waiter waiter = LocalWaiters.enter(kv, places, permits)) {
+        Joined joined = join(waiter.key(), lease, deadline);
         if (joined == null) {
           return Optional.empty();
         }
-        Standing last = await(joined, deadline);
+        Standing last = await(joined, waiter, deadline);
         if (last.exists()) {
           return last.blocker() == null ? Optional.of(joined.place()) : Optional.empty();
         }
@@ -111,8 +111,7 @@ final class TurnQueue {
   }
 
   /** Returns null, and adds no place, if there is no time to wait and the turn is not free. */
-  private @Nullable Joined join(Lease lease, Deadline deadline) {
-    String key = places.newKey();
+  private @Nullable Joined join(String key, Lease lease, Deadline deadline) {
     Transaction join = new Transaction();
     if (deadline.isOver() && !isShared) {
       join.whenNone(places.selector().skip(permits - 1));
@@ -144,11 +143,13 @@ final class TurnQueue {
   }
 
   /** Returns the last standing of the place. Unless that is its turn, the place is removed. */
-  private Standing await(Joined joined, Deadline deadline) throws InterruptedException {
+  private Standing await(Joined joined, LocalWaiters.Waiter waiter, Deadline deadline)
+      throws InterruptedException {
     KvLock.Held place = joined.place();
     Standing standing = joined.standing();
     boolean hasTurn = false;
-    try (TurnWait wait = new TurnWait(kv, places, place, permits)) {
+    TurnWait wait = new TurnWait(kv, places, place, permits, waiter);
+    try {
       while (standing.blocker() != null && place.isHeld() && !deadline.isOver()) {
         if (wait.await(standing, deadline)) {
           standing = Standing.TURN;
@@ -156,7 +157,7 @@ final class TurnQueue {
           standing = checkAgain(place, standing, deadline);
         }
       }
-      if (standing.blocker() != null && standing.position() != null && place.isHeld()) {
+      if (standing.blocker() != null && standing.check() != null && place.isHeld()) {
         if (leaveUnlessTurn(place, deadline)) {
           return standing;
         }
@@ -210,7 +211,7 @@ final class TurnQueue {
 
   private static Standing standing(TransactionResult result) {
     String blocker = result.selected().map(SelectedKey::keyAsString).orElse(null);
-    return result.applied() ? new Standing(true, blocker, result.watchPosition()) : Standing.GONE;
+    return result.applied() ? new Standing(true, blocker, result) : Standing.GONE;
   }
 
   private Standing scan(KvLock.Held place, Deadline deadline) {

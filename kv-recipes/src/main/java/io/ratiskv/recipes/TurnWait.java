@@ -4,11 +4,11 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.TransactionResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,11 +16,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>No signal comes if a holder's lease expires or if it runs an older library. So a waiter of a
  * lock soon also watches the place before it. A waiter of a semaphore, whose turn any holder can
- * bring, checks every second.
+ * bring, checks every second. Only the oldest waiter of a client does either, because the others
+ * cannot have their turn before it.
  */
-final class TurnWait implements AutoCloseable {
+final class TurnWait {
   /** Most contended waits are shorter, and so need no second watch. */
   private static final Duration SIGNAL_ONLY = Duration.ofMillis(500);
+
+  /** The same for a waiter that has just become the oldest of its client. */
+  private static final Duration SIGNAL_ONLY_AS_OLDEST = Duration.ofMillis(100);
 
   /** A signal and the departure that caused it arrive on two watches, in any order. */
   private static final Duration SIGNAL_LAG = Duration.ofMillis(20);
@@ -32,18 +36,17 @@ final class TurnWait implements AutoCloseable {
   private final Places places;
   private final KvLock.Held place;
   private final int permits;
-  private final Semaphore wakeUps = new Semaphore(0);
-
-  /** Watches the place for a signal or its deletion; null until it is needed. */
-  private @Nullable Trigger signal;
+  private final LocalWaiters.Waiter waiter;
 
   private boolean hasWaited;
+  private boolean expectsSignal;
 
-  TurnWait(KvClient kv, Places places, KvLock.Held place, int permits) {
+  TurnWait(KvClient kv, Places places, KvLock.Held place, int permits, LocalWaiters.Waiter waiter) {
     this.kv = kv;
     this.places = places;
     this.place = place;
     this.permits = permits;
+    this.waiter = waiter;
   }
 
   /** Returns true if the turn was signaled; false if the caller should check again. */
@@ -53,37 +56,37 @@ final class TurnWait implements AutoCloseable {
     if (isFirst) {
       wakeAt(place.lost());
     }
-    String position = standing.position();
-    if (position == null) {
-      close();
-    } else if (signal == null || (signal.fired().isDone() && !isSignaled())) {
-      close();
-      signal = new Trigger(kv, place.key(), position);
-      wakeAt(signal.fired());
+    TransactionResult check = standing.check();
+    expectsSignal = check != null;
+    if (check != null) {
+      waiter.expectSignal(place.token(), check);
+      if (isFirst || permits > 1) {
+        sleep(deadline.atMost(permits == 1 ? SIGNAL_ONLY : SEMAPHORE_CHECK));
+      }
+      if (!waiter.isOldest()) {
+        sleep(deadline, waiter::isOldest);
+        sleep(deadline.atMost(SIGNAL_ONLY_AS_OLDEST));
+      }
     }
     if (permits == 1) {
-      if (signal == null || !isFirst || !sleep(deadline.atMost(SIGNAL_ONLY), null)) {
-        awaitDeparture(requireNonNull(standing.blocker()), deadline);
-      }
-    } else if (signal != null) {
-      sleep(deadline.atMost(SEMAPHORE_CHECK), null);
-    } else {
+      awaitDeparture(requireNonNull(standing.blocker()), deadline);
+    } else if (check == null) {
       var unused =
           Recipes.await(kv, places.range(), this::mayHaveTurn, deadline.atMost(MIRROR_CHECK));
     }
-    return isSignaled();
+    return expectsSignal && waiter.isSignaled();
   }
 
   private void awaitDeparture(String blocker, Deadline deadline) throws InterruptedException {
-    if (deadline.isOver()) {
+    if (deadline.isOver() || hasNews()) {
       return;
     }
     try (Trigger departure = new Trigger(kv, blocker)) {
       wakeAt(departure.fired());
-      sleep(deadline, departure);
+      sleep(deadline, departure.fired()::isDone);
     }
-    if (signal != null) {
-      sleep(deadline.atMost(SIGNAL_LAG), null);
+    if (expectsSignal) {
+      sleep(deadline.atMost(SIGNAL_LAG));
     }
   }
 
@@ -93,33 +96,23 @@ final class TurnWait implements AutoCloseable {
     return (upToHere <= permits || !place.isHeld()) ? true : null;
   }
 
-  private boolean isSignaled() {
-    return signal != null && signal.hasFiredFor(place.key() + TurnQueue.SIGNAL);
+  private boolean hasNews() {
+    return (expectsSignal && waiter.hasNews()) || !place.isHeld();
   }
 
   private void wakeAt(CompletableFuture<?> event) {
-    var unused = event.whenComplete((result, failure) -> wakeUps.release());
+    var unused = event.whenComplete((result, failure) -> waiter.wake());
   }
 
-  /** Returns true if a trigger fired or the place was lost; false at the deadline. */
-  private boolean sleep(Deadline deadline, @Nullable Trigger other) throws InterruptedException {
-    while (!hasFired(signal) && !hasFired(other) && place.isHeld()) {
-      if (!wakeUps.tryAcquire(deadline.leftNanos(), TimeUnit.NANOSECONDS)) {
-        return false;
-      }
-    }
-    return true;
+  private void sleep(Deadline deadline) throws InterruptedException {
+    sleep(deadline, () -> false);
   }
 
-  private static boolean hasFired(@Nullable Trigger trigger) {
-    return trigger != null && trigger.fired().isDone();
-  }
-
-  @Override
-  public void close() {
-    if (signal != null) {
-      signal.close();
-      signal = null;
+  /** Returns when there is news, when the condition holds, or at the deadline. */
+  private void sleep(Deadline deadline, BooleanSupplier condition) throws InterruptedException {
+    boolean isInTime = true;
+    while (isInTime && !hasNews() && !condition.getAsBoolean()) {
+      isInTime = waiter.awaitWakeUp(deadline);
     }
   }
 }

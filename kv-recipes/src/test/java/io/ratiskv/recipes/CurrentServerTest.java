@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 /** The recipes on servers with selectors, and what they cost there. */
 class CurrentServerTest extends RecipeContract {
   /** The server's work. {@code requests} counts batches of writes, reads and scans. */
-  private record Cost(long requests, long entries, long keysScanned, long events) {}
+  private record Cost(long requests, long entries, long keysScanned, long events, long watches) {}
 
   @Override
   int featureLevel() {
@@ -65,6 +65,29 @@ class CurrentServerTest extends RecipeContract {
     Cost cost = handovers("contended", 1, 1_000);
     assertThat(cost.keysScanned()).isZero();
     assertThat(cost.events()).as("a signal, and two departures").isLessThanOrEqualTo(4 * 1_000);
+    assertThat(cost.watches()).as("only after a slow handover").isLessThan(100);
+  }
+
+  @Test
+  void aWaiterReceivesNothingAboutTheWaitersOfOtherClients() throws Exception {
+    try (KvClient other = server.client().build()) {
+      KvLock.Held held = new KvLock(kv, "apart", TTL).acquire();
+      Background<KvLock.Held> waiter = start(new KvLock(other, "apart", TTL)::acquire);
+      eventually(() -> server.gauge("ratiskv_watches") == 2);
+      Cost cost =
+          costOf(
+              () -> {
+                for (int i = 0; i < 20; i++) {
+                  assertThat(new KvLock(kv, "apart", TTL).tryAcquire(Duration.ofMillis(5)))
+                      .isEmpty();
+                }
+                return null;
+              });
+      assertThat(cost.events()).as("at most each attempt's own departure").isLessThanOrEqualTo(20);
+      held.close();
+      waiter.result().close();
+    }
+    eventually(() -> server.gauge("ratiskv_watches") == 0);
   }
 
   @Test
@@ -214,7 +237,8 @@ class CurrentServerTest extends RecipeContract {
         after.requests() - before.requests(),
         after.entries() - before.entries(),
         after.keysScanned() - before.keysScanned(),
-        after.events() - before.events());
+        after.events() - before.events(),
+        after.watches() - before.watches());
   }
 
   private Cost total() {
@@ -224,6 +248,7 @@ class CurrentServerTest extends RecipeContract {
             .sum(),
         server.count("ratiskv_entries", ""),
         server.count("ratiskv_scan_entries", ""),
-        server.count("ratiskv_watch_changes", ""));
+        server.count("ratiskv_watch_changes", ""),
+        server.count("ratiskv_requests", "watch"));
   }
 }

@@ -1,6 +1,7 @@
 package io.ratiskv.recipes;
 
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.service.KvServer;
@@ -46,6 +47,14 @@ final class OneServer implements AutoCloseable {
         .filter(point -> kind.isEmpty() || kind.equals(point.getLabels().get("kind")))
         .mapToLong(point -> (long) point.getValue())
         .sum();
+  }
+
+  long gauge(String name) {
+    return server.metrics().scrape().stream()
+        .filter(metric -> metric.getMetadata().getName().equals(name))
+        .mapToLong(metric -> (long) ((GaugeSnapshot) metric).getDataPoints().get(0).getValue())
+        .findAny()
+        .orElseThrow();
   }
 
   @Override

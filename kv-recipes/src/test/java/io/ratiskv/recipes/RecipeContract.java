@@ -127,6 +127,30 @@ abstract class RecipeContract {
   }
 
   @Test
+  void waitersOfOneClientTakeTurnsWithHoldersThatSendNoSignal() throws Exception {
+    KvLock lock = new KvLock(kv, "mixed", TTL);
+    List<Lease> silent = new ArrayList<>();
+    List<Background<KvLock.Held>> waiters = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      silent.add(kv.lease(TTL));
+      kv.put("mixed#" + UUID.randomUUID(), "", silent.get(i));
+      Background<KvLock.Held> waiter = start(lock::acquire);
+      eventually(() -> waiter.isIn(TurnWait.class));
+      waiters.add(waiter);
+    }
+    // The oldest waiter gives up, so the next one has to look out for both holders.
+    waiters.get(0).interrupt();
+    eventually(waiters.get(0)::isDone);
+    silent.get(0).close();
+    for (int i = 1; i < 4; i++) {
+      assertThat(waiters.get(i).isDone()).isFalse();
+      silent.get(i).close();
+      waiters.get(i).result().close();
+    }
+    assertThat(kv.count(KeyRange.prefix("mixed#"))).isZero();
+  }
+
+  @Test
   void waitersFollowHoldersThatSendNoSignal() throws Exception {
     for (int permits = 1; permits <= 2; permits++) {
       KvSemaphore semaphore = new KvSemaphore(kv, "silent", permits, TTL);

@@ -1,0 +1,209 @@
+package io.ratiskv.recipes;
+
+import io.ratiskv.client.BackgroundWatchListener;
+import io.ratiskv.client.Change;
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvException;
+import io.ratiskv.client.TransactionResult;
+import io.ratiskv.client.Watch;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The threads of one client that are acquiring the same lock or semaphore. They share one watch,
+ * because opening a watch costs more than a handover. Their {@linkplain Places places} have the
+ * same first half of the UUID, so that the watch receives nothing about other clients' places.
+ *
+ * <p>An instance and its watch exist only while a thread is acquiring. Thread-safe.
+ */
+final class LocalWaiters {
+  private record Id(KvClient kv, String prefix, int permits) {}
+
+  private static final Map<Id, LocalWaiters> ACTIVE = new ConcurrentHashMap<>();
+
+  private final Id id;
+  private final Places places;
+
+  /** The common beginning of the keys of all waiters. */
+  private final String keyPrefix;
+
+  /** All waiters by key. Guarded by this object, as is everything below. */
+  private final Map<String, Waiter> byKey = new HashMap<>();
+
+  /** The waiters that expect a signal, by the versions of their places. */
+  private final NavigableMap<Long, Waiter> byAge = new TreeMap<>();
+
+  /** Null until a waiter needs it, and after it has failed. */
+  private @Nullable Changes changes;
+
+  private LocalWaiters(Id id, Places places) {
+    this.id = id;
+    this.places = places;
+    this.keyPrefix = places.newKeyPrefix();
+  }
+
+  /** Registers a waiter. Its place must be written afterwards, so that no signal is missed. */
+  static Waiter enter(KvClient kv, Places places, int permits) {
+    Id id = new Id(kv, places.prefix(), permits);
+    while (true) {
+      LocalWaiters waiters = ACTIVE.computeIfAbsent(id, absent -> new LocalWaiters(id, places));
+      synchronized (waiters) {
+        // The last waiter may have left in the meantime.
+        if (ACTIVE.get(id) == waiters) {
+          return waiters.add();
+        }
+      }
+    }
+  }
+
+  private Waiter add() {
+    Waiter waiter = new Waiter(places.newKey(keyPrefix));
+    byKey.put(waiter.key, waiter);
+    return waiter;
+  }
+
+  /** Replaces the watch. The old one is ignored from now on. */
+  private void watch(@Nullable TransactionResult after) {
+    Changes old = changes;
+    changes = after == null ? null : new Changes(after);
+    if (old != null) {
+      old.watch.close();
+    }
+  }
+
+  /** One thread's attempt to acquire. */
+  final class Waiter implements AutoCloseable {
+    private final String key;
+    private final Semaphore wakeUps = new Semaphore(0);
+
+    /** The version of the place; 0 until it expects a signal. */
+    private long token;
+
+    /** The version at which the waiter last checked its standing. */
+    private long checkedVersion;
+
+    private long changedVersion;
+    private boolean isSignaled;
+    private boolean hasLostWatch;
+
+    private Waiter(String key) {
+      this.key = key;
+    }
+
+    /** Returns the key for the waiter's place. */
+    String key() {
+      return key;
+    }
+
+    /** Makes sure that the watch reports everything after the given check of the place. */
+    void expectSignal(long placeVersion, TransactionResult check) {
+      synchronized (LocalWaiters.this) {
+        token = placeVersion;
+        checkedVersion = check.version();
+        hasLostWatch = false;
+        byAge.put(token, this);
+        if (changes == null || changes.afterVersion > checkedVersion) {
+          watch(check);
+        }
+      }
+    }
+
+    boolean isSignaled() {
+      synchronized (LocalWaiters.this) {
+        return isSignaled;
+      }
+    }
+
+    /** Returns whether the turn was signaled, or the last check may be out of date. */
+    boolean hasNews() {
+      synchronized (LocalWaiters.this) {
+        return isSignaled || hasLostWatch || changedVersion > checkedVersion;
+      }
+    }
+
+    /** Returns whether no other waiter of this client comes first. */
+    boolean isOldest() {
+      synchronized (LocalWaiters.this) {
+        return byAge.lowerKey(token) == null;
+      }
+    }
+
+    /** Returns false at the deadline, and true if any answer above may have changed. */
+    boolean awaitWakeUp(Deadline deadline) throws InterruptedException {
+      return wakeUps.tryAcquire(deadline.leftNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    void wake() {
+      wakeUps.release();
+    }
+
+    @Override
+    public void close() {
+      synchronized (LocalWaiters.this) {
+        byKey.remove(key);
+        if (byAge.remove(token, this) && !byAge.isEmpty()) {
+          byAge.firstEntry().getValue().wake();
+        }
+        if (byKey.isEmpty()) {
+          ACTIVE.remove(id, LocalWaiters.this);
+          watch(null);
+        }
+      }
+    }
+  }
+
+  /** Passes the changes of one watch to the waiters that they concern. */
+  private final class Changes implements BackgroundWatchListener {
+    private final long afterVersion;
+    private final Watch watch;
+
+    Changes(TransactionResult after) {
+      afterVersion = after.version();
+      watch = id.kv().watchChanges(KeyRange.prefix(keyPrefix), after.watchPosition(), this);
+    }
+
+    @Override
+    public void state(List<Entry> entries) {}
+
+    @Override
+    public void changed(List<Change> all) {
+      synchronized (LocalWaiters.this) {
+        for (Change change : all) {
+          String key = change.keyAsString();
+          boolean isSignal = key.endsWith(TurnQueue.SIGNAL);
+          int length = key.length() - (isSignal ? TurnQueue.SIGNAL.length() : 0);
+          Waiter waiter = byKey.get(key.substring(0, length));
+          if (waiter != null) {
+            waiter.isSignaled |= isSignal;
+            waiter.changedVersion = Math.max(waiter.changedVersion, change.version());
+            if (waiter.hasNews()) {
+              waiter.wake();
+            }
+          }
+        }
+      }
+    }
+
+    @Override
+    public void ended(KvException why) {
+      synchronized (LocalWaiters.this) {
+        if (changes == this) {
+          changes = null;
+          for (Waiter waiter : byAge.values()) {
+            waiter.hasLostWatch = true;
+            waiter.wake();
+          }
+        }
+      }
+    }
+  }
+}
