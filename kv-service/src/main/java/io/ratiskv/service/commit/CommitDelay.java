@@ -8,9 +8,11 @@ import java.util.concurrent.TimeUnit;
  * more than one with half of them. (PostgreSQL's {@code commit_delay} and {@code commit_siblings}
  * do the same.)
  *
- * <p>The wait ends when as many requests have arrived as the last entry answered. It is never
- * longer than that entry took, nor than 5 ms. So a lone client never waits. If the clients don't
- * come back, the next entries don't wait; each time this happens again, twice as many.
+ * <p>The wait ends when as many requests have arrived as the last entry answered, or as were active
+ * one entry earlier. The second count covers a response that triggers a request from another
+ * client, as the release of a lock does. The wait is never longer than that entry took, nor than 5
+ * ms. So a lone client never waits. If the clients don't come back, the next entries don't wait;
+ * each time this happens again, twice as many.
  *
  * <p>Not thread-safe: guarded by the lock of {@link CommitQueue}.
  */
@@ -26,6 +28,9 @@ final class CommitDelay {
 
   private long endNanos;
 
+  /** How many requests were in the last entry or waited for it. */
+  private int lastActive;
+
   /** How many more entries don't wait. */
   private int toSkip;
 
@@ -36,15 +41,17 @@ final class CommitDelay {
    * An entry was applied and its requests are answered.
    *
    * @param requests in this entry
+   * @param waiting the requests that arrived while it was in flight
    * @param tookNanos since the entry was submitted
    */
-  void answered(int requests, long tookNanos, long now) {
+  void answered(int requests, int waiting, long tookNanos, long now) {
     if (toSkip > 0) {
       toSkip--;
       expected = 0;
     } else {
-      expected = requests;
+      expected = Math.max(requests, lastActive - waiting);
     }
+    lastActive = requests + waiting;
     missing = expected;
     endNanos = now + Math.min(tookNanos, MAX_WAIT_NANOS);
   }

@@ -77,7 +77,6 @@ final class CommitQueue {
   private boolean needsEntry;
 
   private long noCheckBeforeNanos;
-  private int entriesInFlight;
 
   /** When the last entry was taken. */
   private long takenNanos;
@@ -207,12 +206,12 @@ final class CommitQueue {
       if (!pipeline.isDistant()) {
         return commitDelay.waitNanos(now);
       }
-      return entriesInFlight == 0 || waitingBytes >= MANY_BYTES
+      return pipeline.entriesInFlight() == 0 || waitingBytes >= MANY_BYTES
           ? 0
           : takenNanos + pipeline.intervalNanos() - now;
     }
     // While an entry is in flight, it may hold what the client of a read wrote before.
-    boolean mayCheck = !waiting.isEmpty() && waitingWrites == 0 && entriesInFlight == 0;
+    boolean mayCheck = !waiting.isEmpty() && waitingWrites == 0 && pipeline.entriesInFlight() == 0;
     if (checks.isEmpty()) {
       return mayCheck ? 0 : LONG_NANOS;
     }
@@ -232,9 +231,10 @@ final class CommitQueue {
             && checks.isEmpty()
             && (needsEntry || isBetweenWrites || now - noCheckBeforeNanos < 0);
     return (waitingWrites > 0 || forReads)
-        && (entriesInFlight == 0
+        && (pipeline.entriesInFlight() == 0
             || isPipelining
-            || (entriesInFlight < limits.entriesInFlight() && waitingBytes >= MANY_BYTES));
+            || (pipeline.entriesInFlight() < limits.entriesInFlight()
+                && waitingBytes >= MANY_BYTES));
   }
 
   /** Up to where a check that begins now would cover the reads. */
@@ -276,7 +276,6 @@ final class CommitQueue {
     commitDelay.submitted();
     takenNanos = now;
     submitting = true;
-    entriesInFlight++;
     return entry;
   }
 
@@ -309,10 +308,9 @@ final class CommitQueue {
   void finished(PendingEntry entry) {
     Thread sleeper;
     synchronized (this) {
-      entriesInFlight--;
       long now = nanoTime.getAsLong();
       pipeline.entryFinished();
-      commitDelay.answered(entry.size(), now - takenNanos, now);
+      commitDelay.answered(entry.size(), waiting.size(), now - takenNanos, now);
       sleeper = sleeper(now);
       notifyAll();
     }
@@ -349,7 +347,7 @@ final class CommitQueue {
 
   synchronized Committer.Load load() {
     return new Committer.Load(
-        pendingRequests.get(), pendingBytes.get(), waiting.size(), entriesInFlight);
+        pendingRequests.get(), pendingBytes.get(), waiting.size(), pipeline.entriesInFlight());
   }
 
   /** Accepts no more requests. {@link #next} goes on with those that wait. */
@@ -371,7 +369,7 @@ final class CommitQueue {
   /** Waits until no entry is in flight, or the timeout passes. */
   synchronized void awaitEntries(Duration timeout) throws InterruptedException {
     long endNanos = System.nanoTime() + timeout.toNanos();
-    while (entriesInFlight > 0 && endNanos - System.nanoTime() > 0) {
+    while (pipeline.entriesInFlight() > 0 && endNanos - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, endNanos - System.nanoTime());
     }
   }

@@ -24,6 +24,9 @@ final class Pipeline {
   /** An entry that is in flight for more round trips than this is not waiting for the network. */
   private static final int MAX_ROUND_TRIPS = 3;
 
+  /** What an entry may take in addition, on the servers and their disks. */
+  private static final long WRITE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
   private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** Longer than most pauses of a follower. */
@@ -54,6 +57,10 @@ final class Pipeline {
     takenNanos.poll();
   }
 
+  int entriesInFlight() {
+    return takenNanos.size();
+  }
+
   boolean isDistant() {
     return roundTripNanos.getAsLong() >= DISTANT_NANOS;
   }
@@ -81,7 +88,7 @@ final class Pipeline {
     Long oldest = takenNanos.peek();
     return oldest != null
         && admitsCheck(takenNanos.size())
-        && now - oldest < MAX_ROUND_TRIPS * roundTripNanos.getAsLong();
+        && now - oldest < MAX_ROUND_TRIPS * roundTripNanos.getAsLong() + WRITE_NANOS;
   }
 
   /** Whether writes are frequent enough that reads should travel in their stream of entries. */

@@ -12,7 +12,7 @@ class CommitDelayTest {
 
   @Test
   void anEntryDoesNotWaitAfterALoneRequest() {
-    commitDelay.answered(1, ENTRY, now);
+    commitDelay.answered(1, 0, ENTRY, now);
     commitDelay.arrived();
 
     assertThat(commitDelay.waitNanos(now)).isZero();
@@ -20,7 +20,7 @@ class CommitDelayTest {
 
   @Test
   void theCommitDelayEndsWhenAsManyRequestsArrivedAsWereAnswered() {
-    commitDelay.answered(3, ENTRY, now);
+    commitDelay.answered(3, 0, ENTRY, now);
     commitDelay.arrived();
     commitDelay.arrived();
     assertThat(commitDelay.waitNanos(now)).isPositive();
@@ -31,8 +31,22 @@ class CommitDelayTest {
   }
 
   @Test
+  void twoRequestsThatOneResponseTriggersShareAnEntry() {
+    // The first took an entry alone, and the second had to wait for it.
+    commitDelay.answered(1, 1, ENTRY, now);
+    commitDelay.arrived();
+    commitDelay.submitted();
+    commitDelay.answered(1, 0, ENTRY, now);
+
+    commitDelay.arrived();
+    assertThat(commitDelay.waitNanos(now)).isPositive();
+    commitDelay.arrived();
+    assertThat(commitDelay.waitNanos(now)).isZero();
+  }
+
+  @Test
   void theCommitDelayIsNoLongerThanTheLastEntryTook() {
-    commitDelay.answered(3, ENTRY, now);
+    commitDelay.answered(3, 0, ENTRY, now);
 
     assertThat(commitDelay.waitNanos(now)).isEqualTo(ENTRY);
     assertThat(commitDelay.waitNanos(now + ENTRY)).isZero();
@@ -40,7 +54,7 @@ class CommitDelayTest {
 
   @Test
   void theCommitDelayIsAtMostFiveMilliseconds() {
-    commitDelay.answered(3, 1_000 * ENTRY, now);
+    commitDelay.answered(3, 0, 1_000 * ENTRY, now);
 
     assertThat(commitDelay.waitNanos(now)).isEqualTo(5_000_000);
   }
@@ -70,7 +84,7 @@ class CommitDelayTest {
   /** Counts the entries that don't wait, up to the next that does. That one is not submitted. */
   private int entriesBeforeOneWaits() {
     for (int entries = 0; ; entries++) {
-      commitDelay.answered(4, ENTRY, now);
+      commitDelay.answered(4, 0, ENTRY, now);
       if (commitDelay.waitNanos(now) > 0) {
         return entries;
       }
