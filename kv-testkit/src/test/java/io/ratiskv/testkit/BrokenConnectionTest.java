@@ -1,6 +1,7 @@
 package io.ratiskv.testkit;
 
 import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.ratiskv.client.KvClient;
@@ -24,10 +25,13 @@ class BrokenConnectionTest {
         cluster.servers().stream().filter(id -> !id.equals(leader)).findFirst().orElseThrow();
     cluster.kill(dead);
     for (int i = 0; i < BREAKS; i++) {
+      long start = System.nanoTime();
+      kv.put("k", "");
+      long writeMicros = NANOSECONDS.toMicros(System.nanoTime() - start);
       CompletableFuture<?> write = kv.async().append("k", "x");
       // The connection breaks a little later each time, so sometimes between the entry and its
-      // acknowledgement.
-      await(write, 100L * i);
+      // acknowledgement, however fast the machine is.
+      await(write, writeMicros * i / BREAKS);
       cluster.partition(leader);
       await(write, 20_000);
       cluster.heal();
