@@ -51,8 +51,8 @@ final class Recipes {
   /** Checks the TTL of a lease. */
   static Duration ttl(Duration ttl) {
     if (ttl.compareTo(MIN_TTL) < 0) {
-      throw new IllegalArgumentException(
-          "ttl must be at least 1 second, got " + ttl.toMillis() + " ms");
+      String given = ttl.isNegative() ? ttl.toString() : ttl.toMillis() + " ms";
+      throw new IllegalArgumentException("ttl must be at least 1 second, got " + given);
     }
     return ttl;
   }

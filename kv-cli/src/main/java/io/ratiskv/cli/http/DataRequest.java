@@ -46,7 +46,8 @@ final class DataRequest {
       String name = equals < 0 ? part : part.substring(0, equals);
       byte[] value = decode(equals < 0 ? "" : part.substring(equals + 1));
       if (!part.isEmpty() && parameters.put(name, value) != null) {
-        throw new HttpError(400, "duplicate query parameter");
+        throw new HttpError(
+            400, "a query parameter appears twice in the URL; give each one only once");
       }
     }
   }
