@@ -142,7 +142,7 @@ final class ChaosRun {
     }
   }
 
-  /** The load's clients give up after 150 ms, which servers that have just started cannot meet. */
+  /** The load's clients have a timeout that servers which have just started cannot meet. */
   private static void warmUp(ChaosCluster cluster) {
     for (String id : cluster.ids()) {
       try (KvClient kv =

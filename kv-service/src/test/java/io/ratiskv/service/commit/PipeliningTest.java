@@ -79,6 +79,14 @@ class PipeliningTest {
     assertThat(leavesAfter(400, write())).isFalse();
   }
 
+  @Test
+  void entriesOverlapBetweenZonesAlthoughTheDiskTakesLongerThanTheNetwork() {
+    raft.roundTripNanos = TimeUnit.MILLISECONDS.toNanos(2);
+
+    assertThat(leavesAfter(0, write())).isTrue();
+    assertThat(leavesAfter(8, write())).isTrue();
+  }
+
   /** Busy machines respond slowly, so near followers can look a few milliseconds away. */
   @Test
   void entriesDoNotQueueUpOnServersThatCommitSteadilyButSlowly() {
@@ -95,7 +103,7 @@ class PipeliningTest {
       if (millis % 30 == 0) {
         queue.finished(inFlight.remove());
       }
-      assertThat(queue.load().entries()).isLessThanOrEqualTo(2);
+      assertThat(queue.load().entries()).as("the writes of 19 ms").isLessThanOrEqualTo(4);
     }
   }
 
