@@ -88,6 +88,11 @@ final class KvProgram {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(JVM);
+    if (Runtime.version().feature() >= 24) {
+      // As the launcher does. Otherwise the JVM's warnings about Netty are part of the output.
+      command.add("--enable-native-access=ALL-UNNAMED");
+      command.add("--sun-misc-unsafe-memory-access=allow");
+    }
     command.addAll(flags);
     command.addAll(List.of("-cp", classPath, MAIN));
     command.addAll(arguments);
