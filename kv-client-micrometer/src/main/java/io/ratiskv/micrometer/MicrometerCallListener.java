@@ -34,7 +34,7 @@ public final class MicrometerCallListener implements CallListener {
         ends.put(
             end,
             Timer.builder(NAME)
-                .description("Calls of the client, by kind and end")
+                .description("Client calls, by kind and result")
                 .tags(tags)
                 .tag("kind", kind.name().toLowerCase(Locale.ROOT))
                 .tag("end", end.name().toLowerCase(Locale.ROOT))

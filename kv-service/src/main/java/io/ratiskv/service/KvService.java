@@ -207,7 +207,7 @@ public final class KvService implements AutoCloseable {
   private void check() {
     try {
       if (!raft.end().isEmpty()) {
-        reportEnd(new IllegalStateException("the division is " + raft.end()));
+        reportEnd(new IllegalStateException("the state of the Ratis server is " + raft.end()));
         return;
       }
       wasMember |= raft.isMember();

@@ -115,7 +115,7 @@ public final class TestCluster implements AutoCloseable {
   public String leader() {
     Optional<String> leader = Optional.empty();
     for (long start = System.nanoTime(); leader.isEmpty(); leader = leaderNow()) {
-      pause(start, "a leader of a majority");
+      pause(start, "a leader with a quorum");
     }
     return leader.get();
   }
@@ -236,14 +236,15 @@ public final class TestCluster implements AutoCloseable {
   /** The address of a server for clients, if there is such a server. */
   private String endpoint(String id) {
     if (!IDS.contains(id)) {
-      throw new IllegalArgumentException("there is no server " + id + ", there are " + IDS);
+      throw new IllegalArgumentException("there is no server " + id + "; the servers are " + IDS);
     }
     return endpoints().get(IDS.indexOf(id));
   }
 
   private static void pause(long start, String what) {
     if (System.nanoTime() - start > TIMEOUT.toNanos()) {
-      throw new IllegalStateException("there was not " + what + " within " + TIMEOUT);
+      throw new IllegalStateException(
+          "timed out after " + TIMEOUT.toSeconds() + " s waiting for " + what);
     }
     try {
       Thread.sleep(PAUSE.toMillis());
@@ -275,7 +276,7 @@ public final class TestCluster implements AutoCloseable {
   private void deleteData() {
     // A snapshot that is being written may still appear in the folder.
     for (long start = System.nanoTime(); !isDeleted(); ) {
-      pause(start, "an end of the files in " + folder);
+      pause(start, "the deletion of " + folder);
     }
   }
 

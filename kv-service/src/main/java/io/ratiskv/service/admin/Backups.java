@@ -105,7 +105,10 @@ final class Backups {
         throw new CancellationException();
       }
       if (!changes.tryAcquire(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new TimeoutException("the receiver read nothing for " + TIMEOUT);
+        throw new TimeoutException(
+            "the backup was aborted because the client read nothing for "
+                + TIMEOUT.toSeconds()
+                + " s");
       }
     }
   }

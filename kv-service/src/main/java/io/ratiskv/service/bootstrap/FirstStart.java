@@ -230,8 +230,8 @@ public final class FirstStart {
     if (!answer.getMember() && !answer.getMembersList().equals(members())) {
       throw new IOException(
           String.format(
-              "the servers of the new cluster are %s here, and %s at %s",
-              members(), answer.getMembersList(), peer.id()));
+              "all servers of a new cluster need the same servers setting, but this one has %s and %s has %s",
+              members(), peer.id(), answer.getMembersList()));
     }
     int level = PeerAdminClient.featureLevel(answer);
     if (level != config.featureLevel()) {

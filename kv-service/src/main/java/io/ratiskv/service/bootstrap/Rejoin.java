@@ -235,7 +235,7 @@ public final class Rejoin {
         PeerAdminClient.pause();
       }
     }
-    throw new IOException(self.id() + " failed before it had all data");
+    throw new IOException(self.id() + " stopped before it had copied all data from the cluster");
   }
 
   private Leader leader() throws IOException {

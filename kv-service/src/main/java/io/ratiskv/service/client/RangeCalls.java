@@ -35,6 +35,8 @@ import org.slf4j.LoggerFactory;
 abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RangeCalls.class);
 
+  private static final String INTERNAL_ERROR = "internal server error; see the server's log";
+
   final Committer committer;
   final RequestMetrics requests;
 
@@ -79,8 +81,8 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     try {
       check();
     } catch (RuntimeException e) {
-      LOG.error("All {} end, because they could not go on", name, e);
-      endAll(Refusals.of(Code.UNAVAILABLE, "it could not go on"));
+      LOG.error("Closing all {} after an internal error", name, e);
+      endAll(Refusals.of(Code.UNAVAILABLE, INTERNAL_ERROR));
     }
   }
 
@@ -220,8 +222,8 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
           task.run();
         }
       } catch (RuntimeException e) {
-        LOG.error("One of the {} could not go on", calls.name, e);
-        fail(Status.INTERNAL.withDescription("it could not go on"));
+        LOG.error("Closing one of the {} after an internal error", calls.name, e);
+        fail(Status.INTERNAL.withDescription(INTERNAL_ERROR));
       }
     }
 

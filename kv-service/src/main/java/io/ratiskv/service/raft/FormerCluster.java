@@ -94,7 +94,7 @@ public record FormerCluster(String sender, List<Member> members) {
     try {
       server.start();
     } catch (IOException e) {
-      throw new IOException("can't listen: " + e.getMessage(), e);
+      throw new IOException("can't listen on " + config.peerListener() + ": " + e.getMessage(), e);
     }
     try {
       try {

@@ -86,7 +86,7 @@ final class PeerInterceptor implements ServerInterceptor {
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     if (!SERVICE.equals(call.getMethodDescriptor().getServiceName())) {
-      return AdminInterceptor.refuse(call, "this port is for the other servers alone");
+      return AdminInterceptor.refuse(call, "this is the peer port, which only serves Raft");
     }
     PeerCall<Q, A> checked = new PeerCall<>(call);
     return new SimpleForwardingServerCallListener<>(start(checked, headers, next)) {

@@ -129,7 +129,7 @@ public final class RatisServer implements Closeable {
         }
       }
       if (e instanceof ExitUtils.ExitException && e.getCause() instanceof IOException taken) {
-        throw new IOException("can't listen: " + taken.getMessage(), taken);
+        throw new IOException("can't listen on the peer port: " + taken.getMessage(), taken);
       }
       throw e;
     }

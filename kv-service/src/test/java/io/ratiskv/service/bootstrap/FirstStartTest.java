@@ -110,8 +110,7 @@ class FirstStartTest {
     assertThat(answer).isNotNull();
     answers.put("n2", answer.toBuilder().setMembers(2, "n4=h:4/h:104").build());
     assertThatThrownBy(this::ask)
-        .hasMessageContaining("n3=h:3/h:103] here, and [n1=h:1/h:101, n2=h:2/h:102, n4=h:4")
-        .hasMessageEndingWith(" at n2");
+        .hasMessageContaining("n3=h:3/h:103] and n2 has [n1=h:1/h:101, n2=h:2/h:102, n4=h:4");
   }
 
   /** The first version says no level. */

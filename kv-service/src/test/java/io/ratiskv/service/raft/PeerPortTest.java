@@ -328,7 +328,7 @@ class PeerPortTest {
             () ->
                 AdminProtocolServiceGrpc.newBlockingStub(channel)
                     .groupList(GroupListRequestProto.getDefaultInstance()))
-        .hasMessageContaining("for the other servers alone");
+        .hasMessageContaining("only serves Raft");
     RaftClientProtocolServiceGrpc.newStub(channel)
         .unordered(observer(reply -> reply))
         .onNext(RaftClientRequestProto.getDefaultInstance());

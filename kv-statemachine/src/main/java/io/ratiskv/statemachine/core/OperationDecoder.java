@@ -378,7 +378,7 @@ public final class OperationDecoder {
 
   private void skip(int tag) throws IOException {
     if (!in.skipField(tag)) {
-      throw new IOException("a group ends that never began");
+      throw new IOException("unexpected protobuf end-group tag");
     }
   }
 }

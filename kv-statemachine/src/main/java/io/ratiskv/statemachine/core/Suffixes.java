@@ -25,7 +25,8 @@ final class Suffixes {
     for (Operation operation : branch) {
       if (!operation.getSuffix().isEmpty()
           && !(SINGLE_KEY.contains(operation.getKind()) && operation.getKey().equals(prefix))) {
-        throw new MalformedException("an operation with a suffix that fits no preceding select");
+        throw new MalformedException(
+            "an operation with a key suffix must be a single-key operation after a select with the same prefix");
       }
       if (operation.getKind() == Operation.Kind.SELECT) {
         prefix = operation.getKey();
