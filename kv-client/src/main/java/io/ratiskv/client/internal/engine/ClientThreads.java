@@ -9,8 +9,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The daemon threads of one client: they run its background work, and its callbacks unless the
- * application supplies an executor.
+ * The daemon threads of one client: they run its background work and, unless the application
+ * supplies an executor, its listeners and the callbacks that {@link SharedWorkers} cannot run.
  *
  * <p>A task never waits for another one, so a blocked callback cannot delay a lock or a lease. The
  * number of threads is bounded by the client's pending calls, open streams and leases, each of

@@ -34,6 +34,9 @@ public final class Completions {
   private final Executor executor;
   private final ClientThreads threads;
 
+  /** Completes the futures unless the application has supplied an executor. */
+  private final @Nullable SharedWorkers shared;
+
   /** Bytes of values that were read and wait for the callback executor. */
   private final AtomicLong undeliveredBytes = new AtomicLong();
 
@@ -61,6 +64,7 @@ public final class Completions {
     this.maxBytes = maxBytes;
     this.executor = executor;
     this.threads = executor instanceof ClientThreads own ? own : new ClientThreads();
+    this.shared = executor instanceof ClientThreads ? new SharedWorkers(threads) : null;
     this.delivered = delivered;
   }
 
@@ -167,7 +171,7 @@ public final class Completions {
       consumed.run();
       return;
     }
-    long size = indirect.stream().mapToLong(Completions::valueBytes).sum();
+    long size = valueBytes(indirect);
     boolean isFull = undeliveredBytes.addAndGet(size) > maxBytes && size > 0;
     if (!isFull) {
       consumed.run();
@@ -182,13 +186,24 @@ public final class Completions {
               }
             });
     deliveries.add(delivery);
-    execute(delivery);
+    if (shared == null) {
+      execute(delivery);
+    } else {
+      shared.execute(delivery);
+    }
   }
 
-  private static long valueBytes(PendingCall<?> call) {
-    return call instanceof PendingRead read && read.failure() == null
-        ? read.answer().stream().mapToLong(result -> result.getValue().size()).sum()
-        : 0;
+  /** Uses no streams, because it runs on the network thread for every result. */
+  private static long valueBytes(List<PendingCall<?>> calls) {
+    long size = 0;
+    for (PendingCall<?> call : calls) {
+      if (call instanceof PendingRead read && read.failure() == null) {
+        for (var result : read.answer()) {
+          size += result.getValue().size();
+        }
+      }
+    }
+    return size;
   }
 
   private void tell(PendingCall<?> call) {
@@ -210,12 +225,18 @@ public final class Completions {
 
   /** Tells callers who wait behind a callback that blocks. */
   void rescue() {
+    if (shared != null) {
+      shared.rescue();
+    }
     deliveries.stream().filter(Delivery::isStuck).forEach(this::execute);
   }
 
   void finish() {
     long end = System.nanoTime() + FINISH_NANOS;
     deliveries.forEach(delivery -> delivery.finish(end));
+    if (shared != null) {
+      shared.close(end);
+    }
     threads.close(end);
   }
 
