@@ -8,11 +8,12 @@ import java.util.concurrent.TimeUnit;
  * more than one with half of them. (PostgreSQL's {@code commit_delay} and {@code commit_siblings}
  * do the same.)
  *
- * <p>The wait ends when as many requests have arrived as the last entry answered, or as were active
- * one entry earlier. The second count covers a response that triggers a request from another
- * client, as the release of a lock does. The wait is never longer than that entry took, nor than 5
- * ms. So a lone client never waits. If the clients don't come back, the next entries don't wait;
- * each time this happens again, twice as many.
+ * <p>The wait ends when as many requests have arrived as the last entry answered. It is never
+ * longer than that entry took, nor than 5 ms. So a lone client never waits. If the clients don't
+ * come back, the next entries don't wait; each time this happens again, twice as many.
+ *
+ * <p>One response can trigger two requests, as the release of a contended lock does. So if two
+ * single requests have just missed each other, the next entry waits for two.
  *
  * <p>Not thread-safe: guarded by the lock of {@link CommitQueue}.
  */
@@ -28,8 +29,8 @@ final class CommitDelay {
 
   private long endNanos;
 
-  /** How many requests were in the last entry or waited for it. */
-  private int lastActive;
+  /** Whether the last entry held a single request, while another one waited for it. */
+  private boolean wasOneOfTwo;
 
   /** How many more entries don't wait. */
   private int toSkip;
@@ -49,9 +50,9 @@ final class CommitDelay {
       toSkip--;
       expected = 0;
     } else {
-      expected = Math.max(requests, lastActive - waiting);
+      expected = requests == 1 && waiting == 0 && wasOneOfTwo ? 2 : requests;
     }
-    lastActive = requests + waiting;
+    wasOneOfTwo = requests == 1 && waiting > 0;
     missing = expected;
     endNanos = now + Math.min(tookNanos, MAX_WAIT_NANOS);
   }
