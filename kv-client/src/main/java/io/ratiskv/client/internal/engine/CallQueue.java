@@ -64,7 +64,8 @@ final class CallQueue<C extends PendingCall<?>> {
    */
   long dueOr(long moment, long now) {
     long due = takenNanos + intervalNanos;
-    return !calls.isEmpty() && due - now > 0 && due - moment < 0 ? due : moment;
+    boolean isPaced = intervalNanos > 0 && !calls.isEmpty();
+    return isPaced && due - now > 0 && due - moment < 0 ? due : moment;
   }
 
   private boolean isFull(int unanswered) {
@@ -85,7 +86,6 @@ final class CallQueue<C extends PendingCall<?>> {
 
   /** Takes the next request: the first call and those after it that match and fit. */
   List<C> take(Predicate<? super C> test) {
-    takenNanos = System.nanoTime();
     List<C> taken = new ArrayList<>();
     int operations = 0;
     long size = 0;
@@ -97,6 +97,9 @@ final class CallQueue<C extends PendingCall<?>> {
       }
       taken.add(calls.remove());
       bytes -= call.bytes();
+    }
+    if (!taken.isEmpty()) {
+      takenNanos = System.nanoTime();
     }
     return taken;
   }
