@@ -117,6 +117,10 @@ public final class KvClientBuilder {
    * client, which also run the tasks that this executor rejects. Do not use an executor that runs
    * tasks on the calling thread: a slow callback would delay all calls of the client.
    *
+   * <p>By default, all clients of a JVM complete their futures on one small pool. If callbacks
+   * block all its threads, other futures complete about 40 ms late, and further threads then take
+   * over.
+   *
    * <p>Synchronous calls, leases and recipes do not depend on this executor, unless it leaves more
    * than {@link #maxPendingBytes} of asynchronously read values undelivered.
    *
