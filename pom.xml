@@ -661,6 +661,7 @@
         <inherited>false</inherited>
         <configuration>
           <!-- What users import. -->
+          <excludePackageNames>*.internal,*.internal.*</excludePackageNames>
           <skippedModules>kv-protocol,kv-statemachine,kv-service,kv-redis,kv-cli,integration-tests,kv-dist,kv-examples,kv-spring-boot-example,kv-spring-boot-4-test</skippedModules>
           <doclint>none</doclint>
           <quiet>true</quiet>

@@ -11,6 +11,16 @@
     <version>2.1.0</version>
   </skin>
   <body>
+    <head><![CDATA[
+      <script>
+        // The manual links to sections by their Markdown anchors (#quorum-loss); Doxia generates #Quorum_loss.
+        addEventListener('DOMContentLoaded', () => {
+          for (const heading of document.querySelectorAll('h1, h2, h3, h4')) {
+            heading.id = heading.textContent.toLowerCase().replace(/[^\w -]/g, '').replaceAll(' ', '-');
+          }
+        });
+      </script>
+    ]]></head>
     <menu name="Using">
       <item name="Overview" href="index.html"/>
       <item name="Quickstart" href="docs/quickstart.html"/>

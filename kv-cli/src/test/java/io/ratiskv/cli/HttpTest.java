@@ -154,7 +154,7 @@ class HttpTest {
                 assertThat(body(1, "/cluster"))
                     .contains(
                         "\"server\":\"n1\",\"servers\":[{\"server\":\"n0\"", "\"role\":\"leader\"")
-                    .doesNotContain("does not answer"));
+                    .doesNotContain("does not respond"));
   }
 
   private void theDashboardAndTheAlertsAskForWhatThereIs() throws IOException {

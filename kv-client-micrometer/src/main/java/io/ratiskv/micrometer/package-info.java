@@ -1,4 +1,4 @@
-/** Timers of Micrometer for the client's calls. */
+/** Micrometer timers for the client's calls. */
 @NullMarked
 package io.ratiskv.micrometer;
 

@@ -99,7 +99,7 @@ class DeadlineTest {
         Messages.refusal(stream.take(), Code.OVERLOADED).setActual(70_001).setLimit(70_000);
     stream.say(ServerMessage.newBuilder().setRefusal(refusal).build());
     assertThat(failure(late, DeadlineExceededException.class))
-        .hasMessageContaining("last error: h1:1 refused: OVERLOADED, 70001 of at most 70000");
+        .hasMessageContaining("last error: h1:1 rejected: OVERLOADED (70001, limit 70000)");
     assertThat(failure(hasty.get("k"), DeadlineExceededException.class))
         .as("made after the last refusal")
         .hasMessageNotContaining("OVERLOADED");
@@ -119,9 +119,9 @@ class DeadlineTest {
     leader.say(ServerMessage.newBuilder().setRefusal(refusal).build());
     transport.accept().say(redirect);
     assertThat(failure(late, DeadlineExceededException.class))
-        .hasMessageContaining("last error: h1:1 refused: OVERLOADED: 10001 streams");
+        .hasMessageContaining("last error: h1:1 rejected: OVERLOADED: 10001 streams");
     assertThat(failure(lateScan, DeadlineExceededException.class))
-        .hasMessageContaining("last error: h1:1 refused: OVERLOADED: 10001 streams");
+        .hasMessageContaining("last error: h1:1 rejected: OVERLOADED: 10001 streams");
   }
 
   @Test

@@ -37,14 +37,16 @@ class FeatureLevelTest {
     RefusedException refused = failure(waiting, RefusedException.class);
     assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
     assertThat(refused)
-        .hasMessageContaining("put: it needs feature level 2, and the cluster has 1 until all");
+        .hasMessageContaining(
+            "put: the operation requires feature level 2, but the cluster is at level 1");
 
     failure(client.expire("k", MINUTE), RefusedException.class);
     failure(client.lease(Duration.ofSeconds(3)), RefusedException.class);
     failure(client.commit(new Transaction().expire("k", MINUTE)), RefusedException.class);
 
     assertThat(failure(client.put("k", "4", If.atLeast(0)), RefusedException.class))
-        .hasMessageContaining("put: it needs feature level 3, and the cluster has 1 until all");
+        .hasMessageContaining(
+            "put: the operation requires feature level 3, but the cluster is at level 1");
 
     Batch batch = stream.takeBatch();
     assertThat(Messages.values(batch)).containsExactly("1", "3");

@@ -26,7 +26,7 @@ public final class HostNames {
           .map(address -> new InetSocketAddress(address, port))
           .toList();
     } catch (UnknownHostException e) {
-      throw new UnknownHostException("the host name " + host + " is not known");
+      throw new UnknownHostException("cannot resolve the host name " + host);
     } catch (IllegalArgumentException e) {
       throw new UnknownHostException(endpoint + " is not host:port");
     }

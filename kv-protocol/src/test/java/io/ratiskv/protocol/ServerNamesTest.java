@@ -93,6 +93,6 @@ class ServerNamesTest {
   @Test
   void anUnknownHostIsNamed() {
     assertThatThrownBy(() -> HostNames.addresses("no_host.invalid:1"))
-        .hasMessage("the host name no_host.invalid is not known");
+        .hasMessage("cannot resolve the host name no_host.invalid");
   }
 }

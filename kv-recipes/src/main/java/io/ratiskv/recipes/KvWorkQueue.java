@@ -252,8 +252,8 @@ public final class KvWorkQueue {
     /**
      * Atomically removes the job from the queue and applies its effects.
      *
-     * @param effects must not have an {@link Transaction#otherwise} or a selection; this method
-     *     adds to it
+     * @param effects must not use {@link Transaction#otherwise} or a selection; this method adds to
+     *     it
      * @return false if another worker may have the job, or a condition of {@code effects} failed
      * @throws KvException if the cluster is unavailable or rejects the request; see its outcome
      */

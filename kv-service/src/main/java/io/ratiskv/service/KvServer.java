@@ -120,7 +120,7 @@ public final class KvServer implements AutoCloseable {
   private static void checkFree(Member.Endpoint endpoint) throws IOException {
     InetSocketAddress address = endpoint.address();
     if (address.isUnresolved()) {
-      throw new IOException("the host of " + endpoint + " is not known");
+      throw new IOException("cannot resolve the host name in " + endpoint);
     }
     try (ServerSocket socket = new ServerSocket()) {
       socket.setReuseAddress(true);

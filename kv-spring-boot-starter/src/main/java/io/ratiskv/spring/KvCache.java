@@ -222,7 +222,7 @@ final class KvCache extends AbstractValueAdaptingCache {
       case FULL ->
           skip(
               Event.SKIPPED_FULL,
-              "no room for %d bytes in the budget of %d; raise ratiskv.cache.max-size or max-data"
+              "%d bytes exceed the free cache space (budget %d); raise ratiskv.cache.max-size or max-data"
                   .formatted(entry.length, budget.limitBytes()));
     };
   }

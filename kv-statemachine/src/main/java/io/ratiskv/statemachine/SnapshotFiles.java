@@ -144,7 +144,7 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     latest = null;
     List<SnapshotFile> files = SnapshotFile.list(folder());
     if (files.isEmpty()) {
-      throw new NoSuchFileException(folder().toString(), null, "no snapshot in it");
+      throw new NoSuchFileException(folder().toString(), null, "the directory has no snapshot");
     }
     SnapshotFile installed = files.get(0);
     // Windows can only flush a file that is open for writing.

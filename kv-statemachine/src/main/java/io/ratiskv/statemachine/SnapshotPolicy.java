@@ -23,17 +23,16 @@ public record SnapshotPolicy(long logBytes, long logEntries) {
 
   public SnapshotPolicy {
     check("bytes", logBytes);
-    check("number of entries", logEntries);
+    check("entries", logEntries);
   }
 
   private static void check(String what, long bound) {
     if (bound == 0 || bound < NEVER) {
       throw new IllegalArgumentException(
-          "the "
+          "the snapshot threshold in log "
               + what
-              + " of the log after which a snapshot is taken is "
-              + bound
-              + "; it must be at least 1, or -1 for never");
+              + " must be at least 1, or -1 to disable it, got "
+              + bound);
     }
   }
 

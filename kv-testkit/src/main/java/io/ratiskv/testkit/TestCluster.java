@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A cluster of three real servers in this JVM, on free ports of the loopback interface, with data
- * in a temporary folder.
+ * in a temporary directory.
  *
  * <p>The servers log nothing unless your logging configuration names a level for {@code
  * org.apache.ratis} or {@code io.ratiskv.service}.
@@ -101,7 +101,7 @@ public final class TestCluster implements AutoCloseable {
     return IDS;
   }
 
-  /** Returns the addresses for clients, {@code host:port} of each server. */
+  /** Returns the client address of each server, as {@code host:port}. */
   public List<String> endpoints() {
     return members.stream().map(member -> member.client().toString()).toList();
   }
@@ -158,7 +158,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Kills the leader, which leaves its pending requests unanswered.
+   * Kills the leader. Its pending requests get no response.
    *
    * @return its id
    */
@@ -168,7 +168,7 @@ public final class TestCluster implements AutoCloseable {
     return leader;
   }
 
-  /** Kills a server, which leaves its pending requests unanswered. Its data stays. */
+  /** Kills a server and keeps its data. Its pending requests get no response. */
   public void kill(String id) {
     String unused = endpoint(id);
     KvServer server = running.remove(id);
@@ -204,8 +204,8 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Cuts these servers off from the others until {@link #heal}, and reconnects any others. Clients
-   * still reach all servers.
+   * Partitions these servers from the others until {@link #heal}, replacing any earlier partition.
+   * Clients still reach all servers.
    */
   public void partition(String... ids) {
     Stream.of(ids).forEach(this::endpoint);
@@ -213,7 +213,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Cuts the leader off from the others.
+   * Partitions the leader from the other servers.
    *
    * @return its id
    */
@@ -223,7 +223,7 @@ public final class TestCluster implements AutoCloseable {
     return leader;
   }
 
-  /** Lets all servers reach each other again. */
+  /** Removes the network partition. */
   public void heal() {
     cutOff = Set.of();
   }
@@ -259,7 +259,7 @@ public final class TestCluster implements AutoCloseable {
   public void close() {
     admin.close();
     try {
-      all(this::kill, false, "a server did not end");
+      all(this::kill, false, "a server did not stop");
     } finally {
       deleteData();
     }

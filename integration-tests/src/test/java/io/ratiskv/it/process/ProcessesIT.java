@@ -92,7 +92,7 @@ class ProcessesIT {
       // It reports that, starts, and gets the entry from the others.
       Eventually.until(
           "the server reports the torn entry",
-          () -> torn.output().contains("was cut short by a crash"));
+          () -> torn.output().contains("is incomplete after a crash"));
       servers.awaitEqualDigests();
       load.verify(kv);
     }

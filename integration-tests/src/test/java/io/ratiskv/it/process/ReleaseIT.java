@@ -175,7 +175,7 @@ class ReleaseIT {
       if (release.featureLevel < FeatureLevel.NUMBER_CONDITIONS) {
         assertThatThrownBy(() -> kv.commit(sale))
             .isInstanceOf(RefusedException.class)
-            .hasMessageContaining("it needs feature level 3, and the cluster has 2 until all");
+            .hasMessageContaining("requires feature level 3, but the cluster is at level 2");
       }
 
       servers.runFrom(KvProgram.classPath());

@@ -164,7 +164,7 @@ class AccessIT {
       assertThat(http(port, "GET /kv/billing/http", "billing")).startsWith("HTTP/1.1 403 ");
       assertThat(http(port, "PUT /kv/other", "billing"))
           .startsWith("HTTP/1.1 403 ")
-          .endsWith("client/billing is not permitted to write this\n");
+          .endsWith("client/billing is not permitted to write this key or prefix\n");
       assertThat(http(port, "GET /kv/?prefix=share", "billing")).startsWith("HTTP/1.1 403 ");
       assertThat(http(port, "PUT /kv/shared/http", "billing")).startsWith("HTTP/1.1 20");
       assertThat(http(port, "GET /kv/shared/http", "billing")).contains("Allow: GET, HEAD, PUT");

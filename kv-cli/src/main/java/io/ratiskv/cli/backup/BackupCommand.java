@@ -71,13 +71,13 @@ public final class BackupCommand implements Callable<Integer> {
               : file + ": " + OfflineReport.words(summary));
       return ExitCode.DONE.number();
     } catch (UncheckedIOException e) {
-      throw OfflineReport.failure("no backup was made", requireNonNull(e.getCause()));
+      throw OfflineReport.failure("no backup was created", requireNonNull(e.getCause()));
     } catch (IOException e) {
-      throw OfflineReport.failure("no backup was made", e);
+      throw OfflineReport.failure("no backup was created", e);
     } catch (KvException e) {
       // Not UNKNOWN: a backup changes nothing in the cluster.
       throw new CommandException(
-          ExitCode.NOT_APPLIED, "no backup was made: " + CommandException.reason(e), e);
+          ExitCode.NOT_APPLIED, "no backup was created: " + CommandException.reason(e), e);
     }
   }
 

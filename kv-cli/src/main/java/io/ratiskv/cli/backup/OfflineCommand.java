@@ -106,9 +106,9 @@ public final class OfflineCommand {
       }
       return ExitCode.DONE.number();
     } catch (IOException e) {
-      throw OfflineReport.failure("no cluster was made", e);
+      throw OfflineReport.failure("no cluster was created", e);
     } catch (OutOfMemoryError e) {
-      throw OfflineReport.outOfMemory("no cluster was made", e);
+      throw OfflineReport.outOfMemory("no cluster was created", e);
     }
   }
 
@@ -163,7 +163,7 @@ public final class OfflineCommand {
     if (best.index() < 0) {
       throw new CommandException(
           ExitCode.DATA_UNUSABLE,
-          "no cluster was made: the directories have neither a snapshot nor a log");
+          "no cluster was created: the directories have neither a snapshot nor a log");
     }
     return best;
   }

@@ -127,7 +127,7 @@ public final class StatusCommand implements Callable<Integer> {
           problem = "asked only the servers of --endpoints: " + CommandException.reason(e);
         } catch (KvException e) {
           takesWrites = false;
-          problem = "the leader takes no writes: " + CommandException.reason(e);
+          problem = "the leader does not accept writes: " + CommandException.reason(e);
         }
       }
       if (ClusterView.of(named).isSplit()) {

@@ -82,7 +82,7 @@ final class DataRequest {
           call.caller()
               + " is not permitted to "
               + (action == Action.READ ? "read" : "write")
-              + " this");
+              + " this key or prefix");
     }
   }
 

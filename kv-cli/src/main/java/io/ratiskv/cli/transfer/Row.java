@@ -39,7 +39,7 @@ record Row(long line, byte[] key, byte[] value, long ttlMillis, Warning warning)
   /** Encodes text that was parsed at a line. */
   static byte[] utf8(long line, String text) {
     if (text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
-      throw new BadFileException(line, "the text has an unpaired surrogate, which is not Unicode");
+      throw new BadFileException(line, "the text is not valid Unicode: unpaired surrogate");
     }
     return text.getBytes(UTF_8);
   }

@@ -74,7 +74,7 @@ class StatusWaitTest {
     takesWrites = false;
     Run run = status("300ms", leaderAt + "," + followerAt);
     assertThat(run.exitCode()).isEqualTo(6);
-    assertThat(run.err()).contains("the leader takes no writes: ").doesNotContain("[");
+    assertThat(run.err()).contains("the leader does not accept writes: ").doesNotContain("[");
   }
 
   @Test

@@ -48,7 +48,7 @@ class PassingFaultsTest {
 
   @Test
   void aNameThatIsNotKnownYet() {
-    startFails("kv-0.invalid", "the host of kv-0.invalid:" + port + " is not known");
+    startFails("kv-0.invalid", "cannot resolve the host name in kv-0.invalid:" + port);
   }
 
   @Test

@@ -85,15 +85,15 @@ public final class Refusals {
     return new Failure(
         Kind.UNSUPPORTED,
         String.format(
-            "it needs feature level %s, and the cluster has %s until all its servers run the newer"
-                + " version",
+            "the operation requires feature level %s, but the cluster is at level %s. Upgrade all"
+                + " servers",
             needed, actual));
   }
 
   public static String describe(Refusal refusal) {
-    String text = "refused: " + refusal.getCode();
+    String text = "rejected: " + refusal.getCode();
     if (refusal.getLimit() != 0) {
-      text += ", " + refusal.getActual() + " of at most " + refusal.getLimit();
+      text += " (" + refusal.getActual() + ", limit " + refusal.getLimit() + ")";
     }
     return refusal.getMessage().isEmpty() ? text : text + ": " + refusal.getMessage();
   }

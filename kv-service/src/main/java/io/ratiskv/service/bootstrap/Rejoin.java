@@ -182,7 +182,7 @@ public final class Rejoin {
     MemberList members = leader().members();
     if (members.getRetiredList().contains(id)) {
       throw new IllegalArgumentException(
-          "a server " + id + " has left the cluster, and its id cannot be reused");
+          "the id " + id + " belonged to a removed member and cannot be reused");
     }
     String replaced = replaced(members, id);
     Optional<Path> aside =

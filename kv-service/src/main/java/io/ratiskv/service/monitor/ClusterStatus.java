@@ -96,7 +96,7 @@ final class ClusterStatus {
   }
 
   private static Json silent(Map.Entry<String, String> member, String reason) {
-    return named(member).put("error", "does not answer" + reason);
+    return named(member).put("error", "does not respond" + reason);
   }
 
   private static Json named(Map.Entry<String, String> member) {

@@ -68,7 +68,7 @@ public final class DiskUse implements AutoCloseable {
       sizes = measure.get();
     } catch (RuntimeException e) {
       // An exception would end the schedule.
-      LOG.warn("could not measure the disk use; the last result stays", e);
+      LOG.warn("cannot measure the disk usage; the metrics keep their previous values", e);
     }
   }
 

@@ -105,7 +105,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       return Answer.text(431, "the headers are too long");
     }
     if (failure != null) {
-      return Answer.text(400, "this is not HTTP/1.1");
+      return Answer.text(400, "the request is not valid HTTP/1.1");
     }
     if (part instanceof HttpRequest head) {
       request = head;

@@ -96,7 +96,7 @@ public record ServerGauges(
         server.raft().roundTripNanos() / 1e9);
     out.add(
         "ratiskv_member",
-        "1 if the server counts in elections; 0 while it is being added.",
+        "1 if the server is a voting member; 0 while it is being added.",
         raft.votes() ? 1 : 0);
     out.add("ratiskv_term", "Raft's term.", raft.term());
     out.add(
@@ -124,13 +124,13 @@ public record ServerGauges(
     }
     out.add(
         "ratiskv_operations_total",
-        "Write operations that this server applied or refused; every server applies all.",
+        "Write operations that this server applied or rejected; every server applies all.",
         operations);
     out.add("ratiskv_keys", "Keys in the store.", state.keys());
     out.add("ratiskv_store_bytes", "Bytes of all keys and values.", state.bytes());
     out.addLimited(
         "ratiskv_data_bytes",
-        "Bytes of all keys and values, and of what the store adds to each key.",
+        "Size of the data in bytes, including the overhead per key.",
         state.dataBytes(),
         limits.dataBytes());
     out.add(
@@ -138,10 +138,7 @@ public record ServerGauges(
         "The cluster's feature level. It rises when all servers run a newer version.",
         state.featureLevel());
     out.addLimited("ratiskv_leases", "Open leases.", state.leases(), Limits.MAX_LEASES);
-    out.add(
-        "ratiskv_expiring_keys",
-        "Keys that are deleted after a time, or with a lease.",
-        state.expiringKeys());
+    out.add("ratiskv_expiring_keys", "Keys with a TTL or a lease.", state.expiringKeys());
     out.add("ratiskv_expired_keys_total", "Expired keys.", state.expiredKeys());
     out.add(
         "ratiskv_duplicates_total",

@@ -121,7 +121,8 @@ final class PeerInterceptor implements ServerInterceptor {
       RaftGroupId group = server.getGroupIds().iterator().next();
       return VoteCall.start(call, headers, next, server.getDivision(group), candidates);
     } catch (IOException | NoSuchElementException e) {
-      call.close(Status.UNAVAILABLE.withDescription("starting or stopping"), new Metadata());
+      call.close(
+          Status.UNAVAILABLE.withDescription("the server is starting or stopping"), new Metadata());
       return new ServerCall.Listener<>() {};
     }
   }

@@ -104,7 +104,7 @@ public record RaftFolder(Path path, Incarnation owner) {
       // The same as lines that are missing.
     }
     throw DataFolderException.lost(
-        file, "the lines term=NUMBER and votedFor=SERVER", "others or none");
+        file, "the lines term=NUMBER and votedFor=SERVER", "missing or malformed lines");
   }
 
   /**
@@ -202,7 +202,7 @@ public record RaftFolder(Path path, Incarnation owner) {
         && owner.status() == Incarnation.Status.INITIAL
         && !isInstallingSnapshot()) {
       throw DataFolderException.lost(
-          path, "a snapshot or a log, as each of the first servers of a cluster has", "neither");
+          path, "a snapshot or a log, which every founding member has", "neither");
     }
     for (SnapshotFile snapshot : snapshots) {
       checkEpoch(snapshot);

@@ -122,8 +122,8 @@ public record RaftLog(
       if (scan.tornBytes() > 0) {
         channel.truncate(scan.end());
         LOG.warn(
-            "the last entry of the Raft log, {}, was cut short by a crash and never acknowledged."
-                + " Removed the {} bytes of it from {}, at offset {}",
+            "the last Raft log entry, {}, is incomplete after a crash and was never acknowledged."
+                + " Truncated {} bytes from {} at offset {}",
             scan.next(),
             scan.tornBytes(),
             segment.file(),

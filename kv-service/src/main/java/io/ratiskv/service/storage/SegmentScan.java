@@ -111,7 +111,7 @@ final class SegmentScan {
     boolean isNew = bytes < HEADER.length && segment.isOpen();
     if (!Arrays.equals(data, 0, bytes, HEADER, 0, isNew ? bytes : HEADER.length)) {
       // Ratis deletes a segment without a header, even one with acknowledged entries.
-      throw damage("the header \"RaftLog1\"", "another or none");
+      throw damage("the header \"RaftLog1\"", "other bytes");
     }
     if (isNew) {
       return;
@@ -123,7 +123,7 @@ final class SegmentScan {
       if (content == null || !isWhole(content)) {
         isTorn = segment.isOpen() && isCutShort(content);
         if (!isTorn) {
-          throw damage("entry " + next + ", or what a crash left of it", "other bytes");
+          throw damage("entry " + next + " or a torn write of it", "other bytes");
         }
         return;
       }

@@ -31,7 +31,7 @@ final class SetAside {
     for (int i = 2; !isFree(aside, data); i++) {
       if (isFirst) {
         throw new DataFolderException(
-            "its data was corrupt before. Check the disk, then delete " + name, true);
+            "its data is corrupt for the second time. Check the disk, then delete " + name, true);
       }
       aside = name.resolveSibling(name.getFileName() + "-" + i);
     }

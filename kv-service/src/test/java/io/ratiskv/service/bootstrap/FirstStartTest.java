@@ -38,7 +38,7 @@ class FirstStartTest {
   @Test
   void aServerWaitsForThoseThatDoNotAnswerAndSaysWhyTheyDoNot() throws IOException {
     answer("n2", "2", false, Map.of());
-    assertThat(ask()).isEqualTo(Map.of("n3", "the host name h is not known"));
+    assertThat(ask()).isEqualTo(Map.of("n3", "cannot resolve the host name h"));
   }
 
   @Test
@@ -142,7 +142,9 @@ class FirstStartTest {
   private BootstrapState answerOf(String endpoint) {
     BootstrapState answer = answers.get(endpoint.replace("h:", "n"));
     if (answer == null) {
-      throw Status.UNAVAILABLE.withDescription("the host name h is not known").asRuntimeException();
+      throw Status.UNAVAILABLE
+          .withDescription("cannot resolve the host name h")
+          .asRuntimeException();
     }
     return answer;
   }

@@ -36,7 +36,7 @@ class PeerAdminClientTest {
   @Test
   void theReasonOfAFailureNamesTheHostThatIsNotKnown() {
     assertThat(failure("no_such_host.invalid:7001"))
-        .isEqualTo("the host name no_such_host.invalid is not known");
+        .isEqualTo("cannot resolve the host name no_such_host.invalid");
   }
 
   @Test

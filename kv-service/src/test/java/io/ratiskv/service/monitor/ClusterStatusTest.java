@@ -37,7 +37,7 @@ class ClusterStatusTest {
 
     answers.countDown();
     assertThat(first.get(10, TimeUnit.SECONDS))
-        .contains("does not answer: Connection refused", "\"n1\"");
+        .contains("does not respond: Connection refused", "\"n1\"");
   }
 
   private static void await(CountDownLatch latch) {

@@ -71,7 +71,7 @@ class StatusPageTest {
         .contains("<td class=\"word leader\">leader</td>", "<td class=\"word\">follower</td>")
         .contains("<td>200</td>")
         .contains("<code>0000000000000abc @ 77</code>")
-        .contains("does not answer</td>");
+        .contains("does not respond</td>");
   }
 
   @Test
@@ -145,7 +145,7 @@ class StatusPageTest {
       Json server = new Json().put("server", "n" + (i + 1)).put("endpoint", "h" + i + ":7001");
       servers.add(
           statuses[i] == null
-              ? server.put("error", "does not answer")
+              ? server.put("error", "does not respond")
               : server.put("status", StatusJson.of(statuses[i])));
     }
     return new Json()

@@ -117,7 +117,7 @@ class RaftLogTest {
     byte[] content = last.padded();
     Arrays.fill(content, from, 8, (byte) 0);
     Files.write(open, content);
-    assertRefused(open, 0, "expected the header \"RaftLog1\", found another or none");
+    assertRefused(open, 0, "expected the header \"RaftLog1\", found other bytes");
     assertThat(RatisSegment.read(open)).isEmpty();
   }
 
