@@ -126,6 +126,27 @@ class NetworkFaultsIT {
   }
 
   @Test
+  void aCatchUpThatIsInterruptedWithManyEntriesInFlightResumesWithoutResendingThem()
+      throws IOException {
+    TcpProxy link = servers.peerProxy(servers.follower());
+    link.throttle(100_000);
+    long before = link.carried();
+    // Twice the window of unacknowledged bytes.
+    try (KvClient kv = client().build()) {
+      for (int i = 0; i < 32; i++) {
+        kv.put("interrupted", MEGABYTE);
+      }
+    }
+
+    link.forget();
+    link.throttle(20_000_000);
+    link.delay(Duration.ofMillis(100));
+
+    servers.awaitEqualDigests();
+    assertThat(link.carried() - before).isBetween(32_000_000L, 40_000_000L);
+  }
+
+  @Test
   void aDistantLeaderSendsFurtherEntriesBeforeTheFirstIsCommitted() {
     servers.proxies().forEach(proxy -> proxy.delay(Duration.ofMillis(200)));
     Eventually.until(

@@ -55,6 +55,11 @@ final class PeerLink {
   private final Silence data = new Silence();
   private final Silence heartbeats = new Silence();
   private final RecentMinimum roundTrip = new RecentMinimum(Duration.ofSeconds(4));
+
+  /** What is in flight on the stream of the latest data; empty once another stream is opened. */
+  private Queue<Sent> current = new ArrayDeque<>();
+
+  private boolean isProbing;
   private long unacknowledgedBytes;
   private long lastWriteNanos;
   private int reconnects;
@@ -65,6 +70,8 @@ final class PeerLink {
 
   synchronized void opened(Stream stream) {
     streams.put(stream, new ArrayDeque<>());
+    current = new ArrayDeque<>();
+    isProbing = true;
   }
 
   /** Records a message of that size with entries or snapshot data; 0 bytes for a heartbeat. */
@@ -74,6 +81,7 @@ final class PeerLink {
     if (pending != null) {
       pending.add(new Sent(bytes, now));
       unacknowledgedBytes += bytes;
+      current = bytes > 0 ? pending : current;
     }
     if (bytes == 0) {
       heartbeats.requested(now);
@@ -93,14 +101,23 @@ final class PeerLink {
       data.isWaiting = false;
       unacknowledgedBytes -= first.bytes();
       lastWriteNanos = now - first.nanos();
+      isProbing &= !current.isEmpty();
     }
     roundTrip.add(now - first.nanos(), now);
+  }
+
+  /** Records that the oldest message of a stream did not match the follower's log. */
+  synchronized void rejected(Stream stream) {
+    acknowledged(stream);
+    isProbing = true;
   }
 
   synchronized void closed(Stream stream) {
     Queue<Sent> pending = streams.remove(stream);
     if (pending != null) {
       pending.forEach(message -> unacknowledgedBytes -= message.bytes());
+      pending.clear();
+      isProbing = true;
     }
   }
 
@@ -158,6 +175,23 @@ final class PeerLink {
   /** The bytes of entries and snapshot data in flight. */
   synchronized long unacknowledgedBytes() {
     return unacknowledgedBytes;
+  }
+
+  /**
+   * Whether the end of the follower's log is uncertain: from a new or broken stream, or a
+   * rejection, until the follower has accepted the last data in flight.
+   */
+  synchronized boolean isProbing() {
+    return isProbing;
+  }
+
+  /**
+   * Whether further entries have to wait. While probing, only one message is in flight. Otherwise
+   * each rejection would resend entries that are still in transit, and the duplicates would be
+   * rejected in turn.
+   */
+  synchronized boolean isFull(long windowBytes) {
+    return unacknowledgedBytes >= windowBytes || (isProbing && !current.isEmpty());
   }
 
   /** How long the peer takes to write entries: its last write, or a longer one in progress. */

@@ -117,9 +117,14 @@ public final class PeerRpcType implements RpcType {
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long id, boolean heartbeat)
         throws RaftLogIOException {
-      return !heartbeat && isWindowFull() && getHeartbeatWaitTimeMs() > 0
-          ? null
-          : super.newAppendEntriesRequest(id, heartbeat);
+      if (!heartbeat && isWindowFull() && getHeartbeatWaitTimeMs() > 0) {
+        return null;
+      }
+      AppendEntriesRequestProto request = super.newAppendEntriesRequest(id, heartbeat);
+      // A probe may be rejected, so it carries one entry instead of megabytes.
+      return request != null && request.getEntriesCount() > 1 && link.isProbing()
+          ? request.toBuilder().clearEntries().addEntries(request.getEntries(0)).build()
+          : request;
     }
 
     @Override
@@ -139,7 +144,7 @@ public final class PeerRpcType implements RpcType {
     }
 
     private boolean isWindowFull() {
-      return link.unacknowledgedBytes() >= RaftSettings.WINDOW_BYTES;
+      return link.isFull(RaftSettings.WINDOW_BYTES);
     }
 
     @Override

@@ -100,7 +100,12 @@ final class ReplicationCalls implements ClientInterceptor {
 
             @Override
             public void onMessage(A response) {
-              link.acknowledged(TrackedCall.this);
+              if (response instanceof AppendEntriesReplyProto reply
+                  && reply.getResult() == AppendEntriesReplyProto.AppendResult.INCONSISTENCY) {
+                link.rejected(TrackedCall.this);
+              } else {
+                link.acknowledged(TrackedCall.this);
+              }
               deliver(isSafeInline(response), () -> ratis.onMessage(response));
             }
 

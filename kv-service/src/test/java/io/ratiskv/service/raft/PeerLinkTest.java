@@ -79,6 +79,53 @@ class PeerLinkTest {
   }
 
   @Test
+  void afterARejectionNoEntriesAreSentUntilThoseInFlightHaveAResponse() {
+    confirmPosition();
+    link.sent(entries, 100);
+    link.sent(entries, 100);
+    link.sent(entries, 100);
+    assertThat(link.isFull(301)).isFalse();
+    assertThat(link.isFull(300)).isTrue();
+
+    link.rejected(entries);
+    link.acknowledged(entries);
+    assertThat(link.isFull(1000)).isTrue();
+    link.rejected(entries);
+
+    assertThat(link.isFull(1000)).isFalse();
+    assertThat(link.isProbing()).isTrue();
+  }
+
+  @Test
+  void onlyAcceptedEntriesEndProbingBecauseAHeartbeatMayNotNameAPosition() {
+    link.sent(heartbeats, 0);
+    link.acknowledged(heartbeats);
+    assertThat(link.isProbing()).isTrue();
+
+    confirmPosition();
+  }
+
+  @Test
+  void aProbeOnABrokenOrAbandonedStreamDoesNotBlockTheNextOne() {
+    confirmPosition();
+    link.sent(entries, 100);
+    link.closed(entries);
+    assertThat(link.isProbing()).isTrue();
+    assertThat(link.isFull(1000)).isFalse();
+
+    link.sent(open(), 100);
+    assertThat(link.isFull(1000)).isTrue();
+    open();
+    assertThat(link.isFull(1000)).isFalse();
+  }
+
+  private void confirmPosition() {
+    link.sent(entries, 100);
+    link.acknowledged(entries);
+    assertThat(link.isProbing()).isFalse();
+  }
+
+  @Test
   void aLargeMessageDoesNotDelayTheReconnectIfHeartbeatsFailToo() {
     link.sent(entries, 4 << 20);
     link.sent(heartbeats, 0);
