@@ -102,7 +102,7 @@ class ConnectionTest {
   void whatABrowserSendsEndsTheConnectionBeforeTheCommandsBehindIt(String request)
       throws IOException {
     assertThat(answers("SET precious 1\r\nQUIT\r\n")).isEqualTo("+OK\r\n+OK\r\n");
-    assertThat(answers(request + "SET precious 2\r\n")).doesNotContain("+OK");
+    assertThat(answers(request + "SET precious 2\r\nQUIT\r\n")).doesNotContain("+OK");
     assertThat(answers("GET precious\r\nQUIT\r\n")).isEqualTo("$1\r\n1\r\n+OK\r\n");
   }
 

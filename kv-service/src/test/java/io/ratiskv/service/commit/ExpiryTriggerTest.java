@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.service.config.ServiceLimits;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
@@ -74,12 +76,12 @@ class ExpiryTriggerTest {
   void moreAndMoreEntriesAreUnderWayAsLongAsMoreIsDue() throws Exception {
     trigger.check();
     for (int atOnce : new int[] {1, 2, 4, 8, 16, 16}) {
-      for (int i = 1; i < atOnce; i++) {
-        raft.apply(raft.next());
+      List<FakeRaft.Submitted> inFlight = new ArrayList<>();
+      while (inFlight.size() < atOnce) {
+        inFlight.add(raft.next());
       }
-      FakeRaft.Submitted last = raft.next();
       assertThat(raft.nothingSubmitted()).as("after %s entries", atOnce).isTrue();
-      raft.apply(last);
+      inFlight.forEach(raft::apply);
     }
   }
 
