@@ -75,7 +75,7 @@ public final class DataLimit {
       List<Operation> decoded = OperationDecoder.decode(operations, FeatureLevel.NEWEST);
       raft.readAt(0, state -> refuse(batch, decoded, state, pending));
     } catch (MalformedException e) {
-      throw new IllegalArgumentException("operations that were not checked", e);
+      throw new IllegalArgumentException("bug: a validated batch cannot be parsed", e);
     }
     return null;
   }

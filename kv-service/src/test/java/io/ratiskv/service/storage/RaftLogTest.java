@@ -79,8 +79,7 @@ class RaftLogTest {
       assertThat(events.list).hasSize(1);
       assertThat(events.list.get(0).getLevel()).isEqualTo(Level.WARN);
       assertThat(events.list.get(0).getFormattedMessage())
-          .contains(
-              "entry of the Raft log, 8,", "the 50 bytes of it from " + torn, "offset " + offset);
+          .contains("Raft log entry, 8,", "50 bytes from " + torn, "offset " + offset);
       // Once is enough.
       assertThat(repair()).isEqualTo(clean(3, 7, 3));
     } finally {
@@ -251,7 +250,7 @@ class RaftLogTest {
     Files.write(file("log_0-3"), damaged);
     assertThatThrownBy(this::repair)
         .hasMessageStartingWith(
-            file("log_0-3") + ", offset " + first.offset(2) + ": expected entry 2, ")
+            file("log_0-3") + ", offset " + first.offset(2) + ": expected entry 2 or ")
         .hasMessageContaining(", found other bytes; nothing was changed")
         .hasMessageContaining("let it rejoin");
   }

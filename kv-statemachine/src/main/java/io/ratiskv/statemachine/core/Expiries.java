@@ -87,7 +87,7 @@ final class Expiries {
   private Lease open(Expiry ofKey) {
     Lease lease = leases.get(ofKey.lease());
     if (lease == null) {
-      throw new IllegalStateException("a key of lease " + ofKey.lease() + ", which has ended");
+      throw new IllegalStateException("bug: a key belongs to the closed lease " + ofKey.lease());
     }
     return lease;
   }

@@ -94,7 +94,8 @@ public final class KvState {
    */
   public void apply(long term, long index, byte[] entry, EntryListener listener) {
     if (index <= digest().index()) {
-      throw new IllegalArgumentException("entry " + index + " after entry " + digest().index());
+      throw new IllegalArgumentException(
+          "log entry " + index + " is out of order: entry " + digest().index() + " is applied");
     }
     digest.begin(index, entry);
     listener.started(this);
