@@ -15,7 +15,8 @@ import java.util.zip.ZipInputStream;
  */
 public enum Release {
   V0_1_0("0.1.0", 2),
-  V0_2_0("0.2.0", 3);
+  V0_2_0("0.2.0", 3),
+  V0_3_0("0.3.0", 4);
 
   /** The cluster that their data directories belong to; the server is n1. */
   static final String CLUSTER = "kept";

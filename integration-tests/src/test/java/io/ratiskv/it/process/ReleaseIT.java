@@ -30,7 +30,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Data and programs of the releases, with those of this version. */
+/**
+ * Data and programs of the releases, with those of this version. The data of every release is
+ * opened; the programs are those of the oldest and of the previous release.
+ */
 @ExtendWith(ServersTell.class)
 class ReleaseIT {
   /** Each kind of call, and what one after the other prints. */
@@ -50,6 +53,9 @@ class ReleaseIT {
           "get b");
 
   private static final String PRINTED = "15\na\t15\na\t15\nb\t5\n2\n1 key deleted\n5";
+
+  /** The remaining TTL in a line of {@code kv scan --json}, which differs from run to run. */
+  private static final String TTL = ",\"expiresAfterMillis\":[0-9]+";
 
   @TempDir Path folder;
 
@@ -78,7 +84,7 @@ class ReleaseIT {
       try (KvClient kv = KvClient.builder().endpoints(self.client().toString()).build()) {
         kv.put("~" + round, "write");
         assertThat(scan(self.client().toString()))
-            .startsWith(release.contents().toArray(String[]::new));
+            .startsWith(withoutTtls(release.contents()).toArray(String[]::new));
         assertThat(kv.get("~first").found()).isTrue();
       } finally {
         server.close();
@@ -97,14 +103,16 @@ class ReleaseIT {
   private static List<String> scan(String endpoint) throws IOException {
     List<String> lines =
         KvProgram.run("scan", "--json", "--endpoints", endpoint).output().lines().toList();
-    // The releases kept the TTL, but did not print it.
-    String ttl = ",\"expiresAfterMillis\":[0-9]+";
     assertThat(lines)
         .filteredOn(line -> line.contains("snapshot/expiring"))
         .singleElement()
         .asString()
-        .containsPattern(ttl);
-    return lines.stream().map(line -> line.replaceFirst(ttl, "")).toList();
+        .containsPattern(TTL);
+    return withoutTtls(lines);
+  }
+
+  private static List<String> withoutTtls(List<String> lines) {
+    return lines.stream().map(line -> line.replaceFirst(TTL, "")).toList();
   }
 
   @ParameterizedTest
@@ -124,14 +132,14 @@ class ReleaseIT {
     servers.startAll();
     assertThat(scan(servers.leader().endpoint()))
         .containsAll(
-            release.contents().stream()
+            withoutTtls(release.contents()).stream()
                 .filter(line -> line.startsWith("{\"key\":\"snapshot/"))
                 .toList());
     servers.awaitEqualDigests();
   }
 
   @ParameterizedTest
-  @CsvSource({"V0_1_0, true", "V0_1_0, false", "V0_2_0, true", "V0_2_0, false"})
+  @CsvSource({"V0_1_0, true", "V0_1_0, false", "V0_3_0, true", "V0_3_0, false"})
   void programsAndServersOfBothVersionsUnderstandEachOther(Release release, boolean areServersOld)
       throws IOException, InterruptedException {
     if (areServersOld) {
@@ -158,7 +166,7 @@ class ReleaseIT {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(names = {"V0_1_0", "V0_3_0"})
   void noCallFailsDuringARollingUpgradeFromTheReleaseAndThenTheNewOperationsWork(Release release)
       throws Exception {
     servers.runFrom(release.classPath());
