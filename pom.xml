@@ -31,22 +31,24 @@
   </scm>
 
   <modules>
-    <module>kv-bom</module>
     <module>kv-protocol</module>
     <module>kv-statemachine</module>
     <module>kv-service</module>
     <module>kv-client</module>
-    <module>kv-client-micrometer</module>
-    <module>kv-embedded</module>
-    <module>kv-recipes</module>
-    <module>kv-redis</module>
-    <module>kv-cli</module>
-    <!-- Takes longest: where modules are built side by side, it starts first. -->
     <module>integration-tests</module>
-    <module>kv-dist</module>
-    <module>kv-testkit</module>
-    <module>kv-spring-boot-starter</module>
-    <module>kv-spring-boot-starter/spring-boot-4</module>
+
+    <module>extensions/kv-client-micrometer</module>
+    <module>extensions/kv-embedded</module>
+    <module>extensions/kv-recipes</module>
+    <module>extensions/kv-redis</module>
+    <module>extensions/kv-spring-boot-starter</module>
+    <module>extensions/kv-spring-boot-starter/spring-boot-4</module>
+    <module>extensions/kv-testkit</module>
+
+    <module>distribution/kv-bom</module>
+    <module>distribution/kv-cli</module>
+    <module>distribution/kv-dist</module>
+
     <module>examples</module>
     <module>examples/spring-boot</module>
   </modules>
@@ -453,7 +455,7 @@
               </configurationParameters>
             </properties>
             <systemPropertyVariables>
-              <logback.configurationFile>${maven.multiModuleProjectDirectory}/config/logback-test.xml</logback.configurationFile>
+              <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -511,7 +513,7 @@
               </configurationParameters>
             </properties>
             <systemPropertyVariables>
-              <logback.configurationFile>${maven.multiModuleProjectDirectory}/config/logback-test.xml</logback.configurationFile>
+              <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -602,13 +604,13 @@
             </goals>
             <configuration>
               <target>
-                <copy file="config/site.xml" todir="${project.build.directory}/manual"/>
+                <copy file=".mvn/site.xml" todir="${project.build.directory}/manual"/>
                 <copy file="README.md" tofile="${project.build.directory}/manual/markdown/index.md"/>
                 <copy todir="${project.build.directory}/manual/markdown">
                   <fileset dir="." includes="*.md,docs/*.md,examples/*.md"/>
                 </copy>
                 <copy todir="${project.build.directory}/manual/resources">
-                  <fileset dir="." includes="LICENSE,docs/*.svg,examples/**/*.java,examples/*.py,monitoring/*"/>
+                  <fileset dir="." includes="LICENSE,docs/*.svg,examples/**/*.java,examples/*.py"/>
                 </copy>
               </target>
             </configuration>

@@ -17,5 +17,5 @@ servers=$!
 trap 'kill $servers; wait $servers || true; rm -rf "$data"' EXIT
 export KV_ENDPOINTS=127.0.0.1:7501,127.0.0.1:7502,127.0.0.1:7503
 "$here/../kv" status --wait 2m > /dev/null
-"$java" -Xmx1g -cp "$here/../kv-cli/target/kv/lib/*" \
+"$java" -Xmx1g -cp "$here/../distribution/kv-cli/target/kv/lib/*" \
   "$here/DataModel.java" "$KV_ENDPOINTS"

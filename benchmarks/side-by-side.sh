@@ -19,7 +19,7 @@ fi
 [ -e "$harness/core/target/classes" ] || "$harness/bench.sh" build
 "$here/../kv" --version # builds the servers and the client
 classes=$here/target/side-by-side
-lib=$here/../kv-cli/target/kv/lib
+lib=$here/../distribution/kv-cli/target/kv/lib
 "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -cp "$lib/*:$harness/core/target/classes" -d "$classes" "$here/SideBySide.java"
 
 export OURS_CP="$classes:$lib/*"

@@ -32,8 +32,8 @@ class DocumentationTest {
   /** A file or folder of the repository, without a wildcard. */
   private static final Pattern PATH =
       Pattern.compile(
-          "`\\.?/?((?:kv-[a-z]+|integration-tests|benchmarks|config|monitoring|docs)/[\\w./-]+)[`"
-              + " ]");
+          "`\\.?/?((?:kv-[a-z-]+|integration-tests|extensions|distribution|benchmarks|docs)"
+              + "/[\\w./-]+)[` ]");
 
   /** Like {@code KvClient} or {@code KvClient.close}. */
   private static final Pattern CLASS =

@@ -12,7 +12,7 @@ import java.util.Properties;
 /** Starts servers again that have ended, as systemd does with the unit of the package. */
 final class Supervisor {
   private static final Path UNIT =
-      Path.of("..", "kv-dist", "src", "main", "deb", "systemd", "ratis-kv.service");
+      Path.of("../distribution/kv-dist/src/main/deb/systemd/ratis-kv.service");
 
   private final KvProcesses servers;
   private final Properties unit = new Properties();

@@ -1,0 +1,45 @@
+package io.ratiskv.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The files for containers, which no test can run. */
+class DeploymentFilesTest {
+  /** A variable, or a line of a settings file. */
+  private static final Pattern SETTING = Pattern.compile("\\bKV_([A-Z_]+)|(?m)^ +([a-z-]+) = ");
+
+  private static final List<String> OF_THE_LAUNCHER = List.of("config", "java-opts");
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "kv-dist/kubernetes/ratis-kv.yaml",
+        "kv-dist/compose.yaml",
+        "../docs/kubernetes.md"
+      })
+  void everySettingInAFileForContainersExists(String file) throws IOException {
+    Set<String> named =
+        SETTING
+            .matcher(Files.readString(Path.of("..", file)))
+            .results()
+            .map(found -> found.group(1) == null ? found.group(2) : found.group(1))
+            .map(name -> name.toLowerCase(Locale.ROOT).replace('_', '-'))
+            .collect(Collectors.toCollection(TreeSet::new));
+    assertThat(named).contains("id");
+    named.removeAll(OF_THE_LAUNCHER);
+    List<String> settings =
+        Run.kv("config").out().lines().map(line -> line.substring(0, line.indexOf(' '))).toList();
+    assertThat(settings).containsAll(named);
+  }
+}

@@ -1,0 +1,185 @@
+package io.ratiskv.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the commands in the manuals with the archive that the build packs. */
+class ManualIT {
+  private static final Path ARCHIVE =
+      Path.of("target", "ratis-kv-" + System.getProperty("kv.version", "") + ".tar.gz");
+
+  /**
+   * Pages have the ports 7001 to 7004 for clients, 71.. between servers, and 72.. for browsers;
+   * here their last digit is the same, and what is before it begins with this number.
+   */
+  private static final int FIRST_PORT = 32_000;
+
+  private static final int LAST_PORT = 32_090;
+  private static final int SERVERS = 4;
+
+  private static final boolean ALL = Boolean.getBoolean("manuals");
+
+  /** One for all pages: the archive of classes that the first makes serves the others. */
+  @TempDir static Path folder;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"quickstart.md", "client.md"})
+  void everyCommandOfAFirstHourPrintsWhatTheManualSays(String page) throws Exception {
+    runCommands(page);
+  }
+
+  /** These take minutes. */
+  @ParameterizedTest
+  @ValueSource(strings = {"recipes.md", "http.md", "operations.md", "embedded.md"})
+  void everyOtherCommandPrintsWhatTheManualSays(String page) throws Exception {
+    assumeThat(ALL).as("-Pmanuals").isTrue();
+    runCommands(page);
+  }
+
+  @Test
+  void theRollingRestartStopsNoFurtherServerAfterOneHasFailed() throws Exception {
+    assumeThat(Programs.isThere("bash")).as("bash").isTrue();
+    String loop =
+        Manual.read(Files.readString(Path.of("../../docs", "operations.md"))).commands().stream()
+            .map(Manual.Command::line)
+            .filter(line -> line.contains("stop $n; start $n"))
+            .findFirst()
+            .orElseThrow();
+
+    run("stop() { echo $1 >> stopped; }; start() { :; }; kv() { return 6; }\n" + loop);
+
+    assertThat(folder.resolve("stopped")).hasContent("n1");
+  }
+
+  private void runCommands(String page) throws Exception {
+    assumeThat(Programs.isThere("bash")).as("bash").isTrue();
+    assumeThat(!page.equals("http.md") || Programs.isThere("curl")).as("curl").isTrue();
+    Manual manual = Manual.read(Files.readString(Path.of("../../docs", page)));
+    assertThat(manual.commands()).hasSizeGreaterThan(3);
+    Files.copy(ARCHIVE, folder.resolve(ARCHIVE.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+    for (Manual.Program program : manual.programs()) {
+      Files.writeString(folder.resolve(program.name()), program.source());
+    }
+
+    String failure = run(script(manual));
+
+    for (int i = 0; i < manual.commands().size(); i++) {
+      Manual.Command command = manual.commands().get(i);
+      assertThat(printed(i)).as(command.line() + failure).exists();
+      if (!command.printed().isEmpty()) {
+        assertThat(lines(printed(i))).as(command.line() + failure).matches(command.pattern());
+      }
+    }
+    assertThat(failure).isEmpty();
+  }
+
+  /** Omits the JVM's warnings about Netty, and adds the line end that a printed value may lack. */
+  private static String lines(Path printed) throws IOException {
+    String text = Files.readString(printed);
+    if (Runtime.version().feature() >= 24) {
+      text = text.replaceAll("(?m)^(WARNING: .*\n)+\n?", "");
+    }
+    return text.isEmpty() || text.endsWith("\n") ? text : text + "\n";
+  }
+
+  private Path printed(int command) {
+    return folder.resolve("printed." + command);
+  }
+
+  /**
+   * Runs all commands in one shell, and exits at the first that fails. Like a reader's shell it has
+   * no {@code set -e}, which would stop a loop that does not check for errors itself.
+   */
+  private String script(Manual manual) throws IOException {
+    StringBuilder script = new StringBuilder("set -u\n");
+    // The pages share a folder, with what the previous one left.
+    script.append("rm -rf enough kv-data*\n");
+    // A client that writes ends first: else it would wait for servers that are gone.
+    script.append("end() { touch enough; [ -z \"${load:-}\" ] || wait $load; ");
+    script.append("kill $(jobs -p) 2> /dev/null; wait; }\n");
+    script.append("trap 'end || true' EXIT\n");
+    int port = freePorts();
+    for (int i = 0; i < manual.commands().size(); i++) {
+      String line = manual.commands().get(i).line();
+      if (line.startsWith("kv dev")) {
+        script.append(elsewhere("export KV_ENDPOINTS=${KV_ENDPOINTS:-127.0.0.1:7001}\n", port));
+      }
+      script.append("{\n").append(elsewhere(line, port)).append("\n} > ").append(printed(i));
+      script.append(" 2>&1 || exit\n");
+      if (line.startsWith("kv dev")) {
+        script.append(
+            "until kv status > status.txt 2>&1; do kill -0 $! || exit; sleep 0.2; done\n");
+      }
+    }
+    return script.toString();
+  }
+
+  /** On other ports than those that everyone has in the manual. */
+  private static String elsewhere(String line, int port) {
+    return line.replace("kv dev", "kv dev --port " + (port + 1))
+        .replace(":700", ":" + port / 10)
+        .replace(":710", ":" + (port / 10 + 10))
+        .replace(":720", ":" + (port / 10 + 20));
+  }
+
+  /** Empty, or what went wrong. */
+  private String run(String script) throws IOException, InterruptedException {
+    Path log = folder.resolve("script.log");
+    Path file = Files.writeString(folder.resolve("script.sh"), script);
+    ProcessBuilder builder =
+        new ProcessBuilder("bash", file.toString())
+            .directory(folder.toFile())
+            .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile());
+    // These processes live for seconds: the optimizing compiler would only take time from others.
+    builder
+        .environment()
+        .put(
+            "KV_JAVA_OPTS",
+            "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5");
+    Process process = builder.start();
+    try {
+      boolean ended = process.waitFor(6, TimeUnit.MINUTES);
+      String how = ended ? "ended with " + process.exitValue() : "did not end";
+      return ended && process.exitValue() == 0
+          ? ""
+          : "; the script " + how + ": " + Files.readString(log);
+    } finally {
+      process.destroy();
+    }
+  }
+
+  private static int freePorts() {
+    for (int port = FIRST_PORT; port <= LAST_PORT; port += 10) {
+      int first = port + 1;
+      if (IntStream.range(first, first + SERVERS)
+          .flatMap(each -> IntStream.of(each, each + 100, each + 200))
+          .allMatch(ManualIT::isFree)) {
+        return port;
+      }
+    }
+    throw new IllegalStateException("no free ports from " + FIRST_PORT + " on");
+  }
+
+  private static boolean isFree(int port) {
+    try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+      return socket.isBound();
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,61 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.ratiskv</groupId>
+    <artifactId>ratis-kv-parent</artifactId>
+    <version>0.4.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+
+  <artifactId>kv-testkit</artifactId>
+
+  <name>Ratis KV: test kit</name>
+  <description>A real cluster of three servers in the JVM of a user's test</description>
+
+  <properties>
+    <module.name>io.ratiskv.testkit</module.name>
+    <test.forks>4</test.forks>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
+      <artifactId>kv-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
+      <artifactId>kv-service</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
+      <artifactId>kv-statemachine</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
+    </dependency>
+    <!-- Only to keep it quiet, where a test has it. -->
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.assertj</groupId>
+      <artifactId>assertj-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>
