@@ -36,6 +36,7 @@
     <module>kv-service</module>
     <module>kv-client</module>
     <module>integration-tests</module>
+    <module>integration-tests/support</module>
 
     <module>extensions/kv-client-micrometer</module>
     <module>extensions/kv-embedded</module>
@@ -53,8 +54,32 @@
     <module>examples/spring-boot</module>
   </modules>
 
-  <!-- Every version of the build is here and nowhere else, sorted by name. -->
   <properties>
+    <maven.compiler.release>17</maven.compiler.release>
+    <!-- True in the modules of tests and examples, which are neither published nor signed. -->
+    <maven.deploy.skip>false</maven.deploy.skip>
+    <!-- The Automatic-Module-Name of a jar; each library sets its own. -->
+    <module.name>io.ratiskv.unpublished</module.name>
+    <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+
+    <!-- Tests. Surefire and Failsafe both read these properties; see also the profile "full". -->
+    <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jdk.flags} ${test.module.flags} @{test.coverage.agent}</argLine>
+    <excludedGroups>slow,on-request</excludedGroups>
+    <!-- The number of a module's test classes that run concurrently. Most of them wait more than they compute. -->
+    <forkCount>2</forkCount>
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <!-- When Error Prone checks the tests, which takes over a minute. It always checks the main code. -->
+    <test.checks.phase>none</test.checks.phase>
+    <test.coverage.agent/>
+    <test.jdk.flags/>
+    <test.module.flags/>
+    <test.seeds.random>false</test.seeds.random>
+    <!-- A test that hangs fails after six minutes with a thread dump; a module's tests fail after this time. -->
+    <test.timeout.mode>enabled</test.timeout.mode>
+    <test.timeout.seconds>2400</test.timeout.seconds>
+
+    <!-- Every version of the build is here and nowhere else, sorted by name. -->
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
@@ -62,21 +87,14 @@
     <doxia-module-markdown.version>2.1.0</doxia-module-markdown.version>
     <!-- The last Error Prone that runs on JDK 17. -->
     <errorprone.version>2.42.0</errorprone.version>
-    <!-- The last google-java-format that runs on JDK 17; the profile jdk21 names a newer one. -->
     <!-- The last that runs on Maven 3.8. -->
     <flatten-maven-plugin.version>1.8.0</flatten-maven-plugin.version>
+    <!-- The last that runs on JDK 17; the profile jdk21 names a newer one. -->
     <google-java-format.version>1.28.0</google-java-format.version>
-    <!-- As in Ratis's copy; so is protobuf.version. -->
+    <!-- This and protobuf.version match Ratis's shaded copies. -->
     <grpc.version>1.82.1</grpc.version>
     <hash4j.version>0.31.0</hash4j.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <!-- So many test classes run at a time in a module, because they wait a lot; more where they wait most. -->
-    <test.forks>2</test.forks>
-    <!-- Six minutes for a test (see surefire), and so many seconds for those of a module. -->
-    <test.timeout.mode>enabled</test.timeout.mode>
-    <test.jvm.seconds>2400</test.jvm.seconds>
-    <!-- Left to "mvn verify -Psoak", which takes as long as one says. -->
-    <it.excluded.soak>**/SoakIT.java</it.excluded.soak>
     <jacoco.version>0.8.16</jacoco.version>
     <japicmp.version>0.27.0</japicmp.version>
     <jdeb.version>1.14</jdeb.version>
@@ -104,17 +122,10 @@
     <maven-site-plugin.version>3.22.0</maven-site-plugin.version>
     <maven-source-plugin.version>3.4.0</maven-source-plugin.version>
     <maven-surefire.version>3.5.6</maven-surefire.version>
-    <maven.compiler.release>17</maven.compiler.release>
-    <!-- Of tests and examples, nothing is published or signed. -->
-    <maven.deploy.skip>false</maven.deploy.skip>
     <micrometer.version>1.16.5</micrometer.version>
-    <!-- The Automatic-Module-Name of a jar; each library sets its own. -->
-    <module.name>io.ratiskv.unpublished</module.name>
     <netty.version>4.2.21.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
-    <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <prometheus.version>1.10.0</prometheus.version>
     <!-- The last of the line that runs on Maven 3.8; 4.0 wants 3.9. -->
     <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
@@ -128,10 +139,6 @@
     <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
     <spring-boot.version>3.5.16</spring-boot.version>
-    <!-- JVM flags of the tests that depend on the JDK; see the profile jdk24. -->
-    <test.jvm.flags/>
-    <!-- Set by the profile coverage. -->
-    <test.coverage.agent/>
   </properties>
 
   <dependencyManagement>
@@ -191,6 +198,12 @@
         <groupId>io.ratiskv</groupId>
         <artifactId>kv-testkit</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ratiskv</groupId>
+        <artifactId>test-support</artifactId>
+        <version>${project.version}</version>
+        <scope>test</scope>
       </dependency>
 
       <!-- Ratis. Its BOM is not published for 3.3.0, so each module is named. -->
@@ -257,7 +270,7 @@
         <scope>test</scope>
       </dependency>
 
-      <!-- gRPC and protobuf under names of Ratis's own, so that they never meet those of an application. -->
+      <!-- gRPC and protobuf, shaded by Ratis, so they never conflict with an application's versions. -->
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-thirdparty-misc</artifactId>
@@ -442,20 +455,15 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>${maven-surefire.version}</version>
           <configuration>
-            <forkCount>1</forkCount>
-            <reuseForks>true</reuseForks>
-            <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags} @{test.coverage.agent}</argLine>
-            <!-- A test that hangs fails, with what each thread was at. -->
-            <forkedProcessTimeoutInSeconds>${test.jvm.seconds}</forkedProcessTimeoutInSeconds>
-            <properties>
-              <configurationParameters>
-                junit.jupiter.execution.timeout.default = 6 m
-                junit.jupiter.execution.timeout.mode = ${test.timeout.mode}
-                junit.jupiter.execution.timeout.threaddump.enabled = true
-              </configurationParameters>
-            </properties>
+            <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
+            <runOrder>alphabetical</runOrder>
             <systemPropertyVariables>
+              <junit.jupiter.execution.timeout.default>6 m</junit.jupiter.execution.timeout.default>
+              <junit.jupiter.execution.timeout.mode>${test.timeout.mode}</junit.jupiter.execution.timeout.mode>
+              <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
               <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
+              <test.reports>${project.build.directory}/failsafe-reports</test.reports>
+              <test.seeds.random>${test.seeds.random}</test.seeds.random>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -498,22 +506,15 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${maven-surefire.version}</version>
           <configuration>
-            <forkCount>${test.forks}</forkCount>
-            <reuseForks>true</reuseForks>
-            <!-- First the classes of a module's root package: they start servers, and take longest. -->
+            <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <runOrder>alphabetical</runOrder>
-            <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags} @{test.coverage.agent}</argLine>
-            <!-- A test that hangs fails, with what each thread was at. -->
-            <forkedProcessTimeoutInSeconds>${test.jvm.seconds}</forkedProcessTimeoutInSeconds>
-            <properties>
-              <configurationParameters>
-                junit.jupiter.execution.timeout.default = 6 m
-                junit.jupiter.execution.timeout.mode = ${test.timeout.mode}
-                junit.jupiter.execution.timeout.threaddump.enabled = true
-              </configurationParameters>
-            </properties>
             <systemPropertyVariables>
+              <junit.jupiter.execution.timeout.default>6 m</junit.jupiter.execution.timeout.default>
+              <junit.jupiter.execution.timeout.mode>${test.timeout.mode}</junit.jupiter.execution.timeout.mode>
+              <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
               <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
+              <test.reports>${project.build.directory}/surefire-reports</test.reports>
+              <test.seeds.random>${test.seeds.random}</test.seeds.random>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -550,8 +551,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <compilerArgs>
-            <!-- Joining strings by invokedynamic prepares each place where it is done at its first use, and a start
-                 is full of these. -->
+            <!-- With invokedynamic, each string concatenation is linked at its first use, which slows startup. -->
             <arg>-XDstringConcat=inline</arg>
           </compilerArgs>
         </configuration>
@@ -577,7 +577,7 @@
                 <dependencyConvergence/>
                 <requireUpperBoundDeps/>
                 <bannedDependencies>
-                  <!-- What other libraries bring is theirs; ours is not written against these. -->
+                  <!-- Our code must not use these; its dependencies may. -->
                   <searchTransitive>false</searchTransitive>
                   <excludes>
                     <exclude>com.google.guava:*</exclude>
@@ -664,7 +664,7 @@
         <configuration>
           <!-- What users import. -->
           <excludePackageNames>*.internal,*.internal.*</excludePackageNames>
-          <skippedModules>kv-protocol,kv-statemachine,kv-service,kv-redis,kv-cli,integration-tests,kv-dist,kv-examples,kv-spring-boot-example,kv-spring-boot-4-test</skippedModules>
+          <skippedModules>kv-protocol,kv-statemachine,kv-service,kv-redis,kv-cli,integration-tests,test-support,kv-dist,kv-examples,kv-spring-boot-example,kv-spring-boot-4-test</skippedModules>
           <doclint>none</doclint>
           <quiet>true</quiet>
           <detectJavaApiLink>false</detectJavaApiLink>
@@ -682,8 +682,17 @@
 
   <profiles>
     <profile>
-      <!-- Not as a part of somebody else's build: Error Prone needs .mvn/jvm.config, of which Maven reads only that of the
-           outermost folder. -->
+      <!-- The second test level: adds the tests marked @Slow, draws new seeds, and runs Error Prone on the tests. -->
+      <id>full</id>
+      <properties>
+        <excludedGroups>on-request</excludedGroups>
+        <test.checks.phase>test-compile</test.checks.phase>
+        <test.seeds.random>true</test.seeds.random>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Error Prone and NullAway. Inactive when this project is a module of another build: Error Prone needs
+           .mvn/jvm.config, and Maven reads only the outermost one. -->
       <id>checks</id>
       <activation>
         <file>
@@ -729,8 +738,14 @@
                 </configuration>
               </execution>
               <execution>
-                <id>default-testCompile</id>
+                <!-- A separate compilation, so that it also checks tests that "mvn verify" has already compiled. -->
+                <id>check-tests</id>
+                <phase>${test.checks.phase}</phase>
+                <goals>
+                  <goal>testCompile</goal>
+                </goals>
                 <configuration>
+                  <outputDirectory>${project.build.directory}/checked-test-classes</outputDirectory>
                   <compilerArgs combine.children="append">
                     <!-- Tests pass null on purpose, and JUnit fills fields that NullAway holds for unset. LockNotBeforeTry wants
                          each lock released in a finally block; the tests of locks do it step by step. -->
@@ -856,15 +871,15 @@
       </build>
     </profile>
     <profile>
-      <!-- Runs the soak alone of the integration tests: -Dsoak.minutes=30 -Dseed=17 -->
+      <!-- Runs the soak test instead of the integration tests: -Dsoak.minutes=30 -Dseed=17 -->
       <id>soak</id>
       <properties>
+        <excludedGroups/>
         <it.test>SoakIT</it.test>
         <!-- Other modules have integration tests too. -->
         <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
-        <!-- It takes as long as it is told to. -->
         <test.timeout.mode>disabled</test.timeout.mode>
-        <test.jvm.seconds>0</test.jvm.seconds>
+        <test.timeout.seconds>0</test.timeout.seconds>
       </properties>
     </profile>
     <profile>
@@ -885,7 +900,7 @@
         <jdk>[24,)</jdk>
       </activation>
       <properties>
-        <test.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.flags>
+        <test.jdk.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jdk.flags>
       </properties>
     </profile>
   </profiles>

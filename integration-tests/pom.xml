@@ -170,6 +170,10 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
+      <artifactId>test-support</artifactId>
+    </dependency>
   </dependencies>
 
   <build>
@@ -185,16 +189,9 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- Two classes at a time, because they wait a lot. In this order those that need little processor time come
-               first, while the tests of the packages run beside them. -->
-          <forkCount>2</forkCount>
-          <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <maven.home>${maven.home}</maven.home>
           </systemPropertyVariables>
-          <excludes>
-            <exclude>${it.excluded.soak}</exclude>
-          </excludes>
         </configuration>
         <executions>
           <execution>

@@ -17,6 +17,8 @@
 
   <properties>
     <module.name>io.ratiskv.client</module.name>
+    <!-- With fewer CPUs the JDK bypasses the common pool, which would hide a dependency on it. -->
+    <test.module.flags>-XX:ActiveProcessorCount=4</test.module.flags>
   </properties>
 
   <dependencies>
@@ -99,18 +101,14 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
+      <artifactId>test-support</artifactId>
+    </dependency>
   </dependencies>
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- With fewer CPUs the JDK bypasses the common pool, which would hide a dependency on it. -->
-          <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ActiveProcessorCount=4 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags} @{test.coverage.agent}</argLine>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>

@@ -17,7 +17,7 @@
 
   <properties>
     <module.name>io.ratiskv.service</module.name>
-    <test.forks>3</test.forks>
+    <forkCount>3</forkCount>
   </properties>
 
   <dependencies>
@@ -74,6 +74,10 @@
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
+      <artifactId>test-support</artifactId>
     </dependency>
   </dependencies>
 </project>

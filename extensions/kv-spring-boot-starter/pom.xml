@@ -23,6 +23,8 @@
     <logback.version>1.5.34</logback.version>
     <micrometer.version>1.15.12</micrometer.version>
     <prometheus.version>1.3.10</prometheus.version>
+    <!-- With fewer CPUs the JDK bypasses the common pool, which would hide a dependency on it. -->
+    <test.module.flags>-XX:ActiveProcessorCount=4</test.module.flags>
   </properties>
 
   <dependencyManagement>
@@ -160,6 +162,10 @@
       <artifactId>spring-web</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
+      <artifactId>test-support</artifactId>
+    </dependency>
   </dependencies>
 
   <build>
@@ -183,8 +189,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- With fewer CPUs the JDK bypasses the common pool, which would hide a dependency on it. -->
-          <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ActiveProcessorCount=4 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jvm.flags} @{test.coverage.agent}</argLine>
           <classpathDependencyExcludes>org.springframework.boot:spring-boot-health</classpathDependencyExcludes>
         </configuration>
       </plugin>

@@ -18,7 +18,7 @@
 
   <properties>
     <module.name>io.ratiskv.testkit</module.name>
-    <test.forks>4</test.forks>
+    <forkCount>4</forkCount>
   </properties>
 
   <dependencies>
@@ -56,6 +56,10 @@
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
+      <artifactId>test-support</artifactId>
     </dependency>
   </dependencies>
 </project>

@@ -8,6 +8,7 @@ import io.ratiskv.it.process.KvProcesses;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.bootstrap.MemberDataLostException;
 import io.ratiskv.service.config.Member;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Servers that lost their data come back by themselves, but never in the place of one that runs.
  */
+@Slow
 class AutoRejoinIT extends RejoiningServers {
   @Test
   void eachServerComesBackAfterItsDiskWasLost() throws IOException {

@@ -16,6 +16,7 @@ import io.ratiskv.protocol.v1.Operation.Kind;
 import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Input that our client never sends. Other clients are served meanwhile, the leader and its term
  * stay, and all servers end with the same state.
  */
+@Slow
 class BadInputIT {
   @RegisterExtension
   static final KvCluster cluster =

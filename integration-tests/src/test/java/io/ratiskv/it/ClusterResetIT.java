@@ -12,6 +12,7 @@ import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A client meets a new, empty cluster that has the name of its own. */
+@Slow
 @SuppressWarnings("try") // The servers only have to run.
 class ClusterResetIT {
   private final String endpoint = "127.0.0.1:" + FreePorts.next();

@@ -6,6 +6,7 @@ import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
+import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.raft.RaftSettings;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotPolicy;
@@ -63,6 +64,7 @@ public final class KvCluster
   private final long segmentBytes;
   private final Links links = new Links();
   private @Nullable MiniServers servers;
+  private Duration electionTimeout = ServerConfig.DEFAULT_ELECTION_TIMEOUT;
   private List<Duration> electionTimeouts = List.of();
   private boolean ratisReads;
   private boolean shared;
@@ -89,6 +91,12 @@ public final class KvCluster
    */
   public KvCluster withElectionTimeouts(Duration min, Duration max) {
     electionTimeouts = List.of(min, max);
+    return this;
+  }
+
+  /** Shortens a server's election timeout, and those that derive from it. */
+  KvCluster withElectionTimeout(Duration timeout) {
+    electionTimeout = timeout;
     return this;
   }
 
@@ -141,6 +149,7 @@ public final class KvCluster
     links.install();
     RaftProperties properties = new RaftProperties();
     RaftSettings.apply(properties, segmentBytes);
+    RaftSettings.electionTimeout(properties, electionTimeout);
     if (!electionTimeouts.isEmpty()) {
       RaftServerConfigKeys.Rpc.setTimeoutMin(properties, time(electionTimeouts.get(0)));
       RaftServerConfigKeys.Rpc.setTimeoutMax(properties, time(electionTimeouts.get(1)));

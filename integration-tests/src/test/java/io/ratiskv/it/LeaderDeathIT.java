@@ -3,11 +3,13 @@ package io.ratiskv.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The leader fails while clients write. */
+@Slow
 class LeaderDeathIT {
   @RegisterExtension final KvCluster cluster = KvCluster.of(3);
 

@@ -13,6 +13,7 @@ import io.ratiskv.client.LeaseEndedException;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Keys that are deleted after a time, or when their client is gone. */
+@Slow
 class LeasesIT {
   @RegisterExtension static final KvCluster cluster = KvCluster.of(3);
 

@@ -3,9 +3,11 @@ package io.ratiskv.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
+import io.ratiskv.testing.Slow;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Slow
 class ManyClientsIT {
   private static final int CLIENTS = 16;
   private static final int TOKENS_EACH = 1000;

@@ -9,6 +9,7 @@ import io.ratiskv.service.KvServer;
 import io.ratiskv.service.bootstrap.MemberDataLostException;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Membership changes neither split a cluster nor leave a live majority without a leader. */
+@Slow
 class MembershipIT extends RejoiningServers {
   @Test
   void theFirstServerOfAGrownClusterNeverServesASecondClusterAfterLosingItsDisk()

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class PartitionIT {
   private static final int PARTITIONS = 5;
 
-  @RegisterExtension final KvCluster cluster = KvCluster.of(3);
+  @RegisterExtension
+  final KvCluster cluster = KvCluster.of(3).withElectionTimeout(Duration.ofMillis(500));
 
   @Test
   void writesPendingAtALeaderThatIsCutOffAreAppliedOnceOrNever() {

@@ -11,6 +11,7 @@ import io.ratiskv.client.Transaction;
 import io.ratiskv.client.UnavailableException;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Scans and deletions of ranges on a cluster whose servers end and start again. */
+@Slow
 class RangesIT {
   private static final KeyRange SCANNED = KeyRange.prefix("scanned/");
   private static final int PAIRS = 100;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.statemachine.core.Bytes;
 import io.ratiskv.statemachine.core.Value;
+import io.ratiskv.testing.OnRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
  * <p>If this test fails, Ratis may have been repaired (see {@code ReadIndexHeartbeats}): then its
  * read is worth another look, and this test may go.
  */
+@OnRequest
 class RatisReadIT {
   private static final Logger LOG = LoggerFactory.getLogger(RatisReadIT.class);
 

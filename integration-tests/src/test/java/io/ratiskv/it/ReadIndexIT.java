@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Reads without writes beside them: the leader asks the other servers whether it still leads, and
  * adds nothing to the log. {@link StaleReadIT} shows that no such read is stale.
  */
+@Slow
 class ReadIndexIT {
   private static final int READS = 20;
 

@@ -2,6 +2,7 @@ package io.ratiskv.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.testing.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compiles and runs the client example of the README. */
+@Slow
 class ReadmeExampleIT {
   private static final Path README = Path.of("..", "README.md");
   private static final Pattern JAVA_BLOCK = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);

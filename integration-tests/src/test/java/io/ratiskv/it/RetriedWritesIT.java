@@ -12,6 +12,7 @@ import io.ratiskv.client.TransactionParts;
 import io.ratiskv.protocol.v1.BatchReply;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Conditional writes, increments and transactions that are sent again. Each would be answered
  * otherwise if it were executed again: a compare-and-set would find its own write.
  */
+@Slow
 class RetriedWritesIT {
   /** Snapshots so often, and log segments so short, that the log is purged soon. */
   @RegisterExtension

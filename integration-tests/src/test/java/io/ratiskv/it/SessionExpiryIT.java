@@ -8,11 +8,13 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Fence;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.statemachine.core.Parameters;
+import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Sessions that their clients abandoned, and writes that were given up. */
+@Slow
 class SessionExpiryIT {
   private static final Duration TTL = Duration.ofSeconds(1);
 

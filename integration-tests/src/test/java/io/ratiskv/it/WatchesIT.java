@@ -9,6 +9,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Watches of a client that stays while the servers come and go. */
+@Slow
 class WatchesIT {
   private static final int INCREMENTS = 200;
 

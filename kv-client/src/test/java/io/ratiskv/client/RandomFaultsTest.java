@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Transport;
+import io.ratiskv.testing.TestSeed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -38,7 +39,7 @@ class RandomFaultsTest {
 
   private static final int RUNS = Integer.getInteger("runs", 1);
 
-  private long seed = Long.getLong("seed", new Random().nextLong());
+  private long seed = TestSeed.next();
 
   /** An append. */
   private record Token(String text, KvFuture<AppendResult> append) {

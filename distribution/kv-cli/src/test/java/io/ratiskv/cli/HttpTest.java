@@ -168,7 +168,9 @@ class HttpTest {
     }
     for (String file :
         List.of(
-            "monitoring/grafana-dashboard.json", "monitoring/alerts.yml", "../docs/monitoring.md")) {
+            "monitoring/grafana-dashboard.json",
+            "monitoring/alerts.yml",
+            "../docs/monitoring.md")) {
       Set<String> asked =
           METRIC
               .matcher(Files.readString(Path.of("..").resolve(file)))

@@ -8,6 +8,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Lease;
 import io.ratiskv.recipes.RecipeModels.Model;
+import io.ratiskv.testing.TestSeed;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.time.Duration;
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(KvClusterExtension.class)
 class RecipeFaultsTest {
-  private static final long SEED = Long.getLong("seed", new Random().nextLong());
+  private static final long SEED = TestSeed.next();
   private static final int ACTORS = 3;
 
   private final Random random = new Random(SEED);

@@ -1,14 +1,16 @@
 package io.ratiskv.it.chaos;
 
 import io.ratiskv.it.chaos.Coverage.Event;
+import io.ratiskv.testing.Slow;
+import io.ratiskv.testing.TestSeed;
 import java.time.Duration;
 import java.util.EnumSet;
-import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Short runs of random faults; see {@code SoakIT} for long ones. */
+@Slow
 class ChaosIT {
   private static final Logger LOG = LoggerFactory.getLogger(ChaosIT.class);
 
@@ -39,7 +41,7 @@ class ChaosIT {
 
   @Test
   void distantServersAndRelayedClientsStayLinearizable() throws Exception {
-    long seed = Long.getLong("seed", new Random().nextInt(1_000_000_000));
+    long seed = TestSeed.next();
     LOG.warn("distant servers: -Dseed={}", seed);
     ChaosReport report =
         new ChaosRun(ProxiedCluster.target(), seed, Duration.ofSeconds(10))
@@ -50,7 +52,7 @@ class ChaosIT {
   }
 
   private static void run(int servers, Duration duration, boolean everyFault) throws Exception {
-    long seed = Long.getLong("seed", new Random().nextInt(1_000_000_000));
+    long seed = TestSeed.next();
     LOG.warn("{} servers: -Dseed={}", servers, seed);
     ChaosRun run = new ChaosRun(JvmCluster.target(servers), seed, duration);
     if (everyFault) {

@@ -2,9 +2,10 @@ package io.ratiskv.it.chaos;
 
 import io.ratiskv.it.chaos.Coverage.Event;
 import io.ratiskv.it.process.Tool;
+import io.ratiskv.testing.Slow;
+import io.ratiskv.testing.TestSeed;
 import java.time.Duration;
 import java.util.EnumSet;
-import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,6 +14,7 @@ import org.slf4j.LoggerFactory;
  * Short runs on server processes, each fault once; see {@code SoakIT} for long ones, also on bad
  * disks and with clocks that jump.
  */
+@Slow
 class ProcessChaosIT {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessChaosIT.class);
 
@@ -34,7 +36,7 @@ class ProcessChaosIT {
   }
 
   private static void run(ChaosTarget target, EnumSet<Event> required) throws Exception {
-    long seed = Long.getLong("seed", new Random().nextInt(1_000_000_000));
+    long seed = TestSeed.next();
     LOG.warn("{}: -Dseed={}", target.name(), seed);
     ChaosReport report =
         new ChaosRun(target, seed, Duration.ofSeconds(5))

@@ -3,6 +3,8 @@ package io.ratiskv.it.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.it.chaos.Coverage.Event;
+import io.ratiskv.testing.OnRequest;
+import io.ratiskv.testing.TestSeed;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -19,6 +21,7 @@ import org.slf4j.LoggerFactory;
  * <p>A run prints its own seed. That seed and {@code -Dsoak.minutes=1 -Dsoak.only=NAME} make its
  * schedule again.
  */
+@OnRequest
 class SoakIT {
   private static final Logger LOG = LoggerFactory.getLogger(SoakIT.class);
   private static final Duration RUN = Duration.ofSeconds(60);
@@ -28,7 +31,7 @@ class SoakIT {
   @Test
   void theGuaranteesHoldUnderFaultsForTheWholeSoak() throws Exception {
     Duration time = Duration.ofMinutes(Long.getLong("soak.minutes", 30));
-    long seed = Long.getLong("seed", new Random().nextInt(1_000_000_000));
+    long seed = TestSeed.next();
     SoakTable table = new SoakTable();
     try {
       soak(time, seed, table);

@@ -1,5 +1,6 @@
 package io.ratiskv.it.check;
 
+import io.ratiskv.testing.TestSeed;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
@@ -10,7 +11,7 @@ final class Seeds {
 
   static void forEach(int count, Consumer<SplittableRandom> test) {
     Long only = Long.getLong("seed");
-    long first = only == null ? new SplittableRandom().nextLong() : only;
+    long first = TestSeed.next();
     for (int i = 0; i < (only == null ? count : 1); i++) {
       long seed = first + i;
       try {

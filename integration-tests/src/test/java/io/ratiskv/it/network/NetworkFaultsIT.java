@@ -16,6 +16,7 @@ import io.ratiskv.client.Scan;
 import io.ratiskv.client.StaleReads;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Firewalls, slow links, distance and load balancers. */
+@Slow
 class NetworkFaultsIT {
   private static final byte[] MEGABYTE = new byte[1_000_000];
   private static ProxiedServers servers;

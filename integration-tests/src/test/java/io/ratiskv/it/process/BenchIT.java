@@ -2,6 +2,7 @@ package io.ratiskv.it.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code kv bench --start}, with the three processes that it starts. */
+@Slow
 class BenchIT {
   @TempDir Path folder;
 

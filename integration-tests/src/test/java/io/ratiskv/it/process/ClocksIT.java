@@ -8,6 +8,7 @@ import io.ratiskv.it.Eventually;
 import io.ratiskv.it.Messages;
 import io.ratiskv.it.RawClient;
 import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Session timeouts while the wall clocks of all servers jump by an hour and by a year, in both
  * directions.
  */
+@Slow
 @ExtendWith(ServersTell.class)
 class ClocksIT {
   private static final Duration TTL = Duration.ofSeconds(2);

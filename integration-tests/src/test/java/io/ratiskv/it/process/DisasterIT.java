@@ -13,6 +13,7 @@ import io.ratiskv.client.ServerStatus;
 import io.ratiskv.client.SessionExpiredException;
 import io.ratiskv.it.AppendLoad;
 import io.ratiskv.it.Eventually;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restoring a cluster from a backup, and forking it after its majority is lost. */
+@Slow
 @ExtendWith(ServersTell.class)
 class DisasterIT {
   /** More than it takes to fork a cluster on a busy machine. */

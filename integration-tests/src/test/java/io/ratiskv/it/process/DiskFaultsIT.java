@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.it.AppendLoad;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Disks that are full, or that fail once. The server exits with the code for that; the others go
  * on, and no call fails.
  */
+@Slow
 @ExtendWith(ServersTell.class)
 class DiskFaultsIT {
   /** As {@code kv --help} has it: its log can't be written. */

@@ -6,6 +6,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.it.AppendLoad;
 import io.ratiskv.it.Eventually;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers whose folders are empty at each start, as in containers without a volume. */
+@Slow
 @ExtendWith(ServersTell.class)
 class DisklessIT {
   @TempDir Path folder;

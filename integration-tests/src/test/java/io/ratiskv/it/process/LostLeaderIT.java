@@ -6,6 +6,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.it.Eventually;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What a client sees of changes when the leader goes without a word. */
+@Slow
 @ExtendWith(ServersTell.class)
 class LostLeaderIT {
   private static final Logger LOG = LoggerFactory.getLogger(LostLeaderIT.class);

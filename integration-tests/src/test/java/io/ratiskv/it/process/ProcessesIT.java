@@ -6,6 +6,7 @@ import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.it.AppendLoad;
 import io.ratiskv.it.Eventually;
+import io.ratiskv.testing.Slow;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers that are killed by {@code kill -9}. */
+@Slow
 @ExtendWith(ServersTell.class)
 class ProcessesIT {
   @TempDir Path folder;

@@ -7,6 +7,7 @@ import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.it.AppendLoad;
 import io.ratiskv.it.Eventually;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members that lost data rejoin under a new id, and changes of the members that would do harm. */
+@Slow
 @ExtendWith(ServersTell.class)
 class RejoinIT {
   /** As {@code kv --help} has it: the data folder is damaged, in use or another server's. */

@@ -15,6 +15,7 @@ import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Data and programs of the releases, with those of this version. The data of every release is
  * opened; the programs are those of the oldest and of the previous release.
  */
+@Slow
 @ExtendWith(ServersTell.class)
 class ReleaseIT {
   /** Each kind of call, and what one after the other prints. */

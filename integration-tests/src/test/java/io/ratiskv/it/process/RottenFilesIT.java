@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.it.Eventually;
+import io.ratiskv.testing.Slow;
+import io.ratiskv.testing.TestSeed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +31,7 @@ import org.slf4j.LoggerFactory;
  * Damages files of one server while it is down. The server then either reaches the same state as
  * the others, or refuses to start and names the file. The others go on meanwhile.
  */
+@Slow
 @TestInstance(Lifecycle.PER_CLASS)
 @ExtendWith(ServersTell.class)
 class RottenFilesIT {
@@ -45,7 +48,7 @@ class RottenFilesIT {
   private static final String IDENTITY = "identity.properties";
   private static final String MEMBERS = "raft-meta.conf";
   private static final String VICTIM = "n3";
-  private static final long SEED = Long.getLong("seed", System.nanoTime() & 0xffff);
+  private static final long SEED = TestSeed.next();
 
   /** A damage to a data folder. */
   @FunctionalInterface

@@ -15,6 +15,7 @@ import io.ratiskv.client.RequestId;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.ServerProcess;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the role and the name in a certificate allow. */
+@Slow
 class AccessIT {
   @TempDir static Path folder;
 

@@ -8,6 +8,7 @@ import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a page of another web site can do to the ports that aren't for browsers. */
+@Slow
 class BrowserIT {
   @TempDir Path folder;
 

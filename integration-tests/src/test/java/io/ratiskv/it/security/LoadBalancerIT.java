@@ -23,6 +23,7 @@ import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.ListMembersRequest;
 import io.ratiskv.recipes.KvLock;
 import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients with mutual TLS that reach the cluster only through HAProxy, or through one follower. */
+@Slow
 class LoadBalancerIT {
   private static TlsServers servers;
   private static Process haproxy;

@@ -11,6 +11,7 @@ import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.SecurityConfig;
+import io.ratiskv.testing.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Ratis's own tools, at the port of {@code --ratis-admin}. */
+@Slow
 class RatisToolsIT {
   private static final Pattern LEADER = Pattern.compile("leader info: (\\w+)\\(");
 

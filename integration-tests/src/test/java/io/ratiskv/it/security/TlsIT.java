@@ -12,6 +12,8 @@ import io.ratiskv.client.Outcome;
 import io.ratiskv.client.Tls;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.ServerProcess;
+import io.ratiskv.testing.Slow;
+import io.ratiskv.testing.TestSeed;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Mutual TLS at the three ports of a server, with valid and with invalid certificates. */
+@Slow
 class TlsIT {
   private static final Duration SHORT = Duration.ofSeconds(2);
 
@@ -230,7 +233,7 @@ class TlsIT {
 
   @Test
   void garbageOnEveryPortChangesNeitherTheLeaderNorTheTerm() throws IOException {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.next();
     System.out.println("garbage: -Dseed=" + seed);
     Random random = new Random(seed);
     for (ServerProcess server : servers.all()) {

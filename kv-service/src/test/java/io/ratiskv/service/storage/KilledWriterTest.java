@@ -2,6 +2,7 @@ package io.ratiskv.service.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.testing.TestSeed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -41,7 +42,7 @@ class KilledWriterTest {
 
   @Test
   void flushedEntriesSurviveAKill(@TempDir Path root) throws IOException, InterruptedException {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.next();
     Random random = new Random(seed);
     int torn = 0;
     for (int i = 0; i < KILLS; i++) {

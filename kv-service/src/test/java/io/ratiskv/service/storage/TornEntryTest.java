@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.ratiskv.testing.TestSeed;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,7 +34,7 @@ class TornEntryTest {
   private static final int RANDOM_CASES = 500;
 
   /** {@code -Dseed=N} repeats a run. */
-  private final long seed = Long.getLong("seed", System.nanoTime());
+  private final long seed = TestSeed.next();
 
   private final Random random = new Random(seed);
 

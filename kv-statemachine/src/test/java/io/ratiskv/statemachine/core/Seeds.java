@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core;
 
+import io.ratiskv.testing.TestSeed;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
@@ -15,10 +16,12 @@ final class Seeds {
     void run(RandomGenerator random) throws Exception;
   }
 
-  /** Runs {@code count} trials with new seeds, or the one trial that {@code -Dseed} names. */
+  /**
+   * Runs {@code count} trials with consecutive seeds, or the one trial that {@code -Dseed} names.
+   */
   static void each(int count, Trial trial) {
     Long wanted = Long.getLong("seed");
-    long first = wanted == null ? System.nanoTime() : wanted;
+    long first = TestSeed.next();
     int trials = wanted == null ? count : 1;
     for (long seed = first; seed < first + trials; seed++) {
       try {

@@ -2,6 +2,7 @@ package io.ratiskv.statemachine.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.testing.TestSeed;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -27,8 +28,9 @@ class SimulationTest {
     int seeds = Integer.getInteger("sim.seeds", SEEDS);
     SimCoverage coverage = new SimCoverage();
     long begin = System.nanoTime();
-    for (long seed = begin; seed < begin + seeds; seed++) {
-      run(seed, coverage, seed - begin);
+    long first = TestSeed.next();
+    for (long seed = first; seed < first + seeds; seed++) {
+      run(seed, coverage, seed - first);
     }
     double seconds = (System.nanoTime() - begin) / 1e9;
     System.out.printf(

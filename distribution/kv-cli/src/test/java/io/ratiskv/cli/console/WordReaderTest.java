@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ratiskv.testing.TestSeed;
 import java.io.IOException;
 import java.io.StringReader;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ class WordReaderTest {
   /** Reads random lines, and has the shell of this machine read them too. */
   @Test
   void theWordsAreThoseOfAPosixShell() throws Exception {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.next();
     System.out.println("-Dseed=" + seed);
     Random random = new Random(seed);
     StringBuilder script = new StringBuilder();

@@ -9,11 +9,11 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 
-/** Reports how long the checkers take; a slow machine is no failure. */
-class CheckerSpeedTest {
+/** The checkers on histories as long as those of a soak run. Times are reported, not asserted. */
+class LongHistoriesTest {
 
   @Test
-  void aHundredThousandOperationsAreCheckedInSeconds(TestReporter reporter) {
+  void correctHistoriesOfAHundredThousandOperationsAreAccepted(TestReporter reporter) {
     List<Operation> tokens =
         Simulation.run(Plan.usual(100_000, 200, true), new SplittableRandom(1));
     List<Operation> mixed =
