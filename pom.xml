@@ -72,9 +72,9 @@
     <!-- When Error Prone checks the tests, which takes over a minute. It always checks the main code. -->
     <test.checks.phase>none</test.checks.phase>
     <test.coverage.agent/>
+    <test.full>false</test.full>
     <test.jdk.flags/>
     <test.module.flags/>
-    <test.seeds.random>false</test.seeds.random>
     <!-- A test that hangs fails after six minutes with a thread dump; a module's tests fail after this time. -->
     <test.timeout.mode>enabled</test.timeout.mode>
     <test.timeout.seconds>2400</test.timeout.seconds>
@@ -462,8 +462,8 @@
               <junit.jupiter.execution.timeout.mode>${test.timeout.mode}</junit.jupiter.execution.timeout.mode>
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
               <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
+              <test.full>${test.full}</test.full>
               <test.reports>${project.build.directory}/failsafe-reports</test.reports>
-              <test.seeds.random>${test.seeds.random}</test.seeds.random>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -513,8 +513,8 @@
               <junit.jupiter.execution.timeout.mode>${test.timeout.mode}</junit.jupiter.execution.timeout.mode>
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
               <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
+              <test.full>${test.full}</test.full>
               <test.reports>${project.build.directory}/surefire-reports</test.reports>
-              <test.seeds.random>${test.seeds.random}</test.seeds.random>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -682,12 +682,13 @@
 
   <profiles>
     <profile>
-      <!-- The second test level: adds the tests marked @Slow, draws new seeds, and runs Error Prone on the tests. -->
+      <!-- The second test level: adds the tests marked @Slow, more random trials with new seeds, and Error Prone
+           on the tests. -->
       <id>full</id>
       <properties>
         <excludedGroups>on-request</excludedGroups>
         <test.checks.phase>test-compile</test.checks.phase>
-        <test.seeds.random>true</test.seeds.random>
+        <test.full>true</test.full>
       </properties>
     </profile>
     <profile>

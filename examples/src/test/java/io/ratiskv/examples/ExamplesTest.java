@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.io.ByteArrayOutputStream;
@@ -34,6 +35,7 @@ class ExamplesTest {
     assertThat(run("PageViews")).containsExactly("views/contact 1", "views/home 3", "views/news 1");
   }
 
+  @Slow
   @Test
   void eachJobIsDoneOnceAlsoTheOneWhoseFirstWorkerGaveUp() throws Exception {
     assertThat(run("JobQueue"))
@@ -41,18 +43,21 @@ class ExamplesTest {
             "given up: anna", "invited: anna", "invited: ben", "invited: carla");
   }
 
+  @Slow
   @Test
   void theNightlyReportIsWrittenOnce() throws Exception {
     assertThat(run("NightlyReport"))
         .containsExactly("written: true", "another machine has written it");
   }
 
+  @Slow
   @Test
   void liveSettingsChangeTogether() throws Exception {
     assertThat(run("LiveSettings"))
         .containsExactly("Settings[threads=4, timeout=PT30S]", "Settings[threads=8, timeout=PT5S]");
   }
 
+  @Slow
   @Test
   void theAuditLogRecordsOnlyWhatWasDone() throws Exception {
     assertThat(run("AuditLog"))
@@ -60,6 +65,7 @@ class ExamplesTest {
             "not done: carla closes the account", "ben pays 30", "anna opens the account");
   }
 
+  @Slow
   @Test
   void aLoginSessionEndsByItself() throws Exception {
     assertThat(run("LoginSessions"))
@@ -67,6 +73,7 @@ class ExamplesTest {
             "logged in: anna", "after the logout: nobody", "after two seconds: nobody");
   }
 
+  @Slow
   @Test
   void theProductListIsReadWholeAndPageByPage() throws Exception {
     assertThat(run("ProductList"))
@@ -77,12 +84,14 @@ class ExamplesTest {
             "page: [products/fruit/elderberry]");
   }
 
+  @Slow
   @Test
   void aDeletedUserStaysDeleted() throws Exception {
     assertThat(run("UserDeletion"))
         .endsWith("deleted: 2", "saved too late: false", "left of 7: 0", "left of 71: 1");
   }
 
+  @Slow
   @Test
   void theOutboxHandsOnEachEventInOrder() throws Exception {
     assertThat(run("Outbox"))
@@ -93,6 +102,7 @@ class ExamplesTest {
             "left: 0");
   }
 
+  @Slow
   @Test
   void aPythonProgramWritesAndReads(@TempDir Path generated) throws Exception {
     // The system's packages are only for the system's Python, which may not be first in the PATH.

@@ -10,6 +10,7 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.testing.Slow;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -253,6 +254,7 @@ class KvClientTest {
     assertThat(client.get("k").valueAsString()).isEqualTo("ac");
   }
 
+  @Slow
   @Test
   void aCallToASilentClusterFailsAtItsDeadline() {
     cluster.rule(message -> List.of());

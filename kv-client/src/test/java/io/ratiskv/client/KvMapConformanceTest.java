@@ -8,6 +8,7 @@ import com.google.common.collect.testing.TestStringMapGenerator;
 import com.google.common.collect.testing.features.CollectionFeature;
 import com.google.common.collect.testing.features.CollectionSize;
 import com.google.common.collect.testing.features.MapFeature;
+import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.DynamicNode;
 import org.junit.jupiter.api.TestFactory;
 
 /** Runs Guava's test suite for {@code ConcurrentMap} against the real state machine. */
+@Slow
 class KvMapConformanceTest {
   @AutoClose private static final FakeCluster CLUSTER = new FakeCluster(1);
 

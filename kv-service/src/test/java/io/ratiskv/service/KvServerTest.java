@@ -16,6 +16,7 @@ import io.ratiskv.service.storage.DataFolderException;
 import io.ratiskv.service.storage.NewCluster;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,6 +81,7 @@ class KvServerTest {
   }
 
   /** In an application, Ratis goes on for a while after a failure. */
+  @Slow
   @Test
   void aVoteThatIsSpoiledAfterAFailureIsThereAgainAtTheNextStart() throws IOException {
     KvServer server = KvServer.start(config(false), KvServerTest::fail);

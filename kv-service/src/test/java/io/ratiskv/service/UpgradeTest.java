@@ -19,6 +19,7 @@ import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers that are restarted with other versions, most of them alone in their cluster. */
+@Slow
 class UpgradeTest {
   @TempDir Path folder;
 

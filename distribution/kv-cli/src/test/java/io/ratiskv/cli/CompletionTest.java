@@ -3,6 +3,7 @@ package io.ratiskv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -21,6 +22,7 @@ class CompletionTest {
 
   @TempDir private Path folder;
 
+  @Slow
   @ParameterizedTest
   @CsvSource({"kv incr, increment", "kv get --js, --json", "kv member li, list"})
   void bashCompletesCommandsAndOptions(String line, String completed) throws Exception {

@@ -7,6 +7,7 @@ import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.SizeConverter;
 import io.ratiskv.cli.server.Members;
 import io.ratiskv.cli.server.ServerCommand;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -143,6 +144,7 @@ class ConfigTest {
   }
 
   /** All of them, so that a new setting can't be forgotten. */
+  @Slow
   @Test
   void everySettingThatIsAPathRefusesWhatOnlyAShellReplaces() {
     Map<String, OptionSpec> paths =

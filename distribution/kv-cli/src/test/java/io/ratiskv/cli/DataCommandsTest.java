@@ -11,6 +11,7 @@ import io.ratiskv.recipes.KvLock;
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.testing.Slow;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -236,6 +237,7 @@ class DataCommandsTest {
     assertThat(kv("lock", "jobs/a", "--wait", "1m", "true")).isEqualTo(new Answer(0, "", ""));
   }
 
+  @Slow
   @Test
   void benchMeasuresEachKindOfCall() {
     Answer answer =

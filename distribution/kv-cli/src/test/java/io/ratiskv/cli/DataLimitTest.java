@@ -20,6 +20,7 @@ import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.testing.Slow;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a server does whose data has the size that its memory allows. */
+@Slow
 class DataLimitTest {
   private static final long LIMIT = 1_000_000;
   private static final String LARGE = "x".repeat(300_000);

@@ -8,6 +8,7 @@ import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the servers of a cluster, in this JVM, show by HTTP. */
+@Slow
 class HttpTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Pattern METRIC =

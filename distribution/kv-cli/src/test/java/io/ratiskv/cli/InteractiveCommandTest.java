@@ -3,12 +3,14 @@ package io.ratiskv.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class InteractiveCommandTest {
   private static Run shell(TestCluster cluster, String lines) {

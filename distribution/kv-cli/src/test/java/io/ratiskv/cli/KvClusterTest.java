@@ -11,6 +11,7 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.testing.Slow;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands of clients against three servers in this JVM. */
+@Slow
 class KvClusterTest {
   private static LocalServers servers;
   private static Path folder;

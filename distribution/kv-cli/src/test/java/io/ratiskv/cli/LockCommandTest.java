@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.ratiskv.cli.connection.Endpoints;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What ends the command of {@code kv lock}, and all that it has started. */
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class LockCommandTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

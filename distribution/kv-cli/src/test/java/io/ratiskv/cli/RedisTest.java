@@ -10,6 +10,7 @@ import io.ratiskv.cli.server.LocalServers;
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.testing.Slow;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The port for clients of Redis, of a server and of {@code kv redis}. */
+@Slow
 class RedisTest {
   private static final List<Integer> PORTS = FreePorts.next(5);
   private static final Map<String, String> ENVIRONMENT =

@@ -2,8 +2,10 @@ package io.ratiskv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.testing.Slow;
 import org.junit.jupiter.api.Test;
 
+@Slow
 class SelfTestTest {
   @Test
   void selftestSucceedsOnThisMachine() {

@@ -3,11 +3,13 @@ package io.ratiskv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.testing.Slow;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Slow
 class ServerJoinTest {
   private static final String ALONE = "n1=h1:7001/h1:7101";
 

@@ -13,6 +13,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Tls;
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.metrics.Metrics;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -64,6 +65,7 @@ class KvMemberTest {
     assertThat(first.client().get("greeting").valueAsString()).isEqualTo("hello again");
   }
 
+  @Slow
   @Test
   void aClusterGrowsFromOneToThreeToFiveAndShrinksAgain() throws Exception {
     List<String> all = List.of(members("n1", "n2", "n3", "n4", "n5").split(","));
@@ -104,6 +106,7 @@ class KvMemberTest {
     assertThat(fifth.client().get("k").valueAsString()).isEqualTo("v");
   }
 
+  @Slow
   @Test
   void aMemberWithoutAQuorumIsNotReadyInTheApiAndInItsMetrics() throws Exception {
     String members = members("n1", "n2");
@@ -124,6 +127,7 @@ class KvMemberTest {
     assertThat(Metrics.text(registry)).contains("ratiskv_ready 0");
   }
 
+  @Slow
   @Test
   void closingOnAnInterruptedThreadFreesThePortsAndTheDefaultLimitIsATwelfthOfTheHeap()
       throws Exception {
@@ -143,6 +147,7 @@ class KvMemberTest {
     }
   }
 
+  @Slow
   @Test
   void anApplicationThatIsNoMemberConnectsWithTheSameList() throws Exception {
     String members = members("n1");
@@ -154,6 +159,7 @@ class KvMemberTest {
         .containsExactly("h1:7001", "h2:7002");
   }
 
+  @Slow
   @Test
   void membersOfTwoClustersLiveInOneProcess() throws Exception {
     KvMember orders =
@@ -166,6 +172,7 @@ class KvMemberTest {
     assertThat(stock.client().get("k").valueAsString()).isEqualTo("stock");
   }
 
+  @Slow
   @Test
   void aMemberSaysWhomItWaitsForAndCanBeClosedMeanwhile() throws Exception {
     KvMember alone = start("n1", members("n1", "n2"));
@@ -176,6 +183,7 @@ class KvMemberTest {
     assertThat(alone.status()).isEqualTo("closed");
   }
 
+  @Slow
   @Test
   void aMemberWhoseFolderWasLostComesBackWithTheData() throws Exception {
     String members = members("n1", "n2", "n3");
@@ -191,6 +199,7 @@ class KvMemberTest {
     assertThat(back.client().get("k").valueAsString()).isEqualTo("v");
   }
 
+  @Slow
   @Test
   void aMemberThatWasRemovedSaysSoAndItsClientGoesOn() throws Exception {
     String members = members("n1", "n2", "n3");
@@ -226,6 +235,7 @@ class KvMemberTest {
     assertThat(restarted.status()).doesNotContain("joining", "not ready");
   }
 
+  @Slow
   @Test
   void withTlsAMemberAndItsClientUseOneCertificate() throws Exception {
     Path ca = folder.resolve("ca.crt");

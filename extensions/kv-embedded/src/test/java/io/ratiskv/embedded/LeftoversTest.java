@@ -3,6 +3,7 @@ package io.ratiskv.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.testing.Slow;
 import java.io.File;
 import java.lang.ref.WeakReference;
 import java.net.MalformedURLException;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An application that is loaded, closed and loaded again, as in a servlet container. */
+@Slow
 class LeftoversTest {
   /** When Netty's native code is unloaded, it also ends that of the system's class loader. */
   private static final String NO_NATIVE = "org.apache.ratis.thirdparty.io.netty.transport.noNative";

@@ -10,6 +10,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Lease;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The small recipes, on one cluster. */
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class CoordinationTest {
   private static final Duration TTL = Duration.ofSeconds(2);

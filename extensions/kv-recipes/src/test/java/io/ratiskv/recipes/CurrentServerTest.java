@@ -11,6 +11,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.testing.Slow;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The recipes on servers with selectors, and what they cost there. */
+@Slow
 class CurrentServerTest extends RecipeContract {
   /** The server's work. {@code requests} counts batches of writes, reads and scans. */
   private record Cost(long requests, long entries, long keysScanned, long events, long watches) {}

@@ -9,6 +9,7 @@ import io.ratiskv.client.Lease;
 import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -16,6 +17,7 @@ import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Slow
 class FullStoreTest {
   private static final Duration TTL = Duration.ofHours(1);
 

@@ -11,6 +11,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Lease;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.time.Duration;
@@ -185,6 +186,7 @@ class KvLockTest {
     assertThat(kv.commit(write).applied()).isFalse();
   }
 
+  @Slow
   @Test
   void aHolderThatCannotReachTheClusterLosesTheLock() throws Exception {
     try (KvClient other = cluster.client().timeout(Duration.ofSeconds(30)).build()) {

@@ -8,6 +8,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Lease;
 import io.ratiskv.recipes.RecipeModels.Model;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * changes. After each fault every recipe must make progress. {@code -Dseed=…} repeats the choices,
  * though not the timing; {@code -Drounds=…} runs longer.
  */
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class RecipeFaultsTest {
   private static final long SEED = TestSeed.next();

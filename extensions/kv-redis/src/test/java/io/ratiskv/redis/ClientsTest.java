@@ -11,6 +11,7 @@ import io.lettuce.core.SetArgs;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import io.lettuce.core.api.sync.RedisCommands;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.io.IOException;
@@ -32,6 +33,7 @@ import redis.clients.jedis.RedisProtocol;
 import redis.clients.jedis.params.SetParams;
 
 /** Applications that were written for Redis, with the usual clients. */
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class ClientsTest {
   private static TestCluster cluster;

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.ratiskv.testing.Slow;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -433,6 +434,7 @@ class CommandsTest extends RedisPort {
   }
 
   /** Clients log errors, and programs show them. Only what stands for an option is repeated. */
+  @Slow
   @Test
   void noErrorShowsAValue() {
     String secret = "s3cret";

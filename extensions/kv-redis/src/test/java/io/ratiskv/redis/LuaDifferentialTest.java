@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import redis.clients.jedis.Protocol;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /** Runs scripts here and on {@code redis-server}, and compares the replies. */
+@Slow
 class LuaDifferentialTest extends RedisPort {
   private static final String ERROR = "(error)";
   private static final long SEED = Long.getLong("seed", 1);

@@ -5,12 +5,14 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.ratiskv.client.KvClient;
+import io.ratiskv.testing.Slow;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The connections between the servers break again and again, for a moment. */
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class BrokenConnectionTest {
   private static final int BREAKS = 30;

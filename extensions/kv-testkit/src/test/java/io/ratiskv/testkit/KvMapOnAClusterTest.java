@@ -9,6 +9,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvMap;
 import io.ratiskv.client.MapListener;
 import io.ratiskv.client.Watch;
+import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -16,6 +17,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class KvMapOnAClusterTest {
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();

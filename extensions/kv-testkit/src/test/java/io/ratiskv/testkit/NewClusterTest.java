@@ -3,11 +3,13 @@ package io.ratiskv.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
+import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A cluster just after its first start. */
+@Slow
 class NewClusterTest {
   /** Ratis doesn't count the vote of a server with an empty log, so new servers have a snapshot. */
   @Test

@@ -9,12 +9,14 @@ import io.ratiskv.client.KvException;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.client.UnavailableException;
+import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** All tests share one cluster, and leave it running and connected. */
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class TestClusterTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

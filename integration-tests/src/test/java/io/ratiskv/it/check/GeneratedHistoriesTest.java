@@ -3,12 +3,14 @@ package io.ratiskv.it.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.it.check.Simulation.Plan;
+import io.ratiskv.testing.Slow;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 
 /** The checkers on random histories, compared with an atomic store and with an oracle. */
+@Slow
 class GeneratedHistoriesTest {
   private int good;
   private int bad;

@@ -3,6 +3,7 @@ package io.ratiskv.it.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.it.check.Simulation.Plan;
+import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -10,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 
 /** The checkers on histories as long as those of a soak run. Times are reported, not asserted. */
+@Slow
 class LongHistoriesTest {
 
   @Test

@@ -2,8 +2,9 @@ package io.ratiskv.testing;
 
 import java.util.concurrent.ThreadLocalRandom;
 
-/** The seed of a randomized test, which must name it when it fails. */
+/** The seed and length of a randomized test. The test must name its seed when it fails. */
 public final class TestSeed {
+  private static final boolean FULL = Boolean.getBoolean("test.full");
   private static final long FIXED = 1;
 
   private TestSeed() {}
@@ -13,8 +14,11 @@ public final class TestSeed {
    * {@code -Pfull} a new random one for each call.
    */
   public static long next() {
-    boolean isRandom = Boolean.getBoolean("test.seeds.random");
-    return Long.getLong(
-        "seed", isRandom ? ThreadLocalRandom.current().nextInt(1_000_000_000) : FIXED);
+    return Long.getLong("seed", FULL ? ThreadLocalRandom.current().nextInt(1_000_000_000) : FIXED);
+  }
+
+  /** Returns how many trials to run: all with {@code -Pfull}, otherwise a tenth, rounded up. */
+  public static int trials(int all) {
+    return FULL ? all : (all + 9) / 10;
   }
 }

@@ -8,6 +8,7 @@ import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
 import io.ratiskv.service.raft.FakeRatis;
 import io.ratiskv.service.raft.RatisRaft;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -125,6 +126,7 @@ class MembershipTest {
   }
 
   /** Otherwise it would soon use up the ids that a cluster can remember. */
+  @Slow
   @Test
   void ofAServerThatLosesItsDataAtEachStartOnlyTheFirstIdIsRetired() throws Exception {
     silentMillis = 60_000;

@@ -12,6 +12,7 @@ import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
 import io.ratiskv.service.config.ServerIdentity;
 import io.ratiskv.service.grpc.ClientPort;
+import io.ratiskv.testing.Slow;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -113,6 +114,7 @@ class ScanCallTest {
   }
 
   /** Each of the other scans gives the slow one a turn, too. */
+  @Slow
   @Test
   void theServerSendsNoFasterThanTheClientReads() throws Exception {
     Reader slow = begin(ScanRequest.getDefaultInstance());

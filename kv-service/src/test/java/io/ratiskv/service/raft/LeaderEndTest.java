@@ -3,6 +3,7 @@ package io.ratiskv.service.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader ends in a cluster whose election timeouts are longer than the test takes. */
+@Slow
 class LeaderEndTest {
   private static final int SERVERS = 3;
   private static final long TIMEOUT_MILLIS = 30_000;

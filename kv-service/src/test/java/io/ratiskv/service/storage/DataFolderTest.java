@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServerIdentity;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -172,6 +173,7 @@ class DataFolderTest {
   }
 
   /** Also by another process: the second attempt must not have dropped the lock of the first. */
+  @Slow
   @Test
   void anOpenFolderCannotBeOpenedAgain() throws Exception {
     try (DataFolder folder = DataFolder.open(root, S1)) {
@@ -187,6 +189,7 @@ class DataFolderTest {
     DataFolder.open(root, S1).close();
   }
 
+  @Slow
   @Test
   void aFolderInUseIsRefusedUntilTheOtherProcessIsKilled() throws Exception {
     try (ChildProcess other = open(root)) {

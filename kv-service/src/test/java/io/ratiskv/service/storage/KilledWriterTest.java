@@ -2,6 +2,7 @@ package io.ratiskv.service.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The log after a kill of Ratis's writer. */
+@Slow
 class KilledWriterTest {
   private static final int KILLS = Integer.getInteger("kills", 2);
 

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.ServerIdentity;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A Ratis server that restarts with a torn log. */
+@Slow
 class RatisRestartTest {
   private static final ServerIdentity S1 = new ServerIdentity("orders", "s1");
   private static final int WRITES = 20;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ratiskv.service.config.ServerIdentity;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,6 +110,7 @@ class SetAsideTest {
     assertThat(disk.resolve("raft")).isDirectory();
   }
 
+  @Slow
   @Test
   void aMountPointCanRejoin() throws Exception {
     Path root = Files.createDirectory(temporary.resolve("data"));
@@ -121,6 +123,7 @@ class SetAsideTest {
     }
   }
 
+  @Slow
   @Test
   void everythingStaysIfSomethingCannotBeMoved() throws Exception {
     Path root = temporary.resolve("data");

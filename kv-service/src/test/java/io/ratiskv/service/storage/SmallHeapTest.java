@@ -13,6 +13,7 @@ import io.ratiskv.service.config.ServerIdentity;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server whose heap can't hold its data. */
+@Slow
 class SmallHeapTest {
   /** One key of a byte with a value of 1000, and what the store adds. */
   private static final long DATA = 1_101;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -125,6 +126,7 @@ class TornEntryTest {
     assertRefused(headless, "no beginning", start);
   }
 
+  @Slow
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void everyFlippedBitInAWholeEntryIsRefused(boolean padded) throws IOException {

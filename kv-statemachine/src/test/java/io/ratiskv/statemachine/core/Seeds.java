@@ -17,12 +17,12 @@ final class Seeds {
   }
 
   /**
-   * Runs {@code count} trials with consecutive seeds, or the one trial that {@code -Dseed} names.
+   * Runs up to {@code count} trials with consecutive seeds, or the one trial that {@code -Dseed} names.
    */
   static void each(int count, Trial trial) {
     Long wanted = Long.getLong("seed");
     long first = TestSeed.next();
-    int trials = wanted == null ? count : 1;
+    int trials = wanted == null ? TestSeed.trials(count) : 1;
     for (long seed = first; seed < first + trials; seed++) {
       try {
         trial.run(new SplittableRandom(seed));

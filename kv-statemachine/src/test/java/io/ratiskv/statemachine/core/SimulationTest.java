@@ -25,7 +25,7 @@ class SimulationTest {
       runWithTrace(wanted);
       return;
     }
-    int seeds = Integer.getInteger("sim.seeds", SEEDS);
+    int seeds = Integer.getInteger("sim.seeds", TestSeed.trials(SEEDS));
     SimCoverage coverage = new SimCoverage();
     long begin = System.nanoTime();
     long first = TestSeed.next();

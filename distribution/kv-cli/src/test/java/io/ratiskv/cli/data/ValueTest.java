@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.testing.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Slow
 class ValueTest {
   private static Shell shell(InputStream in) {
     return new Shell(in, System.out, System.err, Map.of(), false, false, "kv");

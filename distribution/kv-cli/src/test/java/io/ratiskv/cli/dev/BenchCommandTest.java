@@ -3,9 +3,11 @@ package io.ratiskv.cli.dev;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.Run;
+import io.ratiskv.testing.Slow;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Slow
 class BenchCommandTest {
   @ParameterizedTest
   @CsvSource(

@@ -6,6 +6,7 @@ import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.util.List;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+@Slow
 class DevClusterTest {
   private Server leader;
 

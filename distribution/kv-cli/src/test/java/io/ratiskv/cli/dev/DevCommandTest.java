@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.Run;
 import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Slow
 class DevCommandTest {
   @Test
   void theUserIsToldAtOnceThatServersStart(@TempDir Path folder) throws IOException {

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.testing.Slow;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
+@Slow
 class OutOfMemoryTest {
   private final List<Fatal.Reason> reasons = new ArrayList<>();
   private final EndOfProcess.MemoryWatch watch =

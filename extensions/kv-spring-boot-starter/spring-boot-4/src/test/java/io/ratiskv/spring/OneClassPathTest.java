@@ -13,6 +13,7 @@ import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RangeResponse;
 import io.grpc.stub.StreamObserver;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.nio.charset.StandardCharsets;
@@ -27,6 +28,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.grpc.server.lifecycle.GrpcServerLifecycle;
 
 /** Each of the three brings a gRPC or a protobuf, and in other versions. */
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class OneClassPathTest {
   @EnableAutoConfiguration
