@@ -13,6 +13,12 @@ public final class Headers {
    */
   public static final Metadata.Key<String> CALLER = key("kv-caller");
 
+  /**
+   * The epoch of the cluster that the caller expects, as an unsigned decimal number. A server of
+   * another epoch rejects the call with {@code ABORTED}. Servers before 0.4.0 ignore it.
+   */
+  public static final Metadata.Key<String> EPOCH = key("kv-epoch");
+
   private Headers() {}
 
   private static Metadata.Key<String> key(String name) {

@@ -18,6 +18,7 @@ import io.ratiskv.service.commit.ExpiryTrigger;
 import io.ratiskv.service.config.ServerIdentity;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.grpc.ClientPort;
+import io.ratiskv.service.grpc.EpochCheck;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.metrics.RatisRegistries;
 import io.ratiskv.service.monitor.DiskUse;
@@ -180,6 +181,7 @@ public final class KvService implements AutoCloseable {
             // Event loops only check, queue and submit requests. Another thread would cost more.
             .directExecutor()
             .addTransportFilter(relay)
+            .intercept(new EpochCheck(() -> raft.state().clusterEpoch()))
             .addService(ServerInterceptors.intercept(clients, relay))
             .addService(ServerInterceptors.intercept(admin, relay))
             .addService(new PeerHandler(raft, reachable))

@@ -4,13 +4,16 @@ import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Progress;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.protocol.v1.Welcome;
 import io.ratiskv.service.config.ServiceLimits;
 import java.util.ArrayDeque;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +49,9 @@ final class ClientStream {
   private boolean awaitingMessage;
   private boolean ended;
   private boolean wantsProgress;
+
+  /** Null unless the client wants the members' addresses. */
+  private @Nullable Welcome lastWelcome;
 
   /** Whether requests were pending at the last progress check, and nothing was sent since. */
   private boolean isQuiet;
@@ -103,6 +109,20 @@ final class ClientStream {
   synchronized void welcomed(int told, boolean asksForProgress) {
     featureLevel = told;
     wantsProgress = asksForProgress;
+  }
+
+  /** Answers the client's Hello. */
+  synchronized void welcome(Welcome welcome, boolean wantsEndpoints) {
+    lastWelcome = wantsEndpoints ? welcome : null;
+    answer(ServerMessage.newBuilder().setWelcome(welcome).build());
+  }
+
+  /** Repeats the Welcome with these member addresses, if the client wants them and has others. */
+  synchronized void reportEndpoints(List<String> endpoints) {
+    if (lastWelcome != null && !endpoints.equals(lastWelcome.getEndpointsList()) && out.isReady()) {
+      lastWelcome = lastWelcome.toBuilder().clearEndpoints().addAllEndpoints(endpoints).build();
+      send(ServerMessage.newBuilder().setWelcome(lastWelcome).build());
+    }
   }
 
   /** Sends a sign of life if a request has been waiting since the previous call of this method. */

@@ -191,7 +191,10 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       if (leader != null) {
         welcome.setLeader(leader);
       }
-      stream.answer(ServerMessage.newBuilder().setWelcome(welcome).build());
+      if (hello.getWantsEndpoints()) {
+        welcome.addAllEndpoints(committer.raft().endpoints().values());
+      }
+      stream.welcome(welcome.build(), hello.getWantsEndpoints());
     }
 
     private void write(Command.Builder command) {

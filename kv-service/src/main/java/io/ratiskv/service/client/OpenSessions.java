@@ -9,6 +9,7 @@ import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
 import io.ratiskv.statemachine.core.KvState;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -71,6 +72,9 @@ public final class OpenSessions {
   public void check() {
     KvState now = committer.raft().state();
     boolean isLeader = committer.raft().isHere();
+    // First, because the clients of a removed leader need the other members when they leave it.
+    List<String> endpoints = List.copyOf(committer.raft().endpoints().values());
+    streams.forEach(stream -> stream.reportEndpoints(endpoints));
     // It lets a client connect to the leader anew. An idle one would stay here, and the leader
     // would let its session expire; and clients learn the feature level only when they connect.
     ServerMessage comeAgain =

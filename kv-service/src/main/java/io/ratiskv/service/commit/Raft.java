@@ -6,6 +6,7 @@ import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.core.KvState;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,9 @@ public interface Raft {
 
   /** The number of voting members. */
   int size();
+
+  /** The members' addresses for clients, by id. */
+  SortedMap<String, String> endpoints();
 
   /** Whether this server is the leader, and a quorum responded within the election timeout. */
   boolean hasQuorum();

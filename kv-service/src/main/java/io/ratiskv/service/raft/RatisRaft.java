@@ -121,7 +121,7 @@ public final class RatisRaft implements Raft {
         .build();
   }
 
-  /** The members' addresses for clients, by id. */
+  @Override
   public SortedMap<String, String> endpoints() {
     SortedMap<String, String> members = new TreeMap<>();
     for (RaftPeer peer : division.getRaftConf().getAllPeers()) {

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the calls that have the header {@link Headers#RELAY} to the leader. Runs after
- * authentication, and forwards the caller's identity but none of its headers. So a client cannot
- * choose its identity, and a call is never relayed twice.
+ * authentication, and forwards the caller's identity and the expected epoch, but no other header.
+ * So a client cannot choose its identity, and a call is never relayed twice.
  *
  * <p>Each client connection gets its own connection to the leader, and closes it when it ends. The
  * port's limits on connections and streams therefore also bound the relay. The relay keeps no other
@@ -102,6 +102,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
     calls.inc();
     Metadata forwarded = new Metadata();
     forwarded.put(Headers.CALLER, caller.id());
+    forwarded.merge(headers, Set.of(Headers.EPOCH));
     return RelayedCall.start(
         call, upstream.newCall(leader, call.getMethodDescriptor()), forwarded, leader);
   }

@@ -10,6 +10,7 @@ import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.OpenSession;
 import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.protocol.v1.Welcome;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
 import io.ratiskv.statemachine.core.EntryListener;
@@ -60,6 +61,23 @@ class OpenSessionsTest {
     Command expire = raft.next().entry().getCommands(0);
     assertThat(expire.getExpire().getSession()).isEqualTo(1);
     assertThat(expire.getExpire().getLastIndex()).isEqualTo(1);
+  }
+
+  @Test
+  void aClientThatAskedForTheMembersIsToldOfEachChangeOnce() {
+    FakeCall<ServerMessage> older = new FakeCall<>();
+    ClientStream uninterested = sessions.stream(older, "");
+    uninterested.start();
+    uninterested.welcome(Welcome.getDefaultInstance(), false);
+    stream("").welcome(Welcome.getDefaultInstance(), true);
+
+    raft.endpoints.put("n2", "h2:2");
+    sessions.check();
+    sessions.check();
+
+    assertThat(older.sent()).hasSize(1);
+    assertThat(call.sent()).hasSize(2);
+    assertThat(call.sent().get(1).getWelcome().getEndpointsList()).containsExactly("h2:2");
   }
 
   @Test

@@ -14,8 +14,10 @@ import io.ratiskv.statemachine.core.KvState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -305,6 +307,14 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     RaftClientReply.Builder reply =
         RaftClientReply.newBuilder().setRequest(request(message)).setMessage(Message.EMPTY);
     return failure == null ? reply.setSuccess().build() : reply.setException(failure).build();
+  }
+
+  /** The members' addresses, by id, which a test may change. */
+  public final SortedMap<String, String> endpoints = new ConcurrentSkipListMap<>();
+
+  @Override
+  public SortedMap<String, String> endpoints() {
+    return endpoints;
   }
 
   @Override
