@@ -318,6 +318,14 @@ public final class AsyncKvClient implements AutoCloseable {
     return watch(range, OpenWatch.after(after), listener);
   }
 
+  /**
+   * Watches a range like {@link #watchChanges}, and includes the {@linkplain Change#previous
+   * previous value} in each change.
+   */
+  public Watch watchChangesWithPrevious(KeyRange range, String after, WatchListener listener) {
+    return watch(range, OpenWatch.after(after).setWithPrevious(true), listener);
+  }
+
   private Watch watch(KeyRange range, WatchRequest.Builder request, WatchListener listener) {
     return OpenWatch.begin(calls, range, request, requireNonNull(listener, "listener"));
   }

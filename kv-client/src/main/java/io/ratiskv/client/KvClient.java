@@ -286,6 +286,11 @@ public final class KvClient implements AutoCloseable {
     return async.watchChanges(range, after, listener);
   }
 
+  /** Also includes previous values; see {@link AsyncKvClient#watchChangesWithPrevious}. */
+  public Watch watchChangesWithPrevious(KeyRange range, String after, WatchListener listener) {
+    return async.watchChangesWithPrevious(range, after, listener);
+  }
+
   /**
    * Returns an in-memory copy of a range that is updated automatically until it is closed. Blocks
    * until the initial state has loaded, and throws if that exceeds the timeout. After that, the
