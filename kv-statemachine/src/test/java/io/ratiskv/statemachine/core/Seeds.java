@@ -17,7 +17,8 @@ final class Seeds {
   }
 
   /**
-   * Runs up to {@code count} trials with consecutive seeds, or the one trial that {@code -Dseed} names.
+   * Runs up to {@code count} trials with consecutive seeds, or the one trial that {@code -Dseed}
+   * names.
    */
   static void each(int count, Trial trial) {
     Long wanted = Long.getLong("seed");
