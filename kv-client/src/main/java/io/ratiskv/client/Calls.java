@@ -22,7 +22,6 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.Transaction;
 import java.nio.charset.StandardCharsets;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
@@ -112,6 +111,9 @@ final class Calls {
   }
 
   KvFuture<PutResult> put(byte[] key, byte[] value, Expiry expiry, If[] conditions) {
+    if (Expiry.keep().equals(expiry)) {
+      return put(conditional(OperationFactory.putKeepingExpiry(key, value), conditions));
+    }
     Operation put = OperationFactory.put(key, value);
     return put(transaction(conditions, put, OperationFactory.expire(key, expiry)));
   }
@@ -158,8 +160,8 @@ final class Calls {
 
   KvFuture<TransactionResult> commit(io.ratiskv.client.Transaction transaction) {
     Transaction parts = transaction.parts();
-    BitSet then = gets(parts.getThenList());
-    BitSet otherwise = gets(parts.getOtherwiseList());
+    List<Operation.Kind> then = kinds(parts.getThenList());
+    List<Operation.Kind> otherwise = kinds(parts.getOtherwiseList());
     long reserved = SelectorCost.of(parts);
     if (reserved > Limits.MAX_TRANSACTION_READ_BYTES) {
       throw new LimitExceededException(
@@ -185,12 +187,8 @@ final class Calls {
         });
   }
 
-  private static BitSet gets(List<Operation> operations) {
-    BitSet gets = new BitSet();
-    for (int i = 0; i < operations.size(); i++) {
-      gets.set(i, operations.get(i).getKind() == Operation.Kind.GET);
-    }
-    return gets;
+  private static List<Operation.Kind> kinds(List<Operation> operations) {
+    return operations.stream().map(Operation::getKind).toList();
   }
 
   private static Operation conditional(Operation operation, If[] conditions) {

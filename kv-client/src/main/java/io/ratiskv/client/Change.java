@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 public final class Change {
   private final Entry entry;
   private final boolean deleted;
+  private final boolean expired;
 
   /** Null if the watch didn't ask for it. */
   private final @Nullable GetResult previous;
@@ -18,6 +19,7 @@ public final class Change {
     ByteString key = change.getKey();
     this.entry = new Entry(key, change.getValue(), change.getVersion());
     this.deleted = change.getDeleted();
+    this.expired = change.getExpired();
     long version = change.getPreviousVersion();
     Entry before = version == 0 ? null : new Entry(key, change.getPreviousValue(), version);
     this.previous = hasPrevious ? GetResult.of(before) : null;
@@ -38,9 +40,17 @@ public final class Change {
     return entry.keyAsString();
   }
 
-  /** Returns whether the key was deleted. */
+  /** Returns whether the key was deleted, by a client or because it {@link #expired}. */
   public boolean deleted() {
     return deleted;
+  }
+
+  /**
+   * Returns whether the key was deleted because its TTL or its lease ran out. Closing a lease is a
+   * deletion, not an expiry. Always false if the leader runs a release before 0.4.0.
+   */
+  public boolean expired() {
+    return expired;
   }
 
   /** Returns a copy of the new value; empty if the key was deleted. */
@@ -77,6 +87,6 @@ public final class Change {
 
   @Override
   public String toString() {
-    return entry + (deleted ? ", deleted" : "");
+    return entry + (expired ? ", expired" : deleted ? ", deleted" : "");
   }
 }

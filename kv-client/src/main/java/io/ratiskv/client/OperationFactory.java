@@ -15,6 +15,10 @@ final class OperationFactory {
     return withValue(Operation.Kind.PUT, key, value);
   }
 
+  static Operation putKeepingExpiry(byte[] key, byte[] value) {
+    return withValue(Operation.Kind.PUT_KEEPING_EXPIRY, key, value);
+  }
+
   static Operation append(byte[] key, byte[] value) {
     return withValue(Operation.Kind.APPEND, key, value);
   }
@@ -33,7 +37,11 @@ final class OperationFactory {
 
   static Operation expire(byte[] key, Expiry expiry) {
     Operation.Builder operation = withKey(Operation.Kind.EXPIRE, key);
-    if (requireNonNull(expiry, "expiry") instanceof KeptLease lease) {
+    if (requireNonNull(expiry, "expiry").equals(Expiry.keep())) {
+      throw new IllegalArgumentException(
+          "the expiry must be a TTL, a lease or never; Expiry.keep() is only for a put");
+    }
+    if (expiry instanceof KeptLease lease) {
       operation.setLease(lease.id());
     } else if (expiry instanceof TimeToLive time) {
       operation.setMillis(time.millis());

@@ -8,10 +8,11 @@ import java.time.Duration;
 /**
  * An expiry after a fixed time.
  *
- * @param millis 0 for never
+ * @param millis 0 for never, -1 for the expiry that the key already has
  */
 record TimeToLive(long millis) implements Expiry {
   static final TimeToLive NEVER = new TimeToLive(0);
+  static final TimeToLive KEEP = new TimeToLive(-1);
 
   static TimeToLive of(Duration duration) {
     return new TimeToLive(

@@ -91,9 +91,13 @@ public final class Transaction {
 
   /**
    * Sets a key's value and expiry. Counts as two operations, a put and an expire, also for the
-   * positions in the {@link TransactionResult}.
+   * positions in the {@link TransactionResult}. The positions are the same with {@link
+   * Expiry#keep}.
    */
   public Transaction put(byte[] key, byte[] value, Expiry expiry) {
+    if (Expiry.keep().equals(expiry)) {
+      return add(OperationFactory.putKeepingExpiry(key.clone(), value.clone()));
+    }
     Operation expire = OperationFactory.expire(key.clone(), expiry);
     return put(key, value).add(expire);
   }

@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import io.ratiskv.protocol.v1.Operation;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -15,25 +16,32 @@ public final class TransactionResult {
   private final long epoch;
   private final long version;
   private final @Nullable SelectedKey selected;
-  private final List<Long> numbers;
-  private final BitSet gets;
+  private final List<Long> numbers = new ArrayList<>();
+  private final BitSet gets = new BitSet();
   private final List<GetResult> values = new ArrayList<>();
 
   /**
-   * @param gets the positions of the gets
+   * @param branch the operations of the branch that was executed, as they were sent
    */
   TransactionResult(
       boolean applied,
       long epoch,
       long version,
       io.ratiskv.protocol.v1.TransactionResult result,
-      BitSet gets) {
+      List<Operation.Kind> branch) {
     this.applied = applied;
     this.epoch = epoch;
     this.version = version;
     this.selected = result.hasSelection() ? new SelectedKey(result.getSelection()) : null;
-    this.numbers = result.getNumbersList();
-    this.gets = gets;
+    for (int i = 0; i < result.getNumbersCount(); i++) {
+      Operation.Kind kind = i < branch.size() ? branch.get(i) : Operation.Kind.KIND_UNSPECIFIED;
+      gets.set(numbers.size(), kind == Operation.Kind.GET);
+      numbers.add(result.getNumbers(i));
+      if (kind == Operation.Kind.PUT_KEEPING_EXPIRY) {
+        // Every put with an expiry has a second position: an expire that found its key.
+        numbers.add(1L);
+      }
+    }
     result.getValuesList().forEach(value -> values.add(new GetResult(value)));
   }
 

@@ -123,4 +123,21 @@ class ExpiryTest {
         .hasMessageStartingWith("put: the lease has expired, was closed, or belongs to another");
     assertThat(client.get("member/1").found()).isFalse();
   }
+
+  @Test
+  void aPutCanKeepTheDeadlineAndHasTheResultPositionsOfAnyPutWithAnExpiry() {
+    client.put("token", "x", MINUTE);
+    cluster.state().advance(Duration.ofSeconds(20));
+    assertThat(client.put("token", "y", Expiry.keep()).applied()).isTrue();
+    assertThat(client.put("token", "no", Expiry.keep(), If.absent()).applied()).isFalse();
+    TransactionResult result =
+        client.commit(
+            new Transaction().get("token").put("token", "abc", Expiry.keep()).get("token"));
+    assertThat(result.value(0).valueAsString()).isEqualTo("y");
+    assertThat(List.of(result.number(1), result.number(2))).containsExactly(3L, 1L);
+    assertThat(result.value(3).valueAsString()).isEqualTo("abc");
+    assertThat(client.get("token").expiresAfter()).contains(Duration.ofSeconds(40));
+    assertThatThrownBy(() -> client.expire("token", Expiry.keep()))
+        .isInstanceOf(IllegalArgumentException.class);
+  }
 }

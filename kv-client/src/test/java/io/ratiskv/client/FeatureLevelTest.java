@@ -74,4 +74,15 @@ class FeatureLevelTest {
     stream.say(applied(batch, 10));
     assertThat(result(accepted)).isTrue();
   }
+
+  @Test
+  void aPutThatKeepsTheExpiryIsNeverSentToAClusterAtLevelFour() {
+    CompletableFuture<PutResult> put = client.put("k", "1", Expiry.keep());
+    ScriptedTransport.Session stream = transport.accept();
+    stream.say(Messages.welcomeOfLevel(4));
+    stream.open(9);
+    assertThat(failure(put, RefusedException.class).code())
+        .isEqualTo(RefusedException.Code.UNSUPPORTED);
+    failure(client.commit(new Transaction().put("k", "1", Expiry.keep())), RefusedException.class);
+  }
 }

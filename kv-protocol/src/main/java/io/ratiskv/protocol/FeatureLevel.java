@@ -32,8 +32,11 @@ public final class FeatureLevel {
   /** The leader applies the access rules of a relayed call to its original caller. */
   public static final int RELAY = 4;
 
+  /** A put that keeps the key's deadline or lease. */
+  public static final int KEEP_EXPIRY = 5;
+
   /** The highest that this version knows. */
-  public static final int NEWEST = SELECTORS;
+  public static final int NEWEST = KEEP_EXPIRY;
 
   private FeatureLevel() {}
 
@@ -69,6 +72,7 @@ public final class FeatureLevel {
 
   public static int of(Operation.Kind kind) {
     return switch (kind) {
+      case PUT_KEEPING_EXPIRY -> KEEP_EXPIRY;
       case SELECT -> SELECTORS;
       case EXPIRE, OPEN_LEASE, RENEW_LEASE, CLOSE_LEASE -> EXPIRY;
       case PUT,

@@ -70,6 +70,13 @@ class WatchCommandTest {
             "{\"key\":\"a/1\",\"version\":3,\"previousVersion\":1,\"previousValue\":\"one\"}\n");
   }
 
+  @Test
+  void onlyTheJsonLineOfAnExpiredKeyDiffersFromThatOfADeletedKey() {
+    assertThat(watch("watch", "--from", "a/", "--to", "a/9", "--json").out())
+        .contains("{\"key\":\"a/1\",\"version\":3,\"expired\":true}\n");
+    assertThat(watch("watch", "--from", "a/", "--to", "a/9").out()).contains("\na/1\n");
+  }
+
   private static final class Leader extends KvGrpc.KvImplBase {
     /** Says that it leads, and leaves it at that. */
     @Override
@@ -101,6 +108,7 @@ class WatchCommandTest {
       WatchReply.Builder changes = WatchReply.newBuilder().setVersion(4);
       Change.Builder deletion = changes.addChangesBuilder();
       deletion.setKey(bytes("a/1")).setDeleted(true).setVersion(3);
+      deletion.setExpired(request.getEnd().equals(bytes("a/9")));
       if (request.getWithPrevious()) {
         deletion.setPreviousVersion(1).setPreviousValue(bytes("one"));
       }

@@ -55,7 +55,7 @@ final class ReferenceStore {
     Cell old = get(key);
     return switch (operation.getKind()) {
       case GET -> old.version();
-      case PUT -> put(key, value, version);
+      case PUT, PUT_KEEPING_EXPIRY -> put(key, value, version);
       case APPEND -> put(key, old.value() + value, version);
       case INCREMENT -> {
         long sum = number(old) + operation.getDelta();

@@ -232,7 +232,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
         Change.newBuilder().setKey(from.key().toByteString()).setVersion(from.version());
     Value value = from.value();
     if (value == null) {
-      change.setDeleted(true);
+      change.setDeleted(true).setExpired(from.isExpired());
     } else {
       change.setValue(value.toByteString());
     }

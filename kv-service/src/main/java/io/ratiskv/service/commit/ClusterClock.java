@@ -53,9 +53,9 @@ public final class ClusterClock {
   }
 
   /**
-   * Returns the feature level to announce to a client. Level 4 is announced only once it is
-   * certain: the recipes use it whenever it is announced, and a batch above the cluster's level is
-   * rejected with all its other writes. Clients reconnect when the level rises.
+   * Returns the feature level to announce to a client. Levels from 4 on are announced only once
+   * they are certain: the libraries use a level whenever it is announced, and a batch above the
+   * cluster's level is rejected with all its other writes. Clients reconnect when the level rises.
    */
   public int announcedFeatureLevel() {
     int certain = raft.state().featureLevel();

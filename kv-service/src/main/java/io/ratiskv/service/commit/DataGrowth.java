@@ -96,6 +96,8 @@ final class DataGrowth {
     int value = operation.getValue().size();
     switch (operation.getKind()) {
       case PUT -> after.put(key, new Size(ofKey(key) + value, false));
+      case PUT_KEEPING_EXPIRY ->
+          after.put(key, new Size(ofKey(key) + value, present(key).expires()));
       case APPEND, INCREMENT -> {
         Size old = present(key);
         after.put(key, new Size(Math.max(old.bytes(), ofKey(key)) + value, old.expires()));

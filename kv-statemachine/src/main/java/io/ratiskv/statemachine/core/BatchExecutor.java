@@ -83,7 +83,7 @@ final class BatchExecutor {
       if (byLeader == null) {
         Operation operation = batch.operations().get(i);
         result.addNumbers(execute(operation));
-        counts.count(Kind.valueOf(operation.getKind().name()), refusal != null);
+        counts.count(Kind.of(operation.getKind()), refusal != null);
       } else {
         // The number is 0: the client may not be allowed to read the value either.
         result.addNumbers(refuse(byLeader.getCode(), byLeader.getActual(), byLeader.getLimit()));
@@ -104,6 +104,7 @@ final class BatchExecutor {
     }
     return switch (operation.getKind()) {
       case PUT -> put(key, Bytes.copyOf(operation.getValue()));
+      case PUT_KEEPING_EXPIRY -> replace(key, Bytes.copyOf(operation.getValue()), store.get(key));
       case APPEND -> append(key, Bytes.copyOf(operation.getValue()));
       case DELETE -> store.delete(key, version) ? 1 : 0;
       case DELETE_RANGE -> deleteRange(new KeyRange(key, Bytes.copyOf(operation.getEnd())));
@@ -140,6 +141,13 @@ final class BatchExecutor {
   private long put(Bytes key, Bytes value) {
     store.put(key, Value.of(value, version));
     return value.length();
+  }
+
+  /** Puts a value that expires as the old one does. */
+  private long replace(Bytes key, Bytes bytes, @Nullable Value old) {
+    Value value = Value.of(bytes, version);
+    store.put(key, old == null ? value : value.withExpiry(old.expiry()));
+    return bytes.length();
   }
 
   private long append(Bytes key, Bytes tail) {
@@ -193,8 +201,7 @@ final class BatchExecutor {
     } catch (ArithmeticException e) {
       return refuse(Code.NUMBER_OVERFLOW, number.getAsLong(), delta);
     }
-    Value value = Value.of(Bytes.utf8(Long.toString(sum)), version);
-    store.put(key, old == null ? value : value.withExpiry(old.expiry()));
+    replace(key, Bytes.utf8(Long.toString(sum)), old);
     return sum;
   }
 

@@ -55,6 +55,7 @@ public final class ChangeHistory {
    *
    * @param value null: the key was deleted
    * @param previous the value before; null: there was no such key
+   * @param isExpired whether the key was deleted because its TTL or lease ran out
    * @param bytes what the change takes in the history
    */
   public record Change(
@@ -63,6 +64,7 @@ public final class ChangeHistory {
       Bytes key,
       @Nullable Value value,
       @Nullable Value previous,
+      boolean isExpired,
       long bytes) {}
 
   /**
@@ -83,12 +85,12 @@ public final class ChangeHistory {
    * Adds a change. Both values count, since only the history may still keep them. Of an append,
    * only what it adds counts: the values share their bytes.
    */
-  void add(Bytes key, @Nullable Value now, @Nullable Value old, long ofVersion) {
+  void add(Bytes key, @Nullable Value now, @Nullable Value old, long ofVersion, boolean isExpired) {
     long kept = (long) CHANGE_BYTES + key.length() + (now == null ? 0 : now.length());
     if (old != null) {
       kept += now != null && now.isAppended() ? -old.length() : old.length();
     }
-    fresh.add(new Change(end + fresh.size(), ofVersion, key, now, old, kept));
+    fresh.add(new Change(end + fresh.size(), ofVersion, key, now, old, isExpired, kept));
   }
 
   /** Shows the changes up to a version to other threads. */

@@ -26,7 +26,7 @@ public interface KeyAccess {
   default boolean allows(Operation operation) {
     ByteString key = operation.getKey();
     return switch (operation.getKind()) {
-      case PUT, APPEND, DELETE, EXPIRE -> mayWrite(key);
+      case PUT, PUT_KEEPING_EXPIRY, APPEND, DELETE, EXPIRE -> mayWrite(key);
       case DELETE_RANGE -> mayWriteRange(key, operation.getEnd());
       case INCREMENT -> mayRead(key) && mayWrite(key);
       case GET, SELECT -> mayRead(key);

@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core;
 
+import io.ratiskv.protocol.v1.Operation;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.IntStream;
 
@@ -20,7 +21,11 @@ public final class OperationCounts {
     EXPIRE,
     OPEN_LEASE,
     RENEW_LEASE,
-    CLOSE_LEASE
+    CLOSE_LEASE;
+
+    static Kind of(Operation.Kind kind) {
+      return kind == Operation.Kind.PUT_KEEPING_EXPIRY ? PUT : valueOf(kind.name());
+    }
   }
 
   /** For each kind: those that took effect, and those that were refused. */

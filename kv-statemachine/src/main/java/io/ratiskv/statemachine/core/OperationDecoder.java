@@ -213,7 +213,7 @@ public final class OperationDecoder {
     }
     int key = operation.getKey().size();
     switch (needed > level ? Operation.Kind.UNRECOGNIZED : operation.getKind()) {
-      case PUT, APPEND, DELETE, INCREMENT -> checkKey(key);
+      case PUT, PUT_KEEPING_EXPIRY, APPEND, DELETE, INCREMENT -> checkKey(key);
       case DELETE_RANGE -> {} // Its bounds may be empty.
       case GET, SELECT -> {
         checkKey(key);

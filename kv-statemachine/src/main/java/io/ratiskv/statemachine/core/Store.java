@@ -107,12 +107,15 @@ final class Store {
         break;
       }
       Lease lease = expiries.lease(due.lease());
-      int ended = lease == null ? 1 : end(lease, version);
-      if (lease == null) {
-        delete(due.key(), version);
+      List<Expiry> ended = lease == null ? List.of(due) : List.copyOf(lease.keys());
+      for (Expiry each : ended) {
+        history.add(each.key(), null, replace(each.key(), null), version, true);
       }
-      deleted += ended;
-      done += Math.max(1, ended);
+      if (lease != null) {
+        expiries.remove(lease);
+      }
+      deleted += ended.size();
+      done += Math.max(1, ended.size());
     }
     return deleted;
   }
@@ -159,7 +162,7 @@ final class Store {
     if (changes != null) {
       changes.add(new Change(key, now, old, version));
     } else if (version > 0) {
-      history.add(key, now, old, version);
+      history.add(key, now, old, version, false);
     }
   }
 

@@ -11,6 +11,7 @@ final class Suffixes {
   private static final Set<Operation.Kind> SINGLE_KEY =
       Set.of(
           Operation.Kind.PUT,
+          Operation.Kind.PUT_KEEPING_EXPIRY,
           Operation.Kind.APPEND,
           Operation.Kind.DELETE,
           Operation.Kind.INCREMENT,

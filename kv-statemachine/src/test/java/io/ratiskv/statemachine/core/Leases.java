@@ -18,6 +18,10 @@ final class Leases {
     return of(Kind.EXPIRE, lease, 0).toBuilder().setKey(ByteString.copyFromUtf8(key)).build();
   }
 
+  static Operation putKeepingExpiry(String key, String value) {
+    return Entries.put(key, value).toBuilder().setKind(Kind.PUT_KEEPING_EXPIRY).build();
+  }
+
   static Operation open(long lease, long millis) {
     return of(Kind.OPEN_LEASE, lease, millis);
   }

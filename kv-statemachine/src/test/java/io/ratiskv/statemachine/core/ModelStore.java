@@ -210,6 +210,7 @@ final class ModelStore {
     ByteString key = write.getKey();
     return switch (write.getKind()) {
       case PUT -> put(key, write.getValue(), MISSING);
+      case PUT_KEEPING_EXPIRY -> put(key, write.getValue(), get(key));
       case APPEND -> put(key, get(key).value.concat(write.getValue()), get(key));
       case DELETE -> values.remove(key) == null ? 0 : 1;
       case DELETE_RANGE -> deleteRange(key, write.getEnd());

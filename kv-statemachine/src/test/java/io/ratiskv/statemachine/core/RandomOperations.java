@@ -61,6 +61,7 @@ final class RandomOperations {
       case 5, 6, 7 -> put(key(), value.repeat(random.nextInt(4)));
       case 8, 9 -> Leases.expire(key(), random.nextInt(60));
       case 10 -> Leases.attach(key(), lease());
+      case 11 -> Leases.putKeepingExpiry(key(), value.repeat(random.nextInt(4)));
       default -> append(key(), value.repeat(random.nextInt(4)));
     };
   }

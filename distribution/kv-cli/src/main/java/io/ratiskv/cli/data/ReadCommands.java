@@ -254,8 +254,8 @@ public final class ReadCommands {
       header = "Prints changes as they happen.",
       description =
           "Prints the current keys as 'kv scan' does, then one line per change: key, tab, new"
-              + " value. A line without a tab, or an object without a value, is a deletion. Runs"
-              + " until it is interrupted, even across failovers.",
+              + " value. A line without a tab, or an object without a value, is a deletion; the"
+              + " object has \"expired\":true if the key's TTL or lease ran out. Runs until it is interrupted, even across failovers.",
       footer = {"", "Examples:", "  kv watch config/", "  kv watch --json --from a --to b"})
   public static final class WatchCommand extends PrintingCommand implements WatchListener {
     /** The watch ends only by a failure. */
@@ -307,6 +307,9 @@ public final class ReadCommands {
           change.deleted() ? null : change.value(),
           change.version(),
           object -> {
+            if (change.expired()) {
+              object.put("expired", true);
+            }
             if (previous && change.previous().found()) {
               object.put("previousVersion", change.previous().version());
               object.put("previousValue", change.previous().value());

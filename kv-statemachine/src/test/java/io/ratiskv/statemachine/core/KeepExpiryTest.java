@@ -1,0 +1,73 @@
+package io.ratiskv.statemachine.core;
+
+import static io.ratiskv.statemachine.core.Entries.ALICE;
+import static io.ratiskv.statemachine.core.Entries.operations;
+import static io.ratiskv.statemachine.core.Entries.put;
+import static io.ratiskv.statemachine.core.Leases.attach;
+import static io.ratiskv.statemachine.core.Leases.close;
+import static io.ratiskv.statemachine.core.Leases.expire;
+import static io.ratiskv.statemachine.core.Leases.open;
+import static io.ratiskv.statemachine.core.Leases.putKeepingExpiry;
+import static io.ratiskv.statemachine.core.Transactions.all;
+import static io.ratiskv.statemachine.core.Transactions.delete;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.protocol.v1.Operation;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A put that keeps the expiry, and how the history tells an expiry from a deletion. */
+class KeepExpiryTest {
+  private final Replica replica = Replica.of(KvState.empty(0, FeatureLevel.KEEP_EXPIRY), 0);
+  private final ClientSession client = new ClientSession(replica, ALICE);
+
+  @Test
+  void aPutThatKeepsTheExpiryDoesNotMoveTheDeadlineOrLeaveTheLease() {
+    client.send(put("ttl", ""), expire("ttl", 100), open(7, 200), put("own", ""), attach("own", 7));
+    replica.tick(99);
+    client.send(
+        putKeepingExpiry("ttl", "1"),
+        all(putKeepingExpiry("own", "2")),
+        putKeepingExpiry("new", "3"));
+    assertThat(values()).containsExactly("1", "2", "3");
+    replica.tick(100);
+    assertThat(values()).containsExactly("absent", "2", "3");
+    replica.tick(200);
+    assertThat(values()).containsExactly("absent", "absent", "3");
+    assertThat(replica.state().expiringKeys()).isZero();
+  }
+
+  private List<String> values() {
+    return List.of(replica.value("ttl"), replica.value("own"), replica.value("new"));
+  }
+
+  @Test
+  void belowLevelFiveAPutThatKeepsTheExpiryIsRejected() {
+    for (Operation put : List.of(putKeepingExpiry("k", ""), all(putKeepingExpiry("k", "")))) {
+      assertThat(FeatureLevel.of(put)).isEqualTo(5);
+      assertThatThrownBy(() -> OperationDecoder.check(operations(put), 4))
+          .isInstanceOfSatisfying(
+              MalformedException.class,
+              e -> assertThat(e.code()).isEqualTo(Code.FEATURE_LEVEL_TOO_LOW));
+      assertThatThrownBy(() -> OperationDecoder.decode(operations(put), 4))
+          .isInstanceOf(MalformedException.class);
+    }
+  }
+
+  @Test
+  void onlyATtlOrALeaseThatRanOutIsAnExpiry() {
+    client.send(open(7, 100), open(8, 100), put("a", ""), put("b", ""), put("c", ""), put("d", ""));
+    client.send(expire("a", 100), expire("b", 100), attach("c", 7), attach("d", 8));
+    ChangeHistory history = replica.state().history();
+    long start = history.end();
+    client.send(delete("a"), close(7));
+    replica.tick(100);
+    assertThat(requireNonNull(history.from(start)).changes())
+        .extracting(change -> change.key().toByteString().toStringUtf8() + " " + change.isExpired())
+        .containsExactly("a false", "c false", "d true", "b true");
+  }
+}
