@@ -346,7 +346,8 @@ public final class KvAdmin implements AutoCloseable {
             status.getCommitIndex(),
             status.getAppliedIndex(),
             status.getSnapshotIndex(),
-            status.getLogBytes()),
+            status.getLogBytes(),
+            status.getLastIndex()),
         new ServerStatus.Data(
             status.getKeys(),
             status.getBytes(),

@@ -36,6 +36,8 @@ public record ServerStatus(
    * @param appliedIndex the highest log index that the server has applied
    * @param snapshotIndex the log index of the newest snapshot
    * @param logBytes the size of the log on disk
+   * @param lastIndex the index of the last log entry, whether or not it is committed; 0 from
+   *     servers before release 0.4.0
    */
   public record Raft(
       Role role,
@@ -45,7 +47,30 @@ public record ServerStatus(
       long commitIndex,
       long appliedIndex,
       long snapshotIndex,
-      long logBytes) {}
+      long logBytes,
+      long lastIndex) {
+    /** The constructor of release 0.3.0. */
+    public Raft(
+        Role role,
+        long term,
+        String leader,
+        String leaderEndpoint,
+        long commitIndex,
+        long appliedIndex,
+        long snapshotIndex,
+        long logBytes) {
+      this(
+          role,
+          term,
+          leader,
+          leaderEndpoint,
+          commitIndex,
+          appliedIndex,
+          snapshotIndex,
+          logBytes,
+          0);
+    }
+  }
 
   /**
    * The server's replica of the data.

@@ -62,11 +62,13 @@ public final class KvStateMachine extends BaseStateMachine {
   /** Held while an entry is applied, and during {@link #readAt}. */
   private final ReentrantLock applying = new ReentrantLock();
 
-  /**
-   * Replaced by the applying thread when a snapshot is installed. A cluster of {@code kv server}
-   * begins with a snapshot; others, such as Ratis's MiniRaftCluster, have no older servers.
-   */
-  private volatile KvState state = KvState.empty(0, FeatureLevel.NEWEST);
+  /** Replaced by the applying thread when a snapshot is installed. */
+  private volatile KvState state = KvState.empty();
+
+  /** Whether {@link #state} is a placeholder, and why. Written with {@link #applying} held. */
+  private volatile boolean isEmpty = true;
+
+  private volatile boolean isLoading;
 
   /** When the last entry was applied or a snapshot was loaded, by {@link System#nanoTime}. */
   private volatile long appliedNanos = System.nanoTime();
@@ -78,9 +80,6 @@ public final class KvStateMachine extends BaseStateMachine {
   private long entriesSince;
 
   private long bytesSince;
-
-  /** Whether {@link #state} is a placeholder. Guarded by {@link #applying}. */
-  private boolean isLoading;
 
   /** The highest snapshot index that Ratis knows. A lower one must not be reported. */
   private long reported = RaftLog.INVALID_LOG_INDEX;
@@ -113,11 +112,24 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Returns the applied state. Installing a snapshot replaces the object; while that snapshot is
-   * being loaded, the state is empty and {@link #readAt} returns false.
+   * Returns the applied state. Installing a snapshot replaces the object.
+   *
+   * <p>While the machine {@link #isEmpty} or {@link #isLoading}, this is a placeholder without
+   * data, and {@link #readAt} returns false. A placeholder's feature level is never above the
+   * cluster's, and its epoch is the cluster's or 0.
    */
   public KvState state() {
     return state;
+  }
+
+  /** Returns whether this server has neither loaded a snapshot nor applied an entry. */
+  public boolean isEmpty() {
+    return isEmpty;
+  }
+
+  /** Returns whether the state was dropped for a snapshot that is being loaded. */
+  public boolean isLoading() {
+    return isLoading;
   }
 
   /**
@@ -139,7 +151,7 @@ public final class KvStateMachine extends BaseStateMachine {
   public boolean readAt(long index, Consumer<KvState> reader) {
     applying.lock();
     try {
-      if (isLoading || getLastAppliedTermIndex().getIndex() < index) {
+      if (isEmpty || isLoading || getLastAppliedTermIndex().getIndex() < index) {
         return false;
       }
       reader.accept(state);
@@ -188,6 +200,7 @@ public final class KvStateMachine extends BaseStateMachine {
     try {
       appliedNanos = System.nanoTime();
       state = loaded.state();
+      isEmpty = false;
       isLoading = false;
       setLastAppliedTermIndex(TermIndex.valueOf(loaded.term(), loaded.index()));
       entriesSince = 0;
@@ -274,6 +287,7 @@ public final class KvStateMachine extends BaseStateMachine {
     LogEntryProto entry = transaction.getLogEntry();
     applying.lock();
     try {
+      beginWithoutSnapshot();
       appliedNanos = System.nanoTime();
       byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
       // Only an entry that this server submitted has a listener.
@@ -295,6 +309,29 @@ public final class KvStateMachine extends BaseStateMachine {
       applying.unlock();
     }
     return CompletableFuture.completedFuture(APPLIED);
+  }
+
+  /** Ratis calls this on the applying thread for its own entries. */
+  @Override
+  public void notifyTermIndexUpdated(long term, long index) {
+    applying.lock();
+    try {
+      beginWithoutSnapshot();
+      super.notifyTermIndexUpdated(term, index);
+    } finally {
+      applying.unlock();
+    }
+  }
+
+  /**
+   * A cluster of {@code kv server} begins with a snapshot. Others, such as Ratis's MiniRaftCluster,
+   * begin with their first entry, and have no older servers.
+   */
+  private void beginWithoutSnapshot() {
+    if (isEmpty) {
+      state = KvState.empty(0, FeatureLevel.NEWEST);
+      isEmpty = false;
+    }
   }
 
   /**

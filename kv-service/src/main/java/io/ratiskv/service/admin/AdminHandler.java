@@ -13,6 +13,7 @@ import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.ListMembersRequest;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.protocol.v1.MemberStatuses;
+import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.RemoveMemberRequest;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.protocol.v1.SetParameters;
@@ -79,9 +80,15 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
     answer(
         out,
         () ->
-            snapshots
-                .take()
-                .thenApply(index -> TakeSnapshotReply.newBuilder().setIndex(index).build()));
+            snapshot().thenApply(index -> TakeSnapshotReply.newBuilder().setIndex(index).build()));
+  }
+
+  /** Takes a snapshot of the local state, unless this server may not serve that state. */
+  private CompletableFuture<Long> snapshot() {
+    Refusal.Builder refusal = parameters.committer().notServing();
+    return refusal == null
+        ? snapshots.take()
+        : CompletableFuture.failedFuture(AdminFailures.notNow(refusal.getMessage()));
   }
 
   @Override
@@ -113,7 +120,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
     backups.send(
         () ->
             (request.getStale() ? CompletableFuture.completedFuture(request) : parameters.current())
-                .thenComposeAsync(current -> snapshots.take(), Background.THREADS)
+                .thenComposeAsync(current -> snapshot(), Background.THREADS)
                 .thenApply(index -> status.raft().snapshotFile().orElseThrow()),
         (ServerCallStreamObserver<BackupPart>) out);
   }

@@ -177,7 +177,14 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
         stream.complete();
         return;
       }
-      int featureLevel = committer.clock().announcedFeatureLevel();
+      // In this order: a server that is found to lead has the cluster's current feature level.
+      Leader leader = committer.raft().leader();
+      if (leader != null
+          && leader.getServer().equals(identity.server())
+          && committer.notLeading() != null) {
+        leader = null;
+      }
+      int featureLevel = committer.raft().state().featureLevel();
       stream.welcomed(featureLevel, hello.getWantsProgress());
       Welcome.Builder welcome =
           Welcome.newBuilder()
@@ -187,7 +194,6 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
               .setEpoch(committer.raft().state().clusterEpoch())
               .setMembers(committer.raft().size())
               .setFeatureLevel(featureLevel);
-      Leader leader = committer.raft().leader();
       if (leader != null) {
         welcome.setLeader(leader);
       }
@@ -198,18 +204,14 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     }
 
     private void write(Command.Builder command) {
-      Refusal.Builder refusal;
+      Refusal.Builder refusal = committer.notLeading();
       try {
-        check(command);
-        refusal = refusal(command);
+        if (refusal == null) {
+          check(command);
+          refusal = refusal(command);
+        }
       } catch (MalformedException e) {
-        // An older replica refuses the whole entry, with the writes of other clients.
-        refusal =
-            e.code() == Code.FEATURE_LEVEL_TOO_LOW && e.limit() <= committer.clock().featureLevel()
-                ? Refusals.of(
-                    Code.UNAVAILABLE,
-                    "the leader has not yet determined the cluster's feature level")
-                : Refusals.of(e);
+        refusal = Refusals.of(e);
       }
       take(new ClientWrite(stream, command.setPrincipal(access.id()).build()), refusal);
     }
@@ -254,6 +256,9 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
         refusal = access.toAsk();
       } catch (MalformedException e) {
         refusal = Refusals.of(e);
+      }
+      if (refusal == null) {
+        refusal = committer.notLeading();
       }
       if (refusal == null) {
         refusal = access.toUse(read.getSession());

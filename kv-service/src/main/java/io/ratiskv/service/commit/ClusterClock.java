@@ -44,25 +44,6 @@ public final class ClusterClock {
   }
 
   /**
-   * The cluster's feature level. A server that has just begun to lead may not have applied the
-   * entry that raised it. Until then this is the newest level, and the server can't commit anything
-   * yet.
-   */
-  public int featureLevel() {
-    return start() == null ? FeatureLevel.NEWEST : raft.state().featureLevel();
-  }
-
-  /**
-   * Returns the feature level to announce to a client. Levels from 4 on are announced only once
-   * they are certain: the libraries use a level whenever it is announced, and a batch above the
-   * cluster's level is rejected with all its other writes. Clients reconnect when the level rises.
-   */
-  public int announcedFeatureLevel() {
-    int certain = raft.state().featureLevel();
-    return Math.max(certain, Math.min(featureLevel(), FeatureLevel.SELECTORS - 1));
-  }
-
-  /**
    * Completes a log entry that is submitted next: with the time, if this server measures it, and
    * with the cluster's feature level, unless the entry has a higher one.
    */

@@ -103,8 +103,25 @@ public final class Committer {
     }
   }
 
+  /**
+   * Returns why this server cannot serve a request as the leader, or null. After null, the state
+   * has every write of earlier leaders, so a caller checks this before it consults the state.
+   */
+  public Refusal.@Nullable Builder notLeading() {
+    return raft.isHere() ? notServing() : Refusals.notLeader(raft);
+  }
+
+  /** Returns why this server cannot serve its local state, or null. */
+  public Refusal.@Nullable Builder notServing() {
+    Lifecycle phase = raft.lifecycle();
+    return phase == Lifecycle.SERVING ? null : Refusals.of(Code.UNAVAILABLE, phase.reason());
+  }
+
   private Refusal.@Nullable Builder offer(Request request, boolean maySubmit) {
-    Refusal.Builder refusal = raft.isHere() ? queue.admit(request) : Refusals.notLeader(raft);
+    Refusal.Builder refusal = notLeading();
+    if (refusal == null) {
+      refusal = queue.admit(request);
+    }
     if (refusal != null) {
       return refusal;
     }
@@ -133,12 +150,11 @@ public final class Committer {
       Background.THREADS.execute(
           () -> {
             queue.release(read);
-            // A server that is still joining would report every key as missing.
-            KvState state = raft.state();
-            boolean hasData = state.clusterEpoch() != 0 || state.version() > 0;
-            if (!hasData || !raft.readAt(0, read::answered)) {
-              read.refused(
-                  Refusals.of(Code.UNAVAILABLE, "this server has not received the data yet"));
+            Refusal.Builder unable = notServing();
+            if (unable != null) {
+              read.refused(unable);
+            } else if (!raft.readAt(0, read::answered)) {
+              read.refused(Refusals.of(Code.UNAVAILABLE, Lifecycle.LOADING.reason()));
             }
           });
     }

@@ -29,6 +29,10 @@ public interface Raft {
    */
   CompletableFuture<Optional<Refusal.Builder>> submit(EntryMessage entry);
 
+  /** Returns whether {@link #state} may be used for responses and decisions. Does not block. */
+  Lifecycle lifecycle();
+
+  /** See {@link KvStateMachine#state}. */
   KvState state();
 
   /** The term of the last entry applied. The state has at least that entry. */

@@ -40,6 +40,7 @@ public record StatusReport(
             .setTerm(standing.term())
             .setCommitIndex(standing.committed())
             .setAppliedIndex(standing.applied())
+            .setLastIndex(raft.lastIndex())
             .setSnapshotIndex(standing.snapshot())
             .setKeys(state.keys())
             .setBytes(state.bytes())

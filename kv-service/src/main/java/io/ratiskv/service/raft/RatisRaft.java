@@ -4,6 +4,7 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.service.commit.Lifecycle;
 import io.ratiskv.service.commit.Raft;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.config.Member;
@@ -61,9 +62,12 @@ public final class RatisRaft implements Raft {
   /** Measured by {@link RaftHealth}. */
   volatile long roundTripNanos;
 
-  /** For a division with a {@link KvStateMachine}. */
+  private final Replay replay;
+
+  /** For a division with a {@link KvStateMachine} that has just started. */
   public RatisRaft(RaftServer.Division division) {
     this.division = division;
+    this.replay = new Replay(lastIndex(), Timeouts.of(division).request(), System.nanoTime());
   }
 
   /** This server's id. */
@@ -314,6 +318,45 @@ public final class RatisRaft implements Raft {
 
   KvStateMachine machine() {
     return (KvStateMachine) division.getStateMachine();
+  }
+
+  /** Returns the index of the last log entry, whether or not it is committed. */
+  public long lastIndex() {
+    return division.getRaftLog().getNextIndex() - 1;
+  }
+
+  @Override
+  public Lifecycle lifecycle() {
+    KvStateMachine machine = machine();
+    if (machine.isLoading()) {
+      return Lifecycle.LOADING;
+    }
+    if (machine.isEmpty()) {
+      return Lifecycle.EMPTY;
+    }
+    return isReplaying(machine) ? Lifecycle.REPLAYING : Lifecycle.SERVING;
+  }
+
+  private boolean isReplaying(KvStateMachine machine) {
+    TermIndex applied = machine.getLastAppliedTermIndex();
+    if (isHere()) {
+      // Each term begins with an entry. Once that is applied, all earlier ones are.
+      return applied.getTerm() != term();
+    }
+    // Even a suspended replay must not present a cluster that has data as an empty one.
+    boolean hasOnlyLog = machine.state().version() == 0 && applied.getIndex() < lastIndex();
+    return hasOnlyLog
+        || (!replay.isDone() && replay.isRunning(position(applied.getIndex()), System.nanoTime()));
+  }
+
+  private Replay.Position position(long applied) {
+    return new Replay.Position(
+        applied,
+        division.getRaftLog().getLastCommittedIndex(),
+        lastIndex(),
+        division.getRaftConf().getLogEntryIndex(),
+        isMember(),
+        division.getInfo().getLeaderId() != null);
   }
 
   @Override

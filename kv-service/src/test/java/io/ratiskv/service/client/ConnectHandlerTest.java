@@ -16,6 +16,7 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.service.commit.Lifecycle;
 import io.ratiskv.service.config.ServerIdentity;
 import java.time.Duration;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -23,6 +24,8 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Which thread submits a client request to Raft. */
 class ConnectHandlerTest {
@@ -95,10 +98,36 @@ class ConnectHandlerTest {
   /** An older server would refuse the whole entry, with the writes of other clients. */
   @Test
   void aNewLeaderKeepsAnOperationOutOfTheLogUntilItKnowsTheClustersFeatureLevel() {
+    raft.lifecycle = Lifecycle.REPLAYING;
     StreamObserver<ClientMessage> handler = greeted();
     handler.onNext(expire());
     assertThat(call.sent().get(1).getRefusal().getCode()).isEqualTo(Code.UNAVAILABLE);
     assertThat(raft.nothingSubmitted()).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SERVING")
+  void aServerThatIsNotServingDoesNotClaimToLeadAndDecidesNothing(Lifecycle phase) {
+    raft.lifecycle = phase;
+
+    StreamObserver<ClientMessage> handler = greeted();
+    handler.onNext(open());
+    handler.onNext(read());
+
+    assertThat(call.sent().get(0).getWelcome().hasLeader()).isFalse();
+    assertThat(call.sent().subList(1, 3))
+        .extracting(message -> message.getRefusal().getMessage())
+        .containsOnly(phase.reason());
+    assertThat(raft.nothingSubmitted()).isTrue();
+  }
+
+  @Test
+  void aFollowerDoesNotJudgeAWriteByItsOwnFeatureLevel() {
+    raft.loseLeadership();
+
+    greeted().onNext(expire());
+
+    assertThat(call.sent().get(1).getRefusal().getCode()).isEqualTo(Code.NOT_LEADER);
   }
 
   private void applyEntry(int featureLevel) throws InterruptedException {

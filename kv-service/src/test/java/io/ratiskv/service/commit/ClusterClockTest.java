@@ -84,23 +84,6 @@ class ClusterClockTest {
   }
 
   @Test
-  void aNewLeaderAnnouncesSelectorsOnlyIfItKnowsThatTheClusterHasThem() throws Exception {
-    assertThat(clock.announcedFeatureLevel()).isEqualTo(FeatureLevel.SELECTORS - 1);
-    submit(FeatureLevel.SELECTORS);
-    raft.beginTerm(2);
-    assertThat(clock.announcedFeatureLevel()).isEqualTo(FeatureLevel.SELECTORS);
-  }
-
-  @Test
-  void aNewLeaderDoesNotSpeakOfALowerFeatureLevelBeforeItHasAppliedTheLog() throws Exception {
-    assertThat(clock.featureLevel()).isEqualTo(FeatureLevel.NEWEST);
-    submit(FeatureLevel.BASIC);
-    assertThat(clock.featureLevel()).isEqualTo(FeatureLevel.BASIC);
-    raft.beginTerm(2);
-    assertThat(clock.featureLevel()).isEqualTo(FeatureLevel.NEWEST);
-  }
-
-  @Test
   void anEntryHasTheClustersFeatureLevelUnlessItRaisesIt() throws Exception {
     assertThat(submit(FeatureLevel.BASIC).getFeatureLevel()).isEqualTo(FeatureLevel.BASIC);
     submit(FeatureLevel.EXPIRY);

@@ -95,6 +95,14 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     state = snapshot;
   }
 
+  /** The server's phase, which a test may change. */
+  public volatile Lifecycle lifecycle = Lifecycle.SERVING;
+
+  @Override
+  public Lifecycle lifecycle() {
+    return lifecycle;
+  }
+
   @Override
   public KvState state() {
     return state;

@@ -31,6 +31,6 @@ class StatusJsonTest {
                 + "\"dataBytes\":0,\"dataBytesLimit\":0,"
                 + "\"operations\":0,\"keysRead\":0,\"pendingRequests\":0,\"uptimeMillis\":0,"
                 + "\"recentWrites\":[7,8],\"recentWriteMicros\":[],"
-                + "\"ready\":true,\"readiness\":\"leads\"}");
+                + "\"ready\":true,\"readiness\":\"leads\",\"lastIndex\":0}");
   }
 }

@@ -35,6 +35,8 @@ public final class FakeRatis {
     answer("getId", RaftPeerId.valueOf(id));
     answer("getCurrentRole", RaftPeerRole.FOLLOWER);
     answer("getLeaderId", null);
+    answer("getNextIndex", 0L);
+    answer("minRpcTimeoutMs", 1000);
     answer("getPreviousPeers", List.of());
     answer(
         "getPeer",

@@ -64,7 +64,7 @@ public final class BackupCommand implements Callable<Integer> {
   public Integer call() {
     try (LeaderCalls leader = new LeaderCalls(connection.endpoints(), timeout, connection.tls())) {
       BackupFile.refuseExisting(file);
-      SnapshotSummary summary = stale ? leader.askFirst(this::write) : leader.ask(this::write);
+      SnapshotSummary summary = stale ? leader.askFirst(this::writeStale) : leader.ask(this::write);
       shell.say(
           json
               ? OfflineReport.json(file, summary).toString()
@@ -79,6 +79,20 @@ public final class BackupCommand implements Callable<Integer> {
       throw new CommandException(
           ExitCode.NOT_APPLIED, "no backup was created: " + CommandException.reason(e), e);
     }
+  }
+
+  private SnapshotSummary writeStale(KvAdmin admin, String endpoint) {
+    // Before the backup, so that later writes do not count as missing.
+    long lastIndex = admin.status(endpoint).raft().lastIndex();
+    SnapshotSummary summary = write(admin, endpoint);
+    if (summary.index() < lastIndex) {
+      shell.note(
+          ("warning: the backup ends at log index %d, but the server's log continues to %d and may"
+                  + " hold acknowledged writes. Keep its data directory: if the quorum is"
+                  + " permanently lost, 'kv offline fork-cluster' recovers the whole log")
+              .formatted(summary.index(), lastIndex));
+    }
+    return summary;
   }
 
   private SnapshotSummary write(KvAdmin admin, String endpoint) {
