@@ -127,6 +127,8 @@ use() {
 
 install_deb
 "$kv" --version
+# As the package's postinst does on a running system.
+"$kv" --create-class-archive
 [ "$(find "$home/cache/" -name '*.jsa' -size +1M | wc -l)" -eq 2 ] || fail "not two archives of classes"
 use
 echo "kv --version takes $(time_of "$kv" --version) ms"
