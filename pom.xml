@@ -36,6 +36,8 @@
     <module>kv-service</module>
     <module>kv-client</module>
     <module>integration-tests</module>
+    <module>integration-tests/examples</module>
+    <module>integration-tests/spring-boot-example</module>
     <module>integration-tests/support</module>
 
     <module>extensions/kv-client-micrometer</module>
@@ -49,9 +51,6 @@
     <module>distribution/kv-bom</module>
     <module>distribution/kv-cli</module>
     <module>distribution/kv-dist</module>
-
-    <module>examples</module>
-    <module>examples/spring-boot</module>
   </modules>
 
   <properties>
@@ -60,6 +59,8 @@
     <maven.deploy.skip>false</maven.deploy.skip>
     <!-- The Automatic-Module-Name of a jar; each library sets its own. -->
     <module.name>io.ratiskv.unpublished</module.name>
+    <!-- Only a release has a public address, so other builds remove the links from the standalone poms. -->
+    <pom.links>remove</pom.links>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 
@@ -392,6 +393,9 @@
               <includes>
                 <include>src/main/java/**/*.java</include>
                 <include>src/test/java/**/*.java</include>
+                <!-- These belong to no module, so the root project checks them. -->
+                <include>examples/*.java</include>
+                <include>examples/*/src/main/java/**/*.java</include>
               </includes>
               <googleJavaFormat>
                 <version>${google-java-format.version}</version>
@@ -525,6 +529,11 @@
           <configuration>
             <flattenMode>ossrh</flattenMode>
             <outputDirectory>${project.build.directory}</outputDirectory>
+            <pomElements>
+              <developers>${pom.links}</developers>
+              <scm>${pom.links}</scm>
+              <url>${pom.links}</url>
+            </pomElements>
             <updatePomFile>true</updatePomFile>
           </configuration>
         </plugin>
@@ -650,6 +659,23 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <!-- Published poms are standalone: no parent, and none of its version pins. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <configuration>
+          <skipFlatten>${maven.deploy.skip}</skipFlatten>
+        </configuration>
+        <executions>
+          <execution>
+            <id>flatten</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
@@ -760,9 +786,11 @@
       </build>
     </profile>
     <profile>
-      <!-- What a public repository wants beside the jars: sources, Javadoc, and poms that need no parent. See "Releasing"
-           in CONTRIBUTING.md. -->
+      <!-- What a public repository also requires: Javadoc, signatures and links. See "Releasing" in CONTRIBUTING.md. -->
       <id>release</id>
+      <properties>
+        <pom.links>expand</pom.links>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -816,19 +844,6 @@
                 <phase>verify</phase>
                 <goals>
                   <goal>sign</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>flatten-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>flatten</id>
-                <phase>process-resources</phase>
-                <goals>
-                  <goal>flatten</goal>
                 </goals>
               </execution>
             </executions>

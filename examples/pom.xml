@@ -4,119 +4,70 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <parent>
-    <groupId>io.ratiskv</groupId>
-    <artifactId>ratis-kv-parent</artifactId>
-    <version>0.4.0-SNAPSHOT</version>
-  </parent>
-
-  <artifactId>kv-examples</artifactId>
-
-  <name>Ratis KV: examples</name>
-  <description>Programs to copy, and a test that runs them</description>
+  <groupId>com.example</groupId>
+  <artifactId>examples</artifactId>
+  <version>1.0-SNAPSHOT</version>
 
   <properties>
-    <maven.deploy.skip>true</maven.deploy.skip>
-    <maven.install.skip>true</maven.install.skip>
+    <maven.compiler.release>17</maven.compiler.release>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- The Maven repository in the unpacked archive. In a copy of this project, name your own. -->
+    <ratis-kv.repository>${project.baseUri}../repository</ratis-kv.repository>
+    <ratis-kv.version>0.4.0-SNAPSHOT</ratis-kv.version>
   </properties>
+
+  <repositories>
+    <repository>
+      <id>ratis-kv</id>
+      <url>${ratis-kv.repository}</url>
+    </repository>
+  </repositories>
+
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>io.ratiskv</groupId>
+        <artifactId>kv-bom</artifactId>
+        <version>${ratis-kv.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <dependencies>
     <dependency>
       <groupId>io.ratiskv</groupId>
       <artifactId>kv-client</artifactId>
     </dependency>
+    <!-- For locks, elections and queues. -->
     <dependency>
       <groupId>io.ratiskv</groupId>
       <artifactId>kv-recipes</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.ratiskv</groupId>
-      <artifactId>kv-testkit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.ratiskv</groupId>
-      <artifactId>test-support</artifactId>
-    </dependency>
   </dependencies>
 
   <build>
-    <!-- The examples are in this folder itself, without a package: easy to find, to run and to copy. -->
+    <!-- The programs are in this directory, without a package. -->
     <sourceDirectory>${project.basedir}</sourceDirectory>
     <plugins>
       <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.15.0</version>
         <configuration>
-          <java>
-            <includes combine.children="append">
-              <include>*.java</include>
-            </includes>
-          </java>
+          <includes>
+            <include>*.java</include>
+          </includes>
         </configuration>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <includes>
-                <include>*.java</include>
-              </includes>
-            </configuration>
-          </execution>
-        </executions>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>3.6.4</version>
+        <configuration>
+          <cleanupDaemonThreads>false</cleanupDaemonThreads>
+        </configuration>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- As in the parent. -->
-      <id>checks</id>
-      <activation>
-        <file>
-          <exists>${maven.multiModuleProjectDirectory}/kv-protocol/pom.xml</exists>
-        </file>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>default-compile</id>
-                <configuration>
-                  <compilerArgs combine.self="override">
-                    <arg>-Xlint:all,-processing</arg>
-                    <arg>-Werror</arg>
-                    <arg>-XDcompilePolicy=simple</arg>
-                    <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF -Xep:DefaultPackage:OFF</arg>
-                  </compilerArgs>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

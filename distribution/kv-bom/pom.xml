@@ -81,19 +81,10 @@
         <configuration>
           <flattenMode>bom</flattenMode>
           <pomElements>
-            <dependencyManagement>interpolate</dependencyManagement>
+            <dependencyManagement>extended_interpolate</dependencyManagement>
             <properties>remove</properties>
           </pomElements>
         </configuration>
-        <executions>
-          <execution>
-            <id>flatten</id>
-            <phase>process-resources</phase>
-            <goals>
-              <goal>flatten</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

@@ -15,11 +15,9 @@
   <packaging>pom</packaging>
 
   <name>Ratis KV: packages</name>
-  <description>target/ratis-kv-VERSION.tar.gz and target/ratis-kv_VERSION_all.deb</description>
+  <description>The archive, the Debian package and the zipped Maven repository</description>
 
   <properties>
-    <!-- Whether ManualIT runs the manuals that take minutes: -Pmanuals. -->
-    <manuals>false</manuals>
     <!-- The home page in the Debian package; only a release has one. -->
     <repository.url/>
     <tree>${project.build.directory}/ratis-kv-${project.version}/ratis-kv-${project.version}</tree>
@@ -34,6 +32,25 @@
     <dependency>
       <groupId>io.ratiskv</groupId>
       <artifactId>kv-embedded</artifactId>
+    </dependency>
+    <!-- These two only order the build: the Maven repository needs them and the starter's dependencies. -->
+    <dependency>
+      <groupId>io.ratiskv</groupId>
+      <artifactId>kv-bom</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
+      <artifactId>kv-spring-boot-starter</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.assertj</groupId>
@@ -52,7 +69,33 @@
 
   <build>
     <plugins>
-      <!-- In this order: what is in the packages, the archive, the Debian package of the same files. -->
+      <!-- In this order: the Maven repository, the bill of materials, the archive, and the Debian package made from it. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>maven-repository</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <!-- The assembly plugin would keep the files of earlier builds. -->
+                <delete dir="${tree}"/>
+                <ant antfile="src/main/ant/repository.xml">
+                  <property name="root" location="../.."/>
+                  <property name="version" value="${project.version}"/>
+                  <property name="repository" location="${project.build.directory}/repository"/>
+                  <property name="zip" location="${project.build.directory}/ratis-kv-${project.version}-maven-repository.zip"/>
+                  <property name="timestamp" value="${project.build.outputTimestamp}"/>
+                </ant>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.cyclonedx</groupId>
         <artifactId>cyclonedx-maven-plugin</artifactId>
@@ -257,7 +300,8 @@
             <configuration>
               <systemPropertyVariables>
                 <kv.version>${project.version}</kv.version>
-                <manuals>${manuals}</manuals>
+                <kv.local.repository>${settings.localRepository}</kv.local.repository>
+                <kv.maven.home>${maven.home}</kv.maven.home>
               </systemPropertyVariables>
             </configuration>
           </execution>
@@ -272,13 +316,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>manuals</id>
-      <properties>
-        <manuals>true</manuals>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -4,33 +4,39 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <parent>
-    <groupId>io.ratiskv</groupId>
-    <artifactId>ratis-kv-parent</artifactId>
-    <version>0.4.0-SNAPSHOT</version>
-    <relativePath>../../pom.xml</relativePath>
-  </parent>
-
-  <artifactId>kv-spring-boot-example</artifactId>
-
-  <name>Ratis KV: a Spring Boot application</name>
-  <description>An application of several instances that needs no other servers</description>
+  <groupId>com.example</groupId>
+  <artifactId>shop</artifactId>
+  <version>1.0-SNAPSHOT</version>
 
   <properties>
-    <!-- The parent names these itself, which goes before Spring Boot's list. -->
-    <logback.version>1.6.6</logback.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <slf4j.version>2.0.20</slf4j.version>
-    <maven.deploy.skip>true</maven.deploy.skip>
-    <maven.install.skip>true</maven.install.skip>
+    <maven.compiler.release>17</maven.compiler.release>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- The Maven repository in the unpacked archive. In a copy of this project, name your own. -->
+    <ratis-kv.repository>${project.baseUri}../../repository</ratis-kv.repository>
+    <ratis-kv.version>0.4.0-SNAPSHOT</ratis-kv.version>
+    <spring-boot.version>4.2.0</spring-boot.version>
   </properties>
+
+  <repositories>
+    <repository>
+      <id>ratis-kv</id>
+      <url>${ratis-kv.repository}</url>
+    </repository>
+  </repositories>
 
   <dependencyManagement>
     <dependencies>
       <dependency>
+        <groupId>io.ratiskv</groupId>
+        <artifactId>kv-bom</artifactId>
+        <version>${ratis-kv.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>${spring-boot-4.version}</version>
+        <version>${spring-boot.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -57,33 +63,32 @@
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-spring</artifactId>
-      <version>${shedlock-7.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
+      <version>7.6.0</version>
     </dependency>
   </dependencies>
 
   <build>
+    <finalName>shop</finalName>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.15.0</version>
         <configuration>
-          <!-- Spring finds the parts of a path by the names of parameters. -->
+          <!-- Spring binds path variables by parameter name. -->
           <parameters>true</parameters>
         </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-maven-plugin</artifactId>
+        <version>${spring-boot.version}</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>repackage</goal>
+            </goals>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

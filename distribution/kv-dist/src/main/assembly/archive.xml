@@ -50,9 +50,16 @@
         <include>examples/*.java</include>
         <include>examples/*.md</include>
         <include>examples/*.py</include>
+        <include>examples/pom.xml</include>
         <include>examples/spring-boot/pom.xml</include>
         <include>examples/spring-boot/src/**</include>
       </includes>
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <!-- The libraries, where the examples' poms look for them. -->
+    <fileSet>
+      <directory>${project.build.directory}/repository</directory>
+      <outputDirectory>repository</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>

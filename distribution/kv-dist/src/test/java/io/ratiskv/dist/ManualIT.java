@@ -3,55 +3,48 @@ package io.ratiskv.dist;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the commands in the manuals with the archive that the build packs. */
+@Slow
 class ManualIT {
-  private static final Path ARCHIVE =
-      Path.of("target", "ratis-kv-" + System.getProperty("kv.version", "") + ".tar.gz");
-
-  /**
-   * Pages have the ports 7001 to 7004 for clients, 71.. between servers, and 72.. for browsers;
-   * here their last digit is the same, and what is before it begins with this number.
-   */
-  private static final int FIRST_PORT = 32_000;
-
-  private static final int LAST_PORT = 32_090;
-  private static final int SERVERS = 4;
-
-  private static final boolean ALL = Boolean.getBoolean("manuals");
-
-  /** One for all pages: the archive of classes that the first makes serves the others. */
+  /** One for all pages, which share the class data archives. */
   @TempDir static Path folder;
 
-  @ParameterizedTest
-  @ValueSource(strings = {"quickstart.md", "client.md"})
-  void everyCommandOfAFirstHourPrintsWhatTheManualSays(String page) throws Exception {
-    runCommands(page);
+  /** The pages unpack the same files again. Their commands take half the time with the archives. */
+  @BeforeAll
+  static void install() throws Exception {
+    Bash.run(
+        folder,
+        "cp \"$1\" .; tar -xzf \"$1\"; ratis-kv-*/bin/kv --create-class-archive",
+        Packages.ARCHIVE);
   }
 
-  /** These take minutes. */
   @ParameterizedTest
-  @ValueSource(strings = {"recipes.md", "http.md", "operations.md", "embedded.md"})
-  void everyOtherCommandPrintsWhatTheManualSays(String page) throws Exception {
-    assumeThat(ALL).as("-Pmanuals").isTrue();
+  @ValueSource(
+      strings = {
+        "quickstart.md",
+        "client.md",
+        "recipes.md",
+        "http.md",
+        "operations.md",
+        "embedded.md"
+      })
+  void everyCommandPrintsWhatTheManualSays(String page) throws Exception {
     runCommands(page);
   }
 
   @Test
   void theRollingRestartStopsNoFurtherServerAfterOneHasFailed() throws Exception {
-    assumeThat(Programs.isThere("bash")).as("bash").isTrue();
     String loop =
         Manual.read(Files.readString(Path.of("../../docs", "operations.md"))).commands().stream()
             .map(Manual.Command::line)
@@ -65,11 +58,9 @@ class ManualIT {
   }
 
   private void runCommands(String page) throws Exception {
-    assumeThat(Programs.isThere("bash")).as("bash").isTrue();
     assumeThat(!page.equals("http.md") || Programs.isThere("curl")).as("curl").isTrue();
     Manual manual = Manual.read(Files.readString(Path.of("../../docs", page)));
     assertThat(manual.commands()).hasSizeGreaterThan(3);
-    Files.copy(ARCHIVE, folder.resolve(ARCHIVE.getFileName()), StandardCopyOption.REPLACE_EXISTING);
     for (Manual.Program program : manual.programs()) {
       Files.writeString(folder.resolve(program.name()), program.source());
     }
@@ -111,7 +102,7 @@ class ManualIT {
     script.append("end() { touch enough; [ -z \"${load:-}\" ] || wait $load; ");
     script.append("kill $(jobs -p) 2> /dev/null; wait; }\n");
     script.append("trap 'end || true' EXIT\n");
-    int port = freePorts();
+    int port = Ports.freeBlock(32_000);
     for (int i = 0; i < manual.commands().size(); i++) {
       String line = manual.commands().get(i).line();
       if (line.startsWith("kv dev")) {
@@ -160,26 +151,6 @@ class ManualIT {
           : "; the script " + how + ": " + Files.readString(log);
     } finally {
       process.destroy();
-    }
-  }
-
-  private static int freePorts() {
-    for (int port = FIRST_PORT; port <= LAST_PORT; port += 10) {
-      int first = port + 1;
-      if (IntStream.range(first, first + SERVERS)
-          .flatMap(each -> IntStream.of(each, each + 100, each + 200))
-          .allMatch(ManualIT::isFree)) {
-        return port;
-      }
-    }
-    throw new IllegalStateException("no free ports from " + FIRST_PORT + " on");
-  }
-
-  private static boolean isFree(int port) {
-    try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-      return socket.isBound();
-    } catch (IOException e) {
-      return false;
     }
   }
 }

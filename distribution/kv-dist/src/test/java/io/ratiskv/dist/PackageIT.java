@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,27 +16,25 @@ import org.junit.jupiter.api.io.TempDir;
  * The Debian package is installed into an empty folder, started, used and removed. (What the
  * archive brings, {@link ManualIT} uses.)
  */
+@Slow
 class PackageIT {
-  private static final Path TARGET = Path.of("target").toAbsolutePath();
-  private static final String VERSION = System.getProperty("kv.version", "");
-
   @TempDir Path folder;
 
   @Test
   void theDebianPackageCanBeInstalledUsedAndRemoved() throws Exception {
     assumeThat(Programs.isThere("dpkg")).as("dpkg").isTrue();
-    assertThat(use(TARGET.resolve("ratis-kv_" + VERSION + "_all.deb"))).endsWith("all well\n");
+    assertThat(use(Packages.DEBIAN)).endsWith("all well\n");
   }
 
   @Test
   void theBillOfMaterialsNamesTheDependencies() throws IOException {
-    assertThat(TARGET.resolve("ratis-kv-" + VERSION + ".cdx.json"))
+    assertThat(Packages.BILL_OF_MATERIALS)
         .content()
         .contains(
             "\"CycloneDX\"",
             "pkg:maven/org.apache.ratis/ratis-server@",
             "pkg:maven/org.apache.ratis/ratis-thirdparty-misc@")
-        .doesNotContain("junit");
+        .doesNotContain("junit", "spring");
   }
 
   private String use(Path packed) throws IOException, InterruptedException {

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the examples against one cluster. They are in the unnamed package, hence the reflection. */
 @ExtendWith(KvClusterExtension.class)
 class ExamplesTest {
+  private static final Path EXAMPLES = Path.of("../../examples");
+
   private static String[] endpoints;
 
   @BeforeAll
@@ -118,9 +120,12 @@ class ExamplesTest {
 
   @Test
   void theReadmeListsEachExample() throws IOException {
-    String readme = Files.readString(Path.of("README.md"));
-    try (Stream<Path> files = Files.list(Path.of(""))) {
-      assertThat(files.map(Path::toString).filter(file -> file.matches(".*\\.(java|py)")))
+    String readme = Files.readString(EXAMPLES.resolve("README.md"));
+    try (Stream<Path> files = Files.list(EXAMPLES)) {
+      assertThat(
+              files
+                  .map(file -> file.getFileName().toString())
+                  .filter(file -> file.matches(".*\\.(java|py)")))
           .isNotEmpty()
           .allSatisfy(file -> assertThat(readme).contains("| [" + file + "](" + file + ") |"));
     }
@@ -142,7 +147,10 @@ class ExamplesTest {
   /** Returns what the command prints; nothing if it fails. */
   private static String shell(String command) throws IOException, InterruptedException {
     Process process =
-        new ProcessBuilder("sh", "-c", command).redirectError(Redirect.INHERIT).start();
+        new ProcessBuilder("sh", "-c", command)
+            .directory(EXAMPLES.toFile())
+            .redirectError(Redirect.INHERIT)
+            .start();
     String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
     return process.waitFor() == 0 ? printed : "";
   }

@@ -9,6 +9,7 @@ import io.ratiskv.client.Entry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.net.CookieManager;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
 /** Three instances on this machine, and customers who go to another one if one fails. */
+@Slow
 class ShopTest {
   private static final Duration LIMIT = Duration.ofMinutes(3);
 

@@ -1,0 +1,28 @@
+package io.ratiskv.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The archive works as it is unpacked. {@link ManualIT} tries everything else. */
+class ArchiveIT {
+  @Test
+  void theUnpackedArchiveStartsAClusterThatStoresAValue(@TempDir Path directory) throws Exception {
+    String script =
+        """
+        tar -xzf "$1" --strip-components 1
+        # A file instead of the cache directory saves the CPU time of a class data archive.
+        touch cache
+        KV_JAVA_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' bin/kv dev --port $2 >&2 &
+        export KV_ENDPOINTS=127.0.0.1:$2 KV_TIMEOUT=3m
+        bin/kv put greeting hello
+        bin/kv append greeting ', world'
+        bin/kv get greeting
+        """;
+
+    assertThat(Bash.run(directory, script, Packages.ARCHIVE, Ports.freeBlock(32_400) + 1))
+        .isEqualToIgnoringNewLines("hello, world");
+  }
+}

@@ -1,0 +1,164 @@
+package io.ratiskv.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
+
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The launcher creates its class data archives in the background. A script stands in for Java, so
+ * that each test decides when that work ends. {@link PackageIT} creates real archives.
+ */
+@Slow
+@EnabledOnOs(OS.LINUX)
+class ClassArchiveIT {
+  /** The self-test records its process ID, and runs until the file "finish" exists. */
+  private static final String JAVA =
+      """
+      #!/usr/bin/env bash
+      test=${0%/jdk/bin/java}
+      case $* in
+        *' selftest')
+          echo $$ >> "$test/selftests"
+          until [ -e "$test/finish" ] || [ ! -e "$test" ]; do sleep 0.05; done ;;
+        -Xshare:dump*) [ ! -e "$test/cannot-dump" ] && echo classes > "${3#*=}" ;;
+        *-XX:SharedArchiveFile=*) echo with archive ;;
+        *) echo without archive ;;
+      esac
+      """;
+
+  private static final String INSTALL =
+      "rm -rf kv; mkdir -p kv/{bin,lib,cache}; cp \"$1\" kv/bin; touch kv/lib/kv-cli-1.jar";
+
+  @TempDir Path directory;
+
+  @BeforeEach
+  void install() throws Exception {
+    Files.writeString(Files.createDirectories(directory.resolve("jdk/bin")).resolve("java"), JAVA);
+    Files.writeString(directory.resolve("jdk/release"), "JAVA_VERSION=\"17\"\n");
+    run("mkdir tmp; touch selftests; chmod +x jdk/bin/java; " + INSTALL);
+  }
+
+  @AfterEach
+  void nothingIsLeftRunningOrInTheTemporaryDirectory() throws Exception {
+    finish();
+    assertThat(directory.resolve("tmp")).isEmptyDirectory();
+  }
+
+  @Test
+  void commandsAndTheirReadersDoNotWaitAndTheArchivesAreCreatedOnce() throws Exception {
+    assertThat(run("for _ in 1 2 3; do kv get a 2>&1 7>&1 | cat & done; wait").lines())
+        .hasSize(3)
+        .containsOnly("without archive");
+    awaitSelfTest(1);
+
+    finish();
+
+    assertThat(run("kv get a; kv dev")).isEqualTo("with archive\nwith archive\n");
+    assertThat(run("ls kv/cache")).isEqualTo("kv-17-client.jsa\nkv-17.jsa\n");
+    assertThat(selfTests()).hasSize(1);
+  }
+
+  @Test
+  void theWorkHasLowPriorityAndNeitherTheSessionNorTheVariablesOfALockedCommand() throws Exception {
+    assumeThat(Programs.isThere("setsid")).as("setsid").isTrue();
+    run("KV_LOCK_KEY=a#1 kv get a");
+    Path process = Path.of("/proc", Long.toString(awaitSelfTest(1).pid()));
+
+    int session = 3;
+    int niceness = 16;
+    assertThat(stat(process, session)).isNotEqualTo(stat(Path.of("/proc/self"), session));
+    assertThat(stat(process, niceness)).isGreaterThanOrEqualTo(10);
+    assertThat(process.resolve("environ")).content().doesNotContain("KV_LOCK_KEY");
+  }
+
+  @Test
+  void helpStartsNoBackgroundWork() throws Exception {
+    run("kv; kv --help; kv help put; kv --version; kv completion bash");
+
+    finish();
+
+    assertThat(selfTests()).isEmpty();
+  }
+
+  @Test
+  void aLaterCommandStartsOverAfterTheWorkWasKilled() throws Exception {
+    run("kv get a");
+    awaitSelfTest(1).destroyForcibly();
+    awaitIdle();
+    run("kv get a");
+    ProcessHandle selfTest = awaitSelfTest(2);
+    selfTest.parent().orElseThrow().destroyForcibly();
+    selfTest.destroyForcibly();
+    awaitIdle();
+    // A killed shell cannot clean up.
+    run("rm -r tmp/*; kv get a");
+    awaitSelfTest(3);
+
+    finish();
+
+    assertThat(run("kv get a")).isEqualTo("with archive\n");
+  }
+
+  @Test
+  void nothingIsWrittenToAnInstallationThatReplacedTheOriginalOne() throws Exception {
+    run("kv get a");
+    awaitSelfTest(1);
+    run(INSTALL);
+
+    finish();
+
+    assertThat(directory.resolve("kv/cache")).isEmptyDirectory();
+  }
+
+  @Test
+  void aJavaThatCannotCreateArchivesIsTriedOnlyOnce() throws Exception {
+    run("touch finish cannot-dump; kv --create-class-archive");
+
+    assertThat(run("kv get a")).isEqualTo("without archive\n");
+    finish();
+    assertThat(selfTests()).hasSize(1);
+  }
+
+  private String run(String script) throws IOException, InterruptedException {
+    return Bash.run(
+        directory,
+        "export JAVA_HOME=$PWD/jdk TMPDIR=$PWD/tmp PATH=$PWD/kv/bin:$PATH\n" + script,
+        Path.of("../../kv").toAbsolutePath());
+  }
+
+  private List<String> selfTests() throws IOException {
+    return Files.readAllLines(directory.resolve("selftests"));
+  }
+
+  private ProcessHandle awaitSelfTest(int number) throws IOException, InterruptedException {
+    run("until [ $(wc -l < selftests) -ge " + number + " ]; do sleep 0.05; done");
+    return ProcessHandle.of(Long.parseLong(selfTests().get(number - 1))).orElseThrow();
+  }
+
+  private void finish() throws IOException, InterruptedException {
+    Files.writeString(directory.resolve("finish"), "");
+    awaitIdle();
+  }
+
+  /** Waits until no process runs the launcher or the script that stands in for Java. */
+  private void awaitIdle() throws IOException, InterruptedException {
+    run("pwd > pattern; while grep -qsFf pattern /proc/[0-9]*/cmdline; do sleep 0.05; done");
+  }
+
+  /** Returns a field of /proc/PID/stat, counted from the one after the program's name. */
+  private static long stat(Path process, int field) throws IOException {
+    String stat = Files.readString(process.resolve("stat"));
+    return Long.parseLong(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[field]);
+  }
+}
