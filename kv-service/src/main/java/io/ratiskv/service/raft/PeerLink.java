@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
  */
 final class PeerLink {
   /** The lowest bandwidth that is not mistaken for a dead connection: 0.5 Mbit/s. */
-  private static final long MIN_BYTES_PER_SECOND = 64 << 10;
+  static final long MIN_BYTES_PER_SECOND = 62_500;
 
   /** Successive attempts wait up to this many timeouts: a TLS handshake may take long. */
   private static final int MAX_PATIENCE = 3;

@@ -101,6 +101,15 @@ public final class RaftSettings {
     RaftServerConfigKeys.Snapshot.setTriggerWhenRemoveEnabled(properties, false);
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
         properties, SizeInBytes.valueOf(SnapshotChunks.CHUNK_BYTES));
+    // A chunk times out after the product of these two. It waits behind a full window, which takes
+    // half that time on the slowest supported link.
+    GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(
+        properties, SnapshotCall.WINDOW + 1);
+    GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(
+        properties,
+        time(
+            Duration.ofSeconds(2L * SnapshotChunks.CHUNK_BYTES)
+                .dividedBy(PeerLink.MIN_BYTES_PER_SECOND)));
   }
 
   private static void bounds(RaftProperties properties) {

@@ -1,7 +1,6 @@
 package io.ratiskv.service.raft;
 
 import java.util.concurrent.Semaphore;
-import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
@@ -17,16 +16,15 @@ import org.jspecify.annotations.Nullable;
  *   <li>Ratis records a chunk as pending only after sending it. If the reply comes first, the
  *       transfer fails and starts over, so a large snapshot may never arrive. This class holds back
  *       each reply until the next chunk is sent or the stream is complete.
- *   <li>If the stream fails while Ratis's window is full, Ratis waits 24 seconds before it retries.
- *       This class has a smaller window, and stops waiting when the stream closes.
+ *   <li>If the stream fails while Ratis's window is full, Ratis waits for its timeout before it
+ *       retries. This class has a smaller window, and stops waiting when the stream closes.
  * </ul>
  *
  * <p>The log appender's thread sends; any thread may deliver replies.
  */
 final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
-  /** The chunks in flight: one less than Ratis's limit. */
-  static final int WINDOW =
-      GrpcConfigKeys.Server.INSTALL_SNAPSHOT_REQUEST_ELEMENT_LIMIT_DEFAULT - 1;
+  /** The chunks in flight, 1.75 MiB: one less than Ratis's limit in {@link RaftSettings}. */
+  static final int WINDOW = 56;
 
   private final Semaphore window = new Semaphore(WINDOW);
   private volatile @Nullable Status closed;

@@ -9,7 +9,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 /**
  * The buffers in which a leader sends snapshots to one follower.
  *
- * <p>Ratis 3.3.0 keeps each request in a timer for 24 seconds, even after it was acknowledged
+ * <p>Ratis 3.3.0 keeps each request in a timer until its timeout, even after it was acknowledged
  * ({@code StreamObserverWithTimeout}), so a transfer would put the whole snapshot on the heap. Here
  * the requests share a few buffers. A buffer is reused only after the follower has acknowledged its
  * chunk, or the transfer has failed.
@@ -17,8 +17,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * <p>Used only by the thread of the log appender.
  */
 final class SnapshotChunks {
-  /** Below half of G1's smallest region, above which an array occupies whole regions. */
-  static final int CHUNK_BYTES = 256 << 10;
+  /**
+   * A leader sends no heartbeats during a transfer, so the chunks and their responses replace them.
+   * One chunk takes half a second on the slowest supported link.
+   */
+  static final int CHUNK_BYTES = 32 << 10;
 
   /** The chunks in flight, the one that waits to be sent, and a spare. */
   private final byte[][] buffers = new byte[SnapshotCall.WINDOW + 2][0];

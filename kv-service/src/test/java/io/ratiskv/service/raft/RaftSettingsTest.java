@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.junit.jupiter.api.Test;
@@ -22,6 +23,26 @@ class RaftSettingsTest {
         .isEqualTo(CorruptionPolicy.EXCEPTION);
     assertThat(RaftServerConfigKeys.Log.Appender.installSnapshotEnabled(settings)).isTrue();
     assertThat(RaftServerConfigKeys.LeaderElection.preVote(settings)).isTrue();
+  }
+
+  @Test
+  void aSnapshotTransferOutlastsNoTimeoutAtHalfAMegabitPerSecond() {
+    RaftProperties settings = new RaftProperties();
+    RaftSettings.apply(settings, 1 << 20);
+    long chunkBits = 8 * RaftServerConfigKeys.Log.Appender.snapshotChunkSizeMax(settings).getSize();
+    long chunkMillis = chunkBits * 1000 / 500_000;
+    int limit = GrpcConfigKeys.Server.installSnapshotRequestElementLimit(settings);
+
+    assertThat(SnapshotCall.WINDOW).isLessThan(limit);
+    assertThat(
+            GrpcConfigKeys.Server.installSnapshotRequestTimeout(settings)
+                .multiply(limit)
+                .toLong(TimeUnit.MILLISECONDS))
+        .as("the timeout of a chunk behind a full window, with a margin")
+        .isGreaterThan(chunkMillis * limit * 3 / 2);
+    assertThat(chunkMillis)
+        .as("chunks replace the heartbeats")
+        .isLessThan(RaftServerConfigKeys.Rpc.timeoutMin(settings).toLong(TimeUnit.MILLISECONDS));
   }
 
   /** After a longer pause Ratis closes its part of the server, and the process ends. */
