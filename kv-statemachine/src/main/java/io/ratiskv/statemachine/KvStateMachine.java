@@ -12,6 +12,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -51,6 +52,7 @@ public final class KvStateMachine extends BaseStateMachine {
 
   private final SnapshotFiles files = new SnapshotFiles();
   private final PendingTruncations truncations = new PendingTruncations();
+  private final ApplyBacklog backlog = new ApplyBacklog();
   private final LogRetention retention = new LogRetention();
   private final AtomicReference<@Nullable CompletableFuture<Long>> snapshotRequest =
       new AtomicReference<>();
@@ -170,6 +172,10 @@ public final class KvStateMachine extends BaseStateMachine {
     return truncations;
   }
 
+  public ApplyBacklog backlog() {
+    return backlog;
+  }
+
   public LogRetention retention() {
     return retention;
   }
@@ -209,6 +215,7 @@ public final class KvStateMachine extends BaseStateMachine {
       applying.unlock();
     }
     reported = loaded.index();
+    backlog.release(loaded.index());
   }
 
   /**
@@ -227,7 +234,6 @@ public final class KvStateMachine extends BaseStateMachine {
         .startAndTransition(
             () -> {
               try {
-                truncations.discard();
                 dropState();
                 become(files.loadInstalled());
                 files.prune();
@@ -269,6 +275,12 @@ public final class KvStateMachine extends BaseStateMachine {
     return transaction.setLogData(message.getContent()).setStateMachineContext(message).build();
   }
 
+  @Override
+  public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
+    return backlog.add(
+        entry, TransactionContext.newBuilder().setStateMachine(this).setServerRole(role));
+  }
+
   /**
    * Ratis calls this just before it appends an entry. All failures before it leave the log as it
    * is. After it none does for certain: {@code cancelTransaction}, too, is called for entries that
@@ -289,7 +301,7 @@ public final class KvStateMachine extends BaseStateMachine {
     try {
       beginWithoutSnapshot();
       appliedNanos = System.nanoTime();
-      byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
+      byte[] bytes = ApplyBacklog.dataOf(transaction).toByteArray();
       // Only an entry that this server submitted has a listener.
       EntryListener listener =
           transaction.getStateMachineContext() instanceof EntryMessage message
@@ -308,6 +320,7 @@ public final class KvStateMachine extends BaseStateMachine {
     } finally {
       applying.unlock();
     }
+    backlog.release(entry.getIndex());
     return CompletableFuture.completedFuture(APPLIED);
   }
 

@@ -1,56 +1,125 @@
 package io.ratiskv.statemachine;
 
+import java.lang.reflect.Field;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.RaftLogIndex;
 import org.apache.ratis.statemachine.StateMachine;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks log truncations that Ratis has queued but not executed. Until then the log's flush index
- * still counts the entries that are being replaced, so it does not prove that the new entries at
- * those indices are on disk.
+ * Keeps a log's flush index below every truncation that Ratis has queued but not executed.
+ *
+ * <p>Ratis 3.3.0 lowers the flush index only once the disk has been truncated. Until then the index
+ * counts the replaced entries, so the new entries at those indices pass as durable: a leader counts
+ * itself in their quorum, and a follower acknowledges, applies and snapshots them. This class
+ * corrects the index itself, so all its users are right.
  *
  * <p>A state machine returns this object from {@link StateMachine#data}. Thread-safe.
  */
 public class PendingTruncations implements StateMachine.DataApi {
-  // Truncations are numbered from 1, and Ratis executes them in order.
-  private final AtomicLong queued = new AtomicLong();
-  private final AtomicLong executed = new AtomicLong();
-  private final AtomicLong settled = new AtomicLong();
+  private final Queue<Truncation> pending = new ConcurrentLinkedQueue<>();
+
+  /** Ratis's log worker, and the latest truncation that it has executed. */
+  private volatile @Nullable Thread worker;
+
+  private volatile @Nullable Truncation executed;
+
+  private boolean isAttached;
 
   /**
-   * Records a truncation. Ratis calls {@code truncate} under the log's lock, and its log worker
-   * calls {@code get()} on the result just before it lowers the flush index.
+   * Corrects the flush index of the log that reports its truncations to this object. Must be called
+   * before the log receives entries from a leader; further calls do nothing.
+   *
+   * @throws IllegalStateException if the index cannot be replaced; the server must not run then
    */
+  public synchronized void attach(RaftLog log) {
+    if (isAttached) {
+      return;
+    }
+    try {
+      Object logWorker = field(log, "fileLogWorker").get(log);
+      Field index = field(logWorker, "flushIndex");
+      index.set(logWorker, new FlushIndex((RaftLogIndex) index.get(logWorker)));
+      isAttached = true;
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      throw new IllegalStateException(
+          "cannot correct the flush index of the Raft log. The server needs Ratis 3.3.0, and a JVM"
+              + " that allows reflection to set final fields: "
+              + e,
+          e);
+    }
+  }
+
+  private static Field field(Object owner, String name) throws NoSuchFieldException {
+    Field field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
+  }
+
+  /** Records a truncation. Ratis calls this under the log's lock, before it appends new entries. */
   @Override
   public CompletableFuture<Void> truncate(long logIndex) {
-    long number = queued.incrementAndGet();
-    CompletableFuture<Void> done =
-        new CompletableFuture<>() {
-          @Override
-          public Void get() throws InterruptedException, ExecutionException {
-            executed.set(number);
-            return super.get();
-          }
-        };
-    done.complete(null);
-    return done;
+    Truncation truncation = new Truncation(logIndex);
+    truncation.complete(null);
+    pending.add(truncation);
+    return truncation;
   }
 
-  /** Records that the log worker starts a flush, so it has finished its earlier truncations. */
-  @Override
-  public CompletableFuture<Void> flush(long logIndex) {
-    settled.accumulateAndGet(executed.get(), Math::max);
-    return CompletableFuture.completedFuture(null);
+  private final class Truncation extends CompletableFuture<Void> {
+    private final long firstRemoved;
+
+    Truncation(long firstRemoved) {
+      this.firstRemoved = firstRemoved;
+    }
+
+    /** The log worker calls this just before it lowers the flush index. */
+    @Override
+    public Void get() throws InterruptedException, ExecutionException {
+      worker = Thread.currentThread();
+      executed = this;
+      return super.get();
+    }
   }
 
-  /** Records a snapshot installation, which discards the log worker's queue. */
-  void discard() {
-    settled.accumulateAndGet(queued.get(), Math::max);
-  }
+  /** Overrides the methods that Ratis calls on its flush index. */
+  private final class FlushIndex extends RaftLogIndex {
+    private final RaftLogIndex original;
 
-  /** Returns whether the flush index may still count replaced entries. */
-  public boolean isAnyPending() {
-    return settled.get() < queued.get();
+    FlushIndex(RaftLogIndex original) {
+      super("flushIndex", original.get());
+      this.original = original;
+    }
+
+    @Override
+    public long get() {
+      // In this order: a truncation stays pending until the original index has been lowered.
+      long limit = Long.MAX_VALUE;
+      for (Truncation truncation : pending) {
+        limit = Math.min(limit, truncation.firstRemoved - 1);
+      }
+      return Math.min(limit, original.get());
+    }
+
+    @Override
+    public boolean updateIncreasingly(long index, Consumer<Object> log) {
+      return original.updateIncreasingly(index, log);
+    }
+
+    /** Ends a truncation, or a snapshot installation, which discards the log worker's queue. */
+    @Override
+    public boolean setUnconditionally(long index, Consumer<Object> log) {
+      boolean isChanged = original.setUnconditionally(index, log);
+      if (Thread.currentThread().equals(worker)) {
+        pending.remove(executed);
+      } else {
+        pending.clear();
+      }
+      return isChanged;
+    }
   }
 }

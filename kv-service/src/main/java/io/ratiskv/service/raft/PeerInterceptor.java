@@ -8,6 +8,7 @@ import java.util.NoSuchElementException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -23,6 +24,7 @@ import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -46,8 +48,9 @@ import org.slf4j.LoggerFactory;
  *       old one, and could commit without a majority.
  *   <li>Only entries on disk are acknowledged. If an entry arrives again while its first copy still
  *       waits to be written, Ratis acknowledges it at once ({@code SegmentedRaftLog.appendImpl}).
- *       Here the call ends instead, and the leader sends the entry again. It also ends while a
- *       truncation is pending, because the flush index then counts the replaced entries.
+ *       Here the call ends instead, and the leader sends the entry again. The flush index decides,
+ *       as {@link PendingTruncations} corrects it.
+ *   <li>Entries wait while too many earlier ones are not applied: see {@link Backpressure}.
  *   <li>A snapshot that is installed ends the streams with unanswered entries. Ratis forgets the
  *       entries that wait for the disk then ({@code SegmentedRaftLogWorker.syncWithSnapshot}),
  *       never answers them, and holds back all later answers of the stream. The leader would count
@@ -64,6 +67,7 @@ final class PeerInterceptor implements ServerInterceptor {
   private final Predicate<String> hears;
   private final FastFailover failover;
   private final UnknownCandidates candidates = new UnknownCandidates();
+  private final Backpressure backpressure = new Backpressure();
   private final AtomicLong leaderProgress;
 
   /** The streams on which entries arrive. */
@@ -92,7 +96,7 @@ final class PeerInterceptor implements ServerInterceptor {
     return new SimpleForwardingServerCallListener<>(start(checked, headers, next)) {
       @Override
       public void onMessage(Q message) {
-        if (checked.accepts(message)) {
+        if (checked.accepts(message) && checked.awaitCapacity(message, super::onMessage)) {
           super.onMessage(message);
         }
       }
@@ -137,6 +141,9 @@ final class PeerInterceptor implements ServerInterceptor {
 
     private volatile boolean closed;
 
+    /** Whether Ratis handles a request that did not come from the stream. */
+    private volatile boolean isInjecting;
+
     /** Answering means that a snapshot is installed. */
     private volatile boolean installs;
 
@@ -163,12 +170,17 @@ final class PeerInterceptor implements ServerInterceptor {
       } else if (!hears.test(from)) {
         close(Status.UNAVAILABLE.withDescription("cut off"), new Metadata());
       } else if (!closed && message instanceof AppendEntriesRequestProto append) {
-        led = led == null ? division(request.getRaftGroupId()) : led;
-        if (led != null) {
-          // The field leaderCommit is capped at the entries of the message.
-          for (CommitInfoProto commit : append.getCommitInfosList()) {
-            leaderProgress.accumulateAndGet(commit.getCommitIndex(), Math::max);
-          }
+        led = led == null ? followerOf(request.getRaftGroupId()) : led;
+        if (led == null) {
+          close(
+              Status.UNAVAILABLE.withDescription(
+                  self + " is starting or stopping, or belongs to another cluster"),
+              new Metadata());
+          return false;
+        }
+        // The field leaderCommit is capped at the entries of the message.
+        for (CommitInfoProto commit : append.getCommitInfosList()) {
+          leaderProgress.accumulateAndGet(commit.getCommitIndex(), Math::max);
         }
         if (append.getEntriesCount() > 0) {
           appending.add(this);
@@ -183,6 +195,43 @@ final class PeerInterceptor implements ServerInterceptor {
         }
       }
       return !closed;
+    }
+
+    /** Blocks while this server has no capacity for a request. False if the call has ended. */
+    @SuppressWarnings("unchecked") // A heartbeat has the type of the request.
+    boolean awaitCapacity(Q message, Consumer<Q> ratis) {
+      RaftServer.Division division = led;
+      if (division == null || !(message instanceof AppendEntriesRequestProto append)) {
+        return true;
+      }
+      try {
+        return backpressure.await(append, division, this::isOpen, beat -> inject((Q) beat, ratis));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        close(Status.UNAVAILABLE.withDescription("the server is stopping"), new Metadata());
+        return false;
+      }
+    }
+
+    private boolean isOpen() {
+      return !closed && !Context.current().isCancelled();
+    }
+
+    private void inject(Q request, Consumer<Q> ratis) {
+      isInjecting = true;
+      try {
+        ratis.accept(request);
+      } finally {
+        isInjecting = false;
+      }
+    }
+
+    /** gRPC's stub asks for the next message after each one, which would fill the heap. */
+    @Override
+    public void request(int messages) {
+      if (!isInjecting) {
+        super.request(messages);
+      }
     }
 
     /** Ratis answers entries in their order. */
@@ -223,9 +272,7 @@ final class PeerInterceptor implements ServerInterceptor {
       RaftServer.Division division = led;
       return reply.getResult() == AppendResult.SUCCESS
           && !reply.getIsHearbeat()
-          && (division == null
-              || isTruncating(division)
-              || reply.getMatchIndex() > division.getRaftLog().getFlushIndex());
+          && (division == null || reply.getMatchIndex() > division.getRaftLog().getFlushIndex());
     }
 
     private synchronized void forgotten() {
@@ -276,9 +323,19 @@ final class PeerInterceptor implements ServerInterceptor {
     }
   }
 
-  private static boolean isTruncating(RaftServer.Division division) {
-    return division.getStateMachine().data() instanceof PendingTruncations truncations
-        && truncations.isAnyPending();
+  /** As {@link #division}, prepared to receive entries. */
+  private RaftServer.@Nullable Division followerOf(RaftGroupIdProto group) {
+    RaftServer.Division division = division(group);
+    if (division == null || !division.getInfo().isAlive()) {
+      return null;
+    }
+    correctFlushIndex(division);
+    return division;
+  }
+
+  /** Throws {@link IllegalStateException} if the log is not open yet, or cannot be corrected. */
+  static void correctFlushIndex(RaftServer.Division division) {
+    ((PendingTruncations) division.getStateMachine().data()).attach(division.getRaftLog());
   }
 
   /** Returns null if the request is not for this cluster, or its id is not a plain file name. */

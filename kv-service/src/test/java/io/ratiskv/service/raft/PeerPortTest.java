@@ -14,6 +14,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -25,6 +26,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftClientRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.proto.grpc.AdminProtocolServiceGrpc;
@@ -58,10 +60,14 @@ class PeerPortTest {
   private ManagedChannel channel;
 
   private void start(boolean checked) throws IOException {
+    start(checked, 1);
+  }
+
+  private void start(boolean checked, int count) throws IOException {
     servers =
         RaftServers.start(
             folder,
-            1,
+            count,
             checked,
             properties -> {
               RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
@@ -128,21 +134,40 @@ class PeerPortTest {
   }
 
   private void append(long term) {
+    append(term, 1);
+  }
+
+  /** Sends that many entries from the start of the log. */
+  private void append(long term, int count) {
+    AppendEntriesRequestProto.Builder request =
+        AppendEntriesRequestProto.newBuilder().setLeaderTerm(term).setLeaderCommit(-1);
+    for (int index = 0; index < count; index++) {
+      request.addEntries(
+          LogEntryProto.newBuilder()
+              .setTerm(term)
+              .setIndex(index)
+              .setStateMachineLogEntry(
+                  StateMachineLogEntryProto.newBuilder()
+                      .setClientId(ClientId.randomId().toByteString())));
+    }
+    send(request);
+  }
+
+  private void send(AppendEntriesRequestProto.Builder request) {
     RaftServerProtocolServiceGrpc.newStub(channel)
         .appendEntries(observer(AppendEntriesReplyProto::getResult))
-        .onNext(
-            AppendEntriesRequestProto.newBuilder()
-                .setServerRequest(to("n1"))
-                .setLeaderTerm(term)
-                .setLeaderCommit(-1)
-                .addEntries(
-                    LogEntryProto.newBuilder()
-                        .setTerm(term)
-                        .setIndex(0)
-                        .setStateMachineLogEntry(
-                            StateMachineLogEntryProto.newBuilder()
-                                .setClientId(ClientId.randomId().toByteString())))
-                .build());
+        .onNext(request.setServerRequest(to("n1")).build());
+  }
+
+  /** Replaces five entries on n1's disk with one of term 2. The truncation waits for the disk. */
+  private RaftServer.Division replaceEntriesWhileTheDiskHangs() throws Exception {
+    RaftServer.Division n1 = servers.division(servers.running().get(0));
+    append(1, 5);
+    assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+    RaftServers.stallTruncations(n1, disk);
+    append(2);
+    await().until(() -> TermIndex.valueOf(2, 0).equals(n1.getRaftLog().getLastEntryTermIndex()));
+    return n1;
   }
 
   /**
@@ -170,7 +195,7 @@ class PeerPortTest {
     stream.onNext(
         InstallSnapshotRequestProto.newBuilder()
             .setServerRequest(to("n1"))
-            .setLeaderTerm(1)
+            .setLeaderTerm(2)
             .setSnapshotChunk(
                 InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder()
                     .setRequestId("some")
@@ -214,6 +239,70 @@ class PeerPortTest {
     assertThat(answer()).as("to the first copy").isEqualTo(AppendResult.SUCCESS);
     append(2);
     assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+  }
+
+  @Test
+  void aLeaderCommitsNothingWithOneFollowerBeforeItHasTruncatedItsOwnLog() throws Exception {
+    start(true, 2);
+    RaftServer.Division n1 = replaceEntriesWhileTheDiskHangs();
+    var unused =
+        n1.getRaftServer()
+            .startLeaderElection(
+                StartLeaderElectionRequestProto.newBuilder()
+                    .setServerRequest(to("n1"))
+                    .setLeaderLastEntry(TermIndex.valueOf(2, 0).toProto())
+                    .build());
+    await()
+        .until(
+            n1.getInfo()::getFollowerMatchIndices,
+            matched -> matched != null && LongStream.of(matched).anyMatch(index -> index >= 1));
+
+    RaftLog log = n1.getRaftLog();
+    await().during(Duration.ofMillis(200)).until(log::getLastCommittedIndex, index -> index < 0);
+    disk.countDown();
+    await().until(log::getLastCommittedIndex, index -> index >= 1);
+  }
+
+  /** It would apply the entry, and could take a snapshot that contradicts the log on its disk. */
+  @Test
+  void aFollowerDoesNotCommitAReplacedEntryBeforeItHasTruncatedItsLog() throws Exception {
+    start(true);
+    RaftLog log = replaceEntriesWhileTheDiskHangs().getRaftLog();
+
+    sendHeartbeatThatCommitsTheFirstEntry();
+    assertThat(log.getLastCommittedIndex()).isEqualTo(-1);
+
+    disk.countDown();
+    assertThat(answer()).as("to the entry").isEqualTo(AppendResult.SUCCESS);
+    sendHeartbeatThatCommitsTheFirstEntry();
+    assertThat(log.getLastCommittedIndex()).isZero();
+  }
+
+  private void sendHeartbeatThatCommitsTheFirstEntry() throws InterruptedException {
+    send(
+        AppendEntriesRequestProto.newBuilder()
+            .setLeaderTerm(2)
+            .setLeaderCommit(0)
+            .setPreviousLog(TermIndex.valueOf(2, 0).toProto()));
+    assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+  }
+
+  @Test
+  void aSnapshotThatDiscardsAPendingTruncationNoLongerLimitsTheFlushIndex() throws Exception {
+    start(true);
+    RaftLog log = replaceEntriesWhileTheDiskHangs().getRaftLog();
+    assertThat(log.getFlushIndex()).isEqualTo(-1);
+
+    var unused = install(true);
+
+    await().until(log::getFlushIndex, index -> index == RaftServers.snapshot().getIndex());
+  }
+
+  /** When this test fails, Ratis lowers the index in time, and PendingTruncations can go. */
+  @Test
+  void ratisItselfCountsReplacedEntriesAsFlushed() throws Exception {
+    start(false);
+    assertThat(replaceEntriesWhileTheDiskHangs().getRaftLog().getFlushIndex()).isEqualTo(4);
   }
 
   private boolean votesFor(String candidate, long term, long lastIndex) {

@@ -19,6 +19,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
@@ -35,6 +36,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
@@ -103,6 +105,17 @@ final class RaftServers implements AutoCloseable {
   static RaftServers start(
       Path folder, int count, boolean checked, Consumer<RaftProperties> settings)
       throws IOException {
+    return start(folder, count, checked, settings, EmptyStateMachine::new);
+  }
+
+  /** Starts servers with other state machines. */
+  static RaftServers start(
+      Path folder,
+      int count,
+      boolean checked,
+      Consumer<RaftProperties> settings,
+      Supplier<StateMachine> machines)
+      throws IOException {
     RaftServers started = new RaftServers();
     List<RaftPeer> peers = new ArrayList<>();
     List<Integer> ports = FreePorts.next(MEMBERS);
@@ -132,7 +145,7 @@ final class RaftServers implements AutoCloseable {
               .setGroup(group)
               .setParameters(checked ? own.configure(properties) : null)
               .setProperties(properties)
-              .setStateMachine(new EmptyStateMachine())
+              .setStateMachine(machines.get())
               .build();
       started.servers.add(server);
       server.start();
