@@ -8,12 +8,14 @@ import io.ratiskv.it.process.KvProcesses;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.bootstrap.MemberDataLostException;
 import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Membership changes neither split a cluster nor leave a live majority without a leader. */
@@ -53,6 +55,28 @@ class MembershipIT extends RejoiningServers {
     assertThat(awaitHalt(first)).isEqualTo(Fatal.Reason.MEMBERSHIP_CONFLICT);
     assertThatThrownBy(withStaleSettings::run)
         .hasMessageContaining("set servers to " + members.get(0) + "," + members.get(1));
+  }
+
+  @Test
+  void aClusterWithAnotherNameDoesNotStopAServerThatHasTheIdAndAddressOfItsMember()
+      throws IOException {
+    startCluster(3);
+    Member reused = members.get(2);
+    kill(reused);
+    AtomicInteger contacts = new AtomicInteger();
+    running.put(
+        "other",
+        KvServer.start(
+            ServerConfig.builder("other", reused.id(), List.of(reused), folder.resolve("other"))
+                .build(),
+            (reason, message, cause) -> halted.put("other", reason),
+            sender -> contacts.incrementAndGet() > 0));
+
+    // The leader retries about twice a second, and the server checks four times a second.
+    Eventually.until(
+        "the leader keeps contacting it", () -> contacts.get() > 10 || !halted.isEmpty());
+
+    assertThat(halted).isEmpty();
   }
 
   @Test

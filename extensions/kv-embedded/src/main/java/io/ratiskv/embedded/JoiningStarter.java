@@ -91,7 +91,8 @@ record JoiningStarter(ServerConfig config, ServerConfig joining, Membership memb
         case NEW -> add(status);
         case MEMBER, UNKNOWN -> status.accept("joining the cluster: waiting for its leader");
         case REMOVED -> {
-          String message = "it is no longer a member of its cluster";
+          String message =
+              "it is no longer a member of its cluster, and its id is retired and cannot be reused";
           fatal.halt(Fatal.Reason.REMOVED, message, new IllegalStateException(message));
         }
       }

@@ -225,7 +225,7 @@ class KvMemberTest {
     } while (!end.isFinal());
     assertThat(end.toString())
         .startsWith("member n3 stopped permanently: ")
-        .containsAnyOf("it is no longer a member of its cluster", "the cluster has no member n3");
+        .containsAnyOf("it is no longer a member of its cluster", "Its id is retired");
     assertThat(third.isRunning()).isFalse();
     assertThat(third.client().get("k").valueAsString()).isEqualTo("v");
 
@@ -233,6 +233,16 @@ class KvMemberTest {
     KvMember restarted = start("n3", members);
     assertThat(restarted.awaitRunning(AMPLE)).isFalse();
     assertThat(restarted.status()).doesNotContain("joining", "not ready");
+
+    // As a StatefulSet that grows again does, with a new volume.
+    restarted.close();
+    for (boolean autoRejoin : List.of(true, false)) {
+      Path empty = folder.resolve("empty-" + autoRejoin);
+      try (KvMember reused = start(KvMember.builder("n3", members, empty).autoRejoin(autoRejoin))) {
+        assertThat(reused.awaitRunning(AMPLE)).isFalse();
+        assertThat(reused.status()).contains("n3", "Its id is retired and cannot be reused");
+      }
+    }
   }
 
   @Slow

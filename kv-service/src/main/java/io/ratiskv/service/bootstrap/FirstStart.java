@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -89,9 +90,18 @@ public final class FirstStart {
       refuseUsedId(config, members);
       folder.update(incarnation.asJoined(members.getEpoch()));
     } else {
-      Incarnation member =
-          incarnation.asInitialMember(
-              new FirstStart(config, incarnation, peers::bootstrapState).await(security, status));
+      FirstStart start = new FirstStart(config, incarnation, peers::bootstrapState);
+      Incarnation member;
+      try {
+        member = incarnation.asInitialMember(start.await(security, status));
+      } catch (MemberDataLostException e) {
+        // The cluster exists, and its leader may know a more precise reason.
+        Optional<PeerAdminClient.Leader> leader = peers.awaitLeader(config, Duration.ZERO, s -> {});
+        if (leader.isPresent()) {
+          MemberDataLostException.throwIfRemoved(config.id(), leader.get().members());
+        }
+        throw e;
+      }
       NewCluster.write(folder, member, config.members(), config.featureLevel());
       folder.update(member);
     }
@@ -126,8 +136,7 @@ public final class FirstStart {
               config.data(), config.id()));
     }
     if (list.getRetiredList().contains(config.id())) {
-      throw new MemberDataLostException(
-          config.id() + " was a member of the cluster before: join under another id");
+      throw MemberDataLostException.retired(config.id());
     }
   }
 

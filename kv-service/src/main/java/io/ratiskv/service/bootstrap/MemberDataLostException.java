@@ -1,6 +1,8 @@
 package io.ratiskv.service.bootstrap;
 
+import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.service.storage.DataFolderException;
+import io.ratiskv.service.storage.Incarnation;
 
 /**
  * A server without data was started under the id of a member. It must not run: it could vote twice
@@ -12,5 +14,20 @@ public final class MemberDataLostException extends DataFolderException {
 
   MemberDataLostException(String message) {
     super(message, true);
+  }
+
+  /** Throws if the member with this configured id was removed, rather than replaced by a rejoin. */
+  static void throwIfRemoved(String id, MemberList list) throws MemberDataLostException {
+    if (list.getRetiredList().contains(id)
+        && list.getMembersList().stream().noneMatch(m -> Incarnation.isOf(m.getServer(), id))) {
+      throw retired(id);
+    }
+  }
+
+  static MemberDataLostException retired(String id) {
+    return new MemberDataLostException(
+        id
+            + " was a member of the cluster before and has been removed. Its id is retired and"
+            + " cannot be reused: join under another id, with an empty data directory");
   }
 }

@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks, on a dedicated thread, that a running server still belongs where it serves. It halts a
- * server that was replaced or removed while it was down, or that a {@link FormerCluster} counts as
- * a member, and warns if the {@code servers} setting is stale.
+ * server that was replaced or removed while it was down, or that a {@link FormerCluster} confirms
+ * as a member, and warns if the {@code servers} setting is stale.
  */
 public final class MembershipWatch implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipWatch.class);
@@ -37,11 +37,15 @@ public final class MembershipWatch implements Closeable {
   /** How many checks without a leader pass between two requests to the other servers. */
   private static final int LEADERLESS_CHECKS = 12;
 
+  /** How many checks pass before another claim of a former cluster is verified. */
+  private static final int CLAIM_CHECKS = 4;
+
   private final ServerConfig config;
   private final DataFolder folder;
   private final RatisServer server;
   private final RatisRaft raft;
   private final PeerAdminClient peers;
+  private final ClaimCheck claims;
 
   /** A restore replaces the former cluster on purpose, and so does a server that joins another. */
   private final boolean isBootstrapped;
@@ -51,6 +55,7 @@ public final class MembershipWatch implements Closeable {
 
   // Used only by the thread.
   private int leaderlessChecks;
+  private int checksUntilClaim;
   private List<Member> lastMembers = List.of();
 
   /**
@@ -66,6 +71,7 @@ public final class MembershipWatch implements Closeable {
     this.server = server;
     this.raft = server.raft();
     this.peers = new PeerAdminClient(security.asking());
+    this.claims = new ClaimCheck(config, peers);
     this.isBootstrapped =
         folder.incarnation().status() == Incarnation.Status.INITIAL && !raft.state().isRestored();
   }
@@ -88,7 +94,8 @@ public final class MembershipWatch implements Closeable {
       return;
     }
     status.accept("checking that no existing cluster has this server as a member");
-    FormerCluster former = FormerCluster.listen(config, security).orElse(null);
+    ClaimCheck claims = new ClaimCheck(config, new PeerAdminClient(security.asking()));
+    FormerCluster former = FormerCluster.listen(config, security, claims::verify).orElse(null);
     if (former != null) {
       throw new MemberDataLostException(
           String.format(
@@ -120,8 +127,16 @@ public final class MembershipWatch implements Closeable {
   }
 
   private void checkFormerCluster() {
-    FormerCluster former = server.formerCluster().orElse(null);
-    if (former != null && isBootstrapped) {
+    if (checksUntilClaim > 0) {
+      checksUntilClaim--;
+      return;
+    }
+    FormerCluster former = server.pollFormerCluster().orElse(null);
+    if (former == null || !isBootstrapped) {
+      return;
+    }
+    checksUntilClaim = CLAIM_CHECKS;
+    if (claims.verify(former) == FormerCluster.Verdict.CONFIRMED && !thread.isShutdown()) {
       halt(
           DataFolder.Block.SPLIT,
           String.format(

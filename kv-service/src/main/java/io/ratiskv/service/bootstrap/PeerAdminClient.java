@@ -92,6 +92,12 @@ public final class PeerAdminClient {
     return call(endpoint, TIMEOUT, stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()));
   }
 
+  /** The members, from a leader with a quorum; fails as {@link #status}. */
+  MemberList members(String endpoint) {
+    return call(
+        endpoint, TIMEOUT, stub -> stub.listMembers(ListMembersRequest.getDefaultInstance()));
+  }
+
   /**
    * What the leader of a cluster says of it.
    *
@@ -100,7 +106,7 @@ public final class PeerAdminClient {
   record Leader(String endpoint, MemberList members) {}
 
   /**
-   * Asks until the cluster's leader answers.
+   * Asks until the cluster's leader answers. Ignores servers of clusters with other names.
    *
    * @param config of the server that asks; names some members at least
    * @param status told what it waits for
@@ -155,12 +161,12 @@ public final class PeerAdminClient {
     endpoints.remove("");
     for (String endpoint : endpoints) {
       try {
-        return new Leader(
-            endpoint,
-            call(
-                endpoint,
-                TIMEOUT,
-                stub -> stub.listMembers(ListMembersRequest.getDefaultInstance())));
+        String cluster = bootstrapState(endpoint).getCluster();
+        if (cluster.equals(config.cluster())) {
+          return new Leader(endpoint, members(endpoint));
+        }
+        failures.put(
+            endpoint, "it belongs to the cluster " + cluster + ", not to " + config.cluster());
       } catch (StatusRuntimeException e) {
         failures.put(endpoint, NoAnswer.reason(e));
       }

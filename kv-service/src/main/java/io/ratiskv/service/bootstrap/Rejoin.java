@@ -142,7 +142,10 @@ public final class Rejoin {
       LOG.info("{} runs as {}, because it lost its data before", config.id(), self);
     }
     Leader leader = config.autoRejoin() && folder.wasMember() ? peers.presentLeader(config) : null;
-    if (leader == null || ids(leader.members()).contains(self)) {
+    if (leader == null
+        // A cluster of another epoch knows nothing about this data, even if it has the same name.
+        || leader.members().getEpoch() != folder.incarnation().epoch()
+        || ids(leader.members()).contains(self)) {
       return;
     }
     List<String> members = ids(leader.members());
@@ -150,7 +153,7 @@ public final class Rejoin {
       throw new MemberDataLostException(staleData(self, members));
     }
     if (leader.members().getRetiredList().contains(self)) {
-      throw new MemberDataLostException(self + " was removed from its cluster");
+      throw MemberDataLostException.retired(self);
     }
   }
 
@@ -257,6 +260,7 @@ public final class Rejoin {
     if (!byItself && members.getRetiredList().contains(config.id())) {
       return "";
     }
+    MemberDataLostException.throwIfRemoved(config.id(), members);
     throw cannot(
         "the cluster has no member "
             + config.self()

@@ -11,14 +11,17 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -35,19 +38,35 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
  * A cluster that counts this server as a member, although the server's data directory does not
  * belong to it. This happens when a cluster has grown and its first servers lose their disks while
  * their {@code servers} setting lists only themselves: they would bootstrap a second, empty
- * cluster. The only evidence is the Raft traffic that the former cluster still sends.
+ * cluster. The only hint is the Raft traffic that the former cluster still sends. An object of this
+ * class is such a hint, and has to be verified.
  *
  * @param sender the member that contacted this server
  * @param members all members if the request listed them, as a leader's heartbeats do; else empty
+ * @param group the id of the sender's Raft group
  */
-public record FormerCluster(String sender, List<Member> members) {
+public record FormerCluster(String sender, List<Member> members, UUID group) {
   /** Covers several connection attempts of a leader or a candidate. */
   private static final Duration LISTENING_TIME = Duration.ofSeconds(3);
 
-  /** Returns the sender's cluster if a Raft request is addressed to this server. */
-  private static Optional<FormerCluster> of(Object request, ServerConfig config) {
+  /** What the sender replies when it is asked about its claim. */
+  public enum Verdict {
+    /** A cluster with this server's cluster name has a quorum, and lists it as a member. */
+    CONFIRMED,
+    /** The cluster has another name, or no such member. */
+    REFUTED,
+    /** The sender cannot be asked, or has no quorum. */
+    UNKNOWN
+  }
+
+  /** Returns the sender's cluster if a Raft request treats this server as a member. */
+  static Optional<FormerCluster> of(Object request, ServerConfig config) {
     RaftRpcRequestProto parties = PeerInterceptor.parties(request);
-    if (!Incarnation.isOf(parties.getReplyId().toStringUtf8(), config.id())) {
+    // A server that is only being added gets snapshots, and entries marked as initializing.
+    boolean isForMember =
+        request instanceof RequestVoteRequestProto
+            || (request instanceof AppendEntriesRequestProto entries && !entries.getInitializing());
+    if (!isForMember || !Incarnation.isOf(parties.getReplyId().toStringUtf8(), config.id())) {
       return Optional.empty();
     }
     List<CommitInfoProto> listed =
@@ -60,7 +79,13 @@ public record FormerCluster(String sender, List<Member> members) {
             .map(p -> Member.of(p.getId().toStringUtf8(), p.getClientAddress(), p.getAddress()))
             .sorted(Comparator.comparing(Member::id))
             .toList();
-    return Optional.of(new FormerCluster(parties.getRequestorId().toStringUtf8(), members));
+    UUID group = RaftGroupId.valueOf(parties.getRaftGroupId().getId()).getUuid();
+    return Optional.of(new FormerCluster(parties.getRequestorId().toStringUtf8(), members, group));
+  }
+
+  /** Returns whether the sender belongs to the cluster with this name and epoch. */
+  public boolean isOf(String cluster, long epoch) {
+    return Incarnation.raftGroup(cluster, epoch).getUuid().equals(group);
   }
 
   /** Returns the remedy, for error messages. */
@@ -75,10 +100,13 @@ public record FormerCluster(String sender, List<Member> members) {
    * Listens on the peer port for a few seconds, before the server bootstraps a cluster. Rejects all
    * requests.
    *
-   * @return the cluster that contacted this server, if any
+   * @param check verifies a claim, on the calling thread
+   * @return a cluster whose claim is confirmed, or that keeps repeating a claim that cannot be
+   *     verified, as one without a quorum does
    * @throws IOException if the port is in use, or the thread is interrupted
    */
-  public static Optional<FormerCluster> listen(ServerConfig config, Security security)
+  public static Optional<FormerCluster> listen(
+      ServerConfig config, Security security, Function<FormerCluster, Verdict> check)
       throws IOException {
     BlockingQueue<FormerCluster> found = new ArrayBlockingQueue<>(1);
     NettyServerBuilder builder =
@@ -98,7 +126,7 @@ public record FormerCluster(String sender, List<Member> members) {
     }
     try {
       try {
-        return Optional.ofNullable(found.poll(LISTENING_TIME.toMillis(), TimeUnit.MILLISECONDS));
+        return await(found, check, LISTENING_TIME);
       } finally {
         server.shutdownNow().awaitTermination();
       }
@@ -106,6 +134,28 @@ public record FormerCluster(String sender, List<Member> members) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while listening for an existing cluster");
     }
+  }
+
+  /** Listens for one period, and for a second one if the first had an unverifiable claim. */
+  static Optional<FormerCluster> await(
+      BlockingQueue<FormerCluster> claims, Function<FormerCluster, Verdict> check, Duration period)
+      throws InterruptedException {
+    boolean isSuspected = false;
+    for (boolean isRepeated : List.of(false, true)) {
+      long end = System.nanoTime() + period.toNanos();
+      for (long left = period.toNanos(); left > 0; left = end - System.nanoTime()) {
+        FormerCluster claim = claims.poll(left, TimeUnit.NANOSECONDS);
+        Verdict verdict = claim == null ? Verdict.REFUTED : check.apply(claim);
+        if (verdict == Verdict.CONFIRMED || (verdict == Verdict.UNKNOWN && isRepeated)) {
+          return Optional.ofNullable(claim);
+        }
+        isSuspected |= verdict == Verdict.UNKNOWN;
+      }
+      if (!isSuspected) {
+        break;
+      }
+    }
+    return Optional.empty();
   }
 
   /** Reads the first request of each call, and fails the call. */
@@ -125,9 +175,8 @@ public record FormerCluster(String sender, List<Member> members) {
   }
 
   /**
-   * Reports a former cluster that reaches a running server. Only a leader counts, which has a
-   * quorum, and only if it lists this server's address: a stray server, or a cluster that reaches a
-   * reused IP address, must not stop a healthy one.
+   * Reports a former cluster that reaches a running server. Only a leader counts, and only if it
+   * lists this server's address: a cluster may also reach a reused IP address.
    *
    * @param group the Raft group that the server runs
    */

@@ -13,7 +13,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -43,7 +43,7 @@ public final class RatisServer implements Closeable {
   private final Predicate<String> hears;
   private final RaftMetaGuard guard;
   private final RaftServer server;
-  private final CompletableFuture<FormerCluster> formerCluster = new CompletableFuture<>();
+  private final AtomicReference<@Nullable FormerCluster> formerCluster = new AtomicReference<>();
   private volatile boolean isCutOff;
   private volatile RaftServer.@Nullable Division started;
 
@@ -78,7 +78,7 @@ public final class RatisServer implements Closeable {
             config.ratisAdmin(),
             security.config().knowsClients() ? security.clients() : null);
     Parameters parameters = ports.configure(properties);
-    FormerCluster.Watch watch = new FormerCluster.Watch(config, group, formerCluster::complete);
+    FormerCluster.Watch watch = new FormerCluster.Watch(config, group, formerCluster::set);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
         (builder, types) -> {
@@ -120,7 +120,10 @@ public final class RatisServer implements Closeable {
     try {
       guard.start(server, group);
       server.start();
-      started = server.getDivision(group);
+      RaftServer.Division division = server.getDivision(group);
+      started = division;
+      // Fails now rather than at the first message of a leader.
+      PeerInterceptor.correctFlushIndex(division);
     } catch (IOException | RuntimeException e) {
       // Ratis wraps the state machine's exceptions.
       for (Throwable cause = e; cause != null; cause = cause.getCause()) {
@@ -140,9 +143,12 @@ public final class RatisServer implements Closeable {
     return new RatisRaft(server.getDivision(group));
   }
 
-  /** Returns another cluster whose leader has treated this server as a member, if any. */
-  public Optional<FormerCluster> formerCluster() {
-    return Optional.ofNullable(formerCluster.getNow(null));
+  /**
+   * Returns another cluster whose leader has treated this server as a member since the last call,
+   * if any. The claim is not verified.
+   */
+  public Optional<FormerCluster> pollFormerCluster() {
+    return Optional.ofNullable(formerCluster.getAndSet(null));
   }
 
   /** Ends the server after a failure, with the files that its next start needs. */

@@ -142,7 +142,7 @@ public record Incarnation(
   }
 
   /** Each epoch has its own group, so that a server from an earlier one can't take part. */
-  static RaftGroupId raftGroup(String cluster, long epoch) {
+  public static RaftGroupId raftGroup(String cluster, long epoch) {
     String name = "ratis-kv " + cluster;
     // The name of a cluster has no blank, so no two names are equal.
     String inEpoch = epoch == 0 ? name : name + " " + Long.toUnsignedString(epoch);

@@ -1,0 +1,72 @@
+package io.ratiskv.service.bootstrap;
+
+import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.service.grpc.NoAnswer;
+import io.ratiskv.service.raft.FormerCluster;
+import io.ratiskv.service.raft.FormerCluster.Verdict;
+import io.ratiskv.service.storage.Incarnation;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Verifies a Raft message that treats this server as a member of another cluster. The message alone
+ * proves nothing: it may come from an unrelated cluster, or from a deposed leader. So the sender is
+ * asked for its cluster's name and for the members, which it returns only while it has a quorum.
+ *
+ * <p>Not thread-safe.
+ */
+final class ClaimCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(ClaimCheck.class);
+
+  private final ServerConfig config;
+  private final PeerAdminClient peers;
+  private String lastWarning = "";
+
+  /** Creates a check for the server with these settings, which have its configured id. */
+  ClaimCheck(ServerConfig config, PeerAdminClient peers) {
+    this.config = config;
+    this.peers = peers;
+  }
+
+  /** Asks the sender. Takes a few seconds if it does not respond. */
+  Verdict verify(FormerCluster claim) {
+    Member sender =
+        claim.members().stream()
+            .filter(member -> member.id().equals(claim.sender()))
+            .findAny()
+            .orElse(null);
+    if (sender == null) {
+      return Verdict.UNKNOWN;
+    }
+    String endpoint = sender.client().toString();
+    try {
+      String cluster = peers.bootstrapState(endpoint).getCluster();
+      if (!cluster.equals(config.cluster())) {
+        return warn(Verdict.REFUTED, sender, "it belongs to the cluster " + cluster);
+      }
+      MemberList list = peers.members(endpoint);
+      if (!claim.isOf(cluster, list.getEpoch())) {
+        return warn(Verdict.UNKNOWN, sender, "another cluster responds at its client address");
+      }
+      return list.getMembersList().stream()
+              .anyMatch(member -> Incarnation.isOf(member.getServer(), config.id()))
+          ? Verdict.CONFIRMED
+          : warn(Verdict.REFUTED, sender, "its cluster does not list this server");
+    } catch (StatusRuntimeException e) {
+      return warn(Verdict.UNKNOWN, sender, "it does not confirm that: " + NoAnswer.reason(e));
+    }
+  }
+
+  private Verdict warn(Verdict verdict, Member sender, String why) {
+    String warning =
+        "%s treats %s as a member of another cluster, but %s".formatted(sender, config.id(), why);
+    if (!warning.equals(lastWarning)) {
+      lastWarning = warning;
+      LOG.warn("{}", warning);
+    }
+    return verdict;
+  }
+}

@@ -1,0 +1,147 @@
+package io.ratiskv.service.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.ratiskv.protocol.v1.AdminGrpc;
+import io.ratiskv.protocol.v1.BootstrapState;
+import io.ratiskv.protocol.v1.ClusterMember;
+import io.ratiskv.protocol.v1.GetBootstrapStateRequest;
+import io.ratiskv.protocol.v1.ListMembersRequest;
+import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.service.config.ServerIdentity;
+import io.ratiskv.service.raft.FormerCluster;
+import io.ratiskv.service.raft.FormerCluster.Verdict;
+import io.ratiskv.service.security.Security;
+import io.ratiskv.service.storage.DataFolder;
+import io.ratiskv.service.storage.Incarnation;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the server n2 of the cluster "prod" believes of a leader n1, which the test plays. */
+class OtherClustersTest {
+  private static final long EPOCH = 7;
+
+  @TempDir Path folder;
+
+  private volatile String cluster = "prod";
+  private volatile MemberList members = list(EPOCH, "n1", "n2");
+  private volatile boolean hasQuorum = true;
+  private Server leader;
+  private ServerConfig config;
+  private Security security;
+
+  @BeforeEach
+  void start() throws IOException {
+    leader =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(
+                new AdminGrpc.AdminImplBase() {
+                  @Override
+                  public void getBootstrapState(
+                      GetBootstrapStateRequest request, StreamObserver<BootstrapState> out) {
+                    out.onNext(BootstrapState.newBuilder().setCluster(cluster).build());
+                    out.onCompleted();
+                  }
+
+                  @Override
+                  public void listMembers(
+                      ListMembersRequest request, StreamObserver<MemberList> out) {
+                    if (hasQuorum) {
+                      out.onNext(members);
+                      out.onCompleted();
+                    } else {
+                      out.onError(Status.ABORTED.asRuntimeException());
+                    }
+                  }
+                })
+            .build()
+            .start();
+    Member n1 = Member.of("n1", "127.0.0.1:" + leader.getPort(), "127.0.0.1:1");
+    Member n2 = Member.of("n2", "127.0.0.1:" + FreePorts.next(), "127.0.0.1:2");
+    config = ServerConfig.builder("prod", "n2", List.of(n1, n2), folder).autoRejoin(true).build();
+    security = Security.open(config.security());
+  }
+
+  @AfterEach
+  void stop() {
+    security.close();
+    leader.shutdownNow();
+  }
+
+  @Test
+  void aClaimIsConfirmedOnlyByALeaderWithAQuorumAndThisClusterNameThatListsThisServer() {
+    await().until(() -> verify("prod") == Verdict.CONFIRMED);
+    members = list(EPOCH, "n1", "n2-0123abcd");
+    assertThat(verify("prod")).as("after a rejoin").isEqualTo(Verdict.CONFIRMED);
+
+    members = list(EPOCH, "n1", "n3");
+    assertThat(verify("prod")).as("not a member").isEqualTo(Verdict.REFUTED);
+    members = list(EPOCH + 1, "n1", "n2");
+    assertThat(verify("prod")).as("not the sender's cluster").isEqualTo(Verdict.UNKNOWN);
+
+    members = list(EPOCH, "n1", "n2");
+    hasQuorum = false;
+    assertThat(verify("prod")).as("no quorum").isEqualTo(Verdict.UNKNOWN);
+    hasQuorum = true;
+    cluster = "staging";
+    assertThat(verify("staging")).as("another name").isEqualTo(Verdict.REFUTED);
+  }
+
+  @Test
+  void aServerDoesNotJoinOrRejoinAClusterWithAnotherName() {
+    cluster = "staging";
+    assertThatThrownBy(() -> Rejoin.asked(config, security, Duration.ZERO).makeRoom("n4"))
+        .hasMessageContaining("no leader");
+    assertThat(folder).isEmptyDirectory();
+  }
+
+  @Test
+  void onlyTheClusterOfItsOwnEpochCanDeclareAServersDataStale() throws IOException {
+    ServerConfig alone = ServerConfig.builder("prod", "n2", List.of(config.self()), folder).build();
+    Rejoin rejoin = Rejoin.byItself(config, security, status -> {});
+    try (DataFolder data = DataFolder.open(folder, new ServerIdentity("prod", "n2"))) {
+      FirstStart.run(alone, data, security, status -> {});
+      long epoch = data.incarnation().epoch();
+      members = list(epoch, "n1", "n2-0123abcd");
+      await()
+          .untilAsserted(
+              () -> assertThatThrownBy(() -> rejoin.check(data)).hasMessageContaining("is stale"));
+
+      members = list(epoch + 1, "n1", "n2-0123abcd");
+      assertThatCode(() -> rejoin.check(data)).doesNotThrowAnyException();
+    }
+  }
+
+  private Verdict verify(String sendersCluster) {
+    return new ClaimCheck(config, new PeerAdminClient(null))
+        .verify(
+            new FormerCluster(
+                "n1", config.members(), Incarnation.raftGroup(sendersCluster, EPOCH).getUuid()));
+  }
+
+  private static MemberList list(long epoch, String... ids) {
+    MemberList.Builder list = MemberList.newBuilder().setEpoch(epoch);
+    for (String id : ids) {
+      list.addMembers(ClusterMember.newBuilder().setServer(id));
+    }
+    return list.build();
+  }
+}
