@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Batch;
+import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Read;
 import java.util.ArrayList;
 import java.util.List;
@@ -116,6 +117,28 @@ class BatchingTest {
     stream.assertNothingSent();
     stream.say(applied(batches.get(0), 10));
     assertThat(stream.takeBatch().getFirstUnanswered()).isEqualTo(2);
+  }
+
+  /** Up to feature level 4, a batch may examine 200,000 keys and delete 10,000 with leases. */
+  @Test
+  void callsThatCouldExhaustABudgetOfTheirBatchAreSentApart() {
+    KeySelector small = KeySelector.prefix("k").matching("?");
+    for (int i = 0; i < 21; i++) {
+      client.commit(new Transaction().whenNone(small));
+    }
+    Transaction many = new Transaction();
+    IntStream.range(0, 30).forEach(i -> many.whenNone(small));
+    client.commit(many);
+    for (int i = 1; i <= 11; i++) {
+      client.calls().lease(Operation.Kind.CLOSE_LEASE, i, 0);
+    }
+    ScriptedTransport.Session stream = transport.welcome();
+    stream.open(9);
+    for (int size : new int[] {20, 1, 1, 10, 1}) {
+      Batch batch = stream.takeBatch();
+      assertThat(Messages.operations(batch).getOperationCount()).isEqualTo(size);
+      stream.say(applied(batch, 10));
+    }
   }
 
   @Test

@@ -35,6 +35,9 @@ public final class FeatureLevel {
   /** A put that keeps the key's deadline or lease. */
   public static final int KEEP_EXPIRY = 5;
 
+  /** Replicas enforce the data limit and the work limits while they apply an entry. */
+  public static final int ENFORCED_LIMITS = 5;
+
   /** The highest that this version knows. */
   public static final int NEWEST = KEEP_EXPIRY;
 

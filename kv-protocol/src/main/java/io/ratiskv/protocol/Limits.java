@@ -24,16 +24,36 @@ public final class Limits {
   public static final int MAX_TRANSACTION_PARTS = 8 * MAX_BATCH_OPERATIONS;
 
   /**
-   * Most keys that the range deletions of one log entry delete. The next entry goes on. The
-   * transactions of one batch can delete as many more; beyond that they are refused.
+   * Most keys that the range deletions of one log entry delete. The next entry goes on. A
+   * transaction can delete as many more by range or by closing leases; beyond that it is refused.
+   * Below feature level 5, the operations of a batch share that second allowance.
    */
   public static final int MAX_DELETED_KEYS = 10_000;
 
   /** Most keys that one selector examines. Part of feature level 4. */
   public static final int MAX_SELECTOR_KEYS = 10_000;
 
-  /** Most keys that all selectors of a batch examine. Part of feature level 4. */
+  /** Most keys that all selectors of a transaction examine; at feature level 4, of a batch. */
   public static final int MAX_BATCH_SELECTOR_KEYS = 200_000;
+
+  /**
+   * After this much work, a batch starts no further selector or atomic deletion. The unit is about
+   * the cost of examining one key. A batch within {@link WorkSteps#PER_BATCH} never gets there.
+   * Part of feature level 5.
+   */
+  public static final int MAX_BATCH_WORK = 4_000_000;
+
+  /**
+   * After this much work, a log entry rejects further batches that have {@link WorkSteps}, and
+   * their clients resend them. Part of feature level 5.
+   */
+  public static final int MAX_ENTRY_WORK = 2 * MAX_BATCH_WORK;
+
+  /** Most changes in an operation that takes space from the {@link #reserveBytes reserve}. */
+  public static final int MAX_RESERVE_CHANGES = 8;
+
+  /** Greatest length in bytes of a value that such an operation writes. */
+  public static final int MAX_RESERVE_VALUE_BYTES = 512;
 
   /** Greatest length in bytes of all values that a transaction reads. */
   public static final int MAX_TRANSACTION_READ_BYTES = 64 << 10;
@@ -129,4 +149,9 @@ public final class Limits {
   public static final int READ_PAGE_BYTES = 256 << 10;
 
   private Limits() {}
+
+  /** Returns by how many bytes locks may exceed a data limit. Part of feature level 5. */
+  public static long reserveBytes(long maxDataBytes) {
+    return Math.max(128 << 10, maxDataBytes / 64);
+  }
 }

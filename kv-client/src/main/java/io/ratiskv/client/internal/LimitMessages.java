@@ -14,6 +14,7 @@ public final class LimitMessages {
   public static final String TRANSACTION_READ = "number of bytes that a transaction reads";
   static final String RESULTING_VALUE = "resulting value size in bytes";
   static final String TRANSACTION_KEYS = "number of keys that a transaction deletes or examines";
+  static final String WORK = "work of the selectors and deletions of a transaction";
   static final String LEASE_KEYS = "number of keys of the lease";
   static final String STORE = "store size in bytes";
 
@@ -27,6 +28,7 @@ public final class LimitMessages {
           TRANSACTION_READ,
               " Read large values with get, and check their version in the transaction.",
           TRANSACTION_KEYS, " Use a smaller range.",
+          WORK, " Split the transaction.",
           LEASE_KEYS, " Use another lease.");
 
   private static final String[] UNITS = {"bytes", "KiB", "MiB", "GiB", "TiB"};

@@ -32,6 +32,10 @@ public final class Refusals {
   /** Why one operation of an applied batch failed. */
   public static Failure failure(OperationRefusal refusal) {
     Code code = refusal.getCode();
+    if (code == Code.OVERLOADED) {
+      // An operation that can exhaust the work of a batch is sent alone.
+      return limit(LimitMessages.WORK, refusal.getActual(), refusal.getLimit());
+    }
     Failure otherwise = new Failure(Kind.REFUSED, "rejected with " + code);
     return code == Code.DENIED
         ? FORBIDDEN

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An entry costs much the same whatever it holds. So one entry is in flight while the next one
  * fills. More are in flight when many bytes wait, or when the followers are distant ({@link
- * Pipeline}).
+ * Pipeline}). Requests that can take much work to apply may be held back ({@link WorkScheduler}).
  *
  * <p>Reads without a write take an entry, which is then empty, only if the leadership check fails.
  * A check covers the reads that came before it. With distant followers, checks overlap too, and
@@ -62,7 +62,14 @@ final class CommitQueue {
   /** In the order in which they came. Guarded by this, as all below. */
   private final Queue<Request> waiting = new ArrayDeque<>();
 
+  private final WorkScheduler scheduler = new WorkScheduler();
+
+  /** The value of {@link #removed} once the requests that the scheduler released have left. */
+  private long releasedUpTo;
+
+  /** Includes the requests that the scheduler holds, as does the next. */
   private int waitingWrites;
+
   private long waitingBytes;
   private final CommitDelay commitDelay = new CommitDelay();
   private final Pipeline pipeline;
@@ -154,7 +161,9 @@ final class CommitQueue {
       if (closed) {
         throw new RejectedExecutionException("closed");
       }
-      waiting.add(request);
+      if (!scheduler.hold(request)) {
+        waiting.add(request);
+      }
       waitingBytes += request.bytes();
       long now = nanoTime.getAsLong();
       if (request instanceof Request.Write) {
@@ -187,7 +196,7 @@ final class CommitQueue {
         if (wait <= 0) {
           return isEntryWanted(now) ? takeEntry(now) : beginCheck(now);
         }
-        if (closed && waiting.isEmpty() && !submitting) {
+        if (closed && waiting.isEmpty() && waitingWrites == 0 && !submitting) {
           return null;
         }
         wakeNanos = now + wait;
@@ -204,7 +213,7 @@ final class CommitQueue {
     }
     if (isEntryWanted(now)) {
       if (!pipeline.isDistant()) {
-        return commitDelay.waitNanos(now);
+        return scheduler.heldRequests() > 0 ? 0 : commitDelay.waitNanos(now);
       }
       return pipeline.entriesInFlight() == 0 || waitingBytes >= MANY_BYTES
           ? 0
@@ -224,7 +233,11 @@ final class CommitQueue {
 
   /** Whether there is a reason for an entry, and room for it in flight. */
   private boolean isEntryWanted(long now) {
-    boolean isPipelining = pipeline.admitsEntry(now);
+    // Entries that are full of work would only queue up for the state machine.
+    boolean isPipelining =
+        pipeline.admitsEntry(now)
+            && (scheduler.heldRequests() == 0
+                || pipeline.entriesInFlight() < limits.entriesInFlight());
     boolean isBetweenWrites = isPipelining && pipeline.carriesWrites(now);
     boolean forReads =
         !waiting.isEmpty()
@@ -260,6 +273,10 @@ final class CommitQueue {
   /** Moves as many requests into an entry as it has room for. */
   private PendingEntry takeEntry(long now) {
     PendingEntry entry = new PendingEntry(this, raft.state().digest());
+    if (scheduler.heldRequests() > 0 && removed >= releasedUpTo) {
+      scheduler.releaseShare(waiting);
+      releasedUpTo = removed + waiting.size();
+    }
     int room = Limits.MAX_ENTRY_BYTES - ENTRY_MARGIN_BYTES;
     while (!waiting.isEmpty() && entry.size() < MAX_ENTRY_REQUESTS) {
       if (waiting.element() instanceof Request.Write write) {
@@ -282,6 +299,7 @@ final class CommitQueue {
   private Request remove() {
     Request first = waiting.remove();
     removed++;
+    scheduler.removed(first);
     waitingBytes -= first.bytes();
     if (first instanceof Request.Write) {
       waitingWrites--;
@@ -347,7 +365,10 @@ final class CommitQueue {
 
   synchronized Committer.Load load() {
     return new Committer.Load(
-        pendingRequests.get(), pendingBytes.get(), waiting.size(), pipeline.entriesInFlight());
+        pendingRequests.get(),
+        pendingBytes.get(),
+        waiting.size() + scheduler.heldRequests(),
+        pipeline.entriesInFlight());
   }
 
   /** Accepts no more requests. {@link #next} goes on with those that wait. */
@@ -358,7 +379,8 @@ final class CommitQueue {
 
   /** Takes out all requests that wait. */
   synchronized List<Request> drain() {
-    List<Request> rest = List.copyOf(waiting);
+    List<Request> rest = new ArrayList<>(waiting);
+    rest.addAll(scheduler.drain());
     waiting.clear();
     waitingWrites = 0;
     waitingBytes = 0;

@@ -235,7 +235,8 @@ public final class Committer {
 
   /** Ratis's answer refuses the requests that were not answered when the entry was applied. */
   private void submit(PendingEntry entry) {
-    EntryMessage message = new EntryMessage(clusterClock.stamp(entry.logEntry()), entry);
+    LogEntry.Builder logEntry = entry.logEntry().setMaxDataBytes(dataLimit.bytes());
+    EntryMessage message = new EntryMessage(clusterClock.stamp(logEntry), entry);
     var unused =
         submit(message, entry.size())
             .thenAccept(

@@ -62,6 +62,9 @@ public final class DataLimit {
    * @return null, or why that can't be said now
    */
   public Refusal.@Nullable Builder check(Command.Builder batch, boolean mayWait) {
+    if (raft.state().featureLevel() >= FeatureLevel.ENFORCED_LIMITS) {
+      return null;
+    }
     ByteString operations = batch.getBatch().getOperations();
     long pending = pendingBytes.getAsLong();
     // The key of an expiring value is stored twice.

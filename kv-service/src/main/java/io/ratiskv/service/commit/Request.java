@@ -14,6 +14,16 @@ public interface Request {
   /** The size that counts towards the limit of pending bytes. */
   int bytes();
 
+  /** Returns the {@link io.ratiskv.protocol.WorkSteps} of its operations. */
+  default int steps() {
+    return 0;
+  }
+
+  /** Returns a key that is equal for the requests that must stay in their order. */
+  default Object client() {
+    return this;
+  }
+
   /** Called in place of an answer. */
   void refused(Refusal.Builder refusal);
 

@@ -2,7 +2,9 @@ package io.ratiskv.statemachine.core;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.WorkSteps;
 import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Condition;
@@ -29,15 +31,8 @@ final class BatchExecutor {
   private final Store store;
   private final Expiries expiries;
   private final OperationCounts counts;
-
-  /** How many keys the range deletions of this entry may still delete, outside of transactions. */
-  private int mayDelete;
-
-  /**
-   * How many keys this batch may still delete by what is done completely or not at all: range
-   * deletions in transactions, and closing leases.
-   */
-  private int mayDeleteAtOnce;
+  private final WorkBudget budget = new WorkBudget();
+  private final DataQuota quota;
 
   private BatchResult.Builder result = BatchResult.newBuilder();
 
@@ -46,9 +41,6 @@ final class BatchExecutor {
 
   /** The version of the operation that is being executed. */
   private long version;
-
-  /** How many keys the selectors of this batch may still examine. */
-  private int mayExamine;
 
   /** Null outside of a transaction. */
   private @Nullable OpenTransaction transaction;
@@ -60,10 +52,20 @@ final class BatchExecutor {
     this.store = store;
     this.expiries = store.expiries();
     this.counts = counts;
+    this.quota = new DataQuota(store);
   }
 
-  void beginEntry() {
-    mayDelete = Limits.MAX_DELETED_KEYS;
+  /** Starts an entry at the cluster's feature level, with the data limit that the entry has. */
+  void beginEntry(int featureLevel, long maxDataBytes) {
+    budget.beginEntry(featureLevel);
+    quota.setLimit(featureLevel >= FeatureLevel.ENFORCED_LIMITS ? maxDataBytes : 0);
+  }
+
+  /** Returns why a batch must wait for another entry; null if it can be executed now. */
+  @Nullable Reply postpone(EntryDecoder.Request batch) {
+    return budget.isEntrySpent() && WorkSteps.of(batch.operations()) > 0
+        ? new Reply.Refused(Code.OVERLOADED, budget.entryWork(), Limits.MAX_ENTRY_WORK)
+        : null;
   }
 
   /**
@@ -74,15 +76,15 @@ final class BatchExecutor {
   BatchResult execute(EntryDecoder.Request batch, long firstVersion) {
     result = BatchResult.newBuilder().setVersion(firstVersion);
     principal = batch.command().getPrincipal();
-    mayDeleteAtOnce = Limits.MAX_DELETED_KEYS;
-    mayExamine = Limits.MAX_BATCH_SELECTOR_KEYS;
+    budget.beginBatch();
     for (int i = 0; i < batch.operations().size(); i++) {
       version = firstVersion + i;
       refusal = null;
       OperationRefusal byLeader = batch.refused().get(i);
       if (byLeader == null) {
         Operation operation = batch.operations().get(i);
-        result.addNumbers(execute(operation));
+        budget.beginOperation();
+        result.addNumbers(executeWithinQuota(operation));
         counts.count(Kind.of(operation.getKind()), refusal != null);
       } else {
         // The number is 0: the client may not be allowed to read the value either.
@@ -93,6 +95,39 @@ final class BatchExecutor {
       }
     }
     return result.build();
+  }
+
+  /** Near the data limit, executes a single operation so that it can be rolled back. */
+  private long executeWithinQuota(Operation operation) {
+    if (operation.getKind() == Operation.Kind.TRANSACTION || quota.hasRoomFor(operation)) {
+      return execute(operation);
+    }
+    store.begin();
+    quota.begin();
+    long number = execute(operation);
+    if (exceedsQuota()) {
+      store.rollBack();
+      return 0;
+    }
+    store.commit();
+    return number;
+  }
+
+  /** Refuses the operation if its changes exceed the data limit. */
+  private boolean exceedsQuota() {
+    if (quota.admits()) {
+      return false;
+    }
+    refuse(Code.DATA_TOO_LARGE, store.dataBytes(), quota.limit());
+    return true;
+  }
+
+  /** Refuses the operation if its batch may start no more work. */
+  private boolean exceedsWork() {
+    if (budget.isBatchSpent()) {
+      refuse(Code.OVERLOADED, budget.batchWork(), Limits.MAX_BATCH_WORK);
+    }
+    return budget.isBatchSpent();
   }
 
   /** Returns the operation's number in the result. */
@@ -159,38 +194,50 @@ final class BatchExecutor {
     return length;
   }
 
-  /** In a transaction, all or nothing. Otherwise, the client goes on if keys are left. */
-  private long deleteRange(KeyRange range) {
-    int most = transaction == null ? mayDelete : mayDeleteAtOnce;
+  /** Deletes as much of a range as the entry allows. The client continues if keys are left. */
+  private long deleteStepwise(KeyRange range) {
+    int most = budget.mayDeleteStepwise();
     List<Bytes> keys = store.keys(range, most + 1);
-    if (transaction != null && !mayDeleteAtOnce(keys.size())) {
+    if (keys.size() > most) {
+      result.addUnfinished(result.getNumbersCount());
+      keys.remove(most);
+    }
+    budget.deletedStepwise(keys.size());
+    keys.forEach(key -> store.delete(key, version));
+    return keys.size();
+  }
+
+  /** In a transaction, deletes all keys of a range or none. */
+  private long deleteRange(KeyRange range) {
+    if (transaction == null) {
+      return deleteStepwise(range);
+    }
+    if (exceedsWork()) {
       return 0;
     }
-    if (transaction == null) {
-      if (keys.size() > most) {
-        result.addUnfinished(result.getNumbersCount());
-        keys.remove(most);
-      }
-      mayDelete -= keys.size();
+    List<Bytes> keys = store.keys(range, budget.mayDeleteAtomically() + 1);
+    keys.forEach(budget::listed);
+    if (!mayDeleteAtOnce(keys.size())) {
+      return 0;
     }
     keys.forEach(key -> store.delete(key, version));
     return keys.size();
   }
 
-  /** Refuses the operation if the batch would delete too many keys. */
+  /** Refuses the operation if it would delete too many keys. */
   private boolean mayDeleteAtOnce(int keys) {
-    if (keys > mayDeleteAtOnce) {
-      int before = Limits.MAX_DELETED_KEYS - mayDeleteAtOnce;
-      refuse(Code.TOO_MANY_KEYS, before + keys, Limits.MAX_DELETED_KEYS);
+    int excess = keys - budget.mayDeleteAtomically();
+    if (excess > 0) {
+      refuse(Code.TOO_MANY_KEYS, Limits.MAX_DELETED_KEYS + excess, Limits.MAX_DELETED_KEYS);
       return false;
     }
-    mayDeleteAtOnce -= keys;
+    budget.deletedAtomically(keys);
     return true;
   }
 
   private long increment(Bytes key, long delta) {
     Value old = store.get(key);
-    OptionalLong number = number(old);
+    OptionalLong number = Conditions.number(old);
     if (old != null && number.isEmpty()) {
       ByteString found = old.toByteString().substring(0, Math.min(old.length(), SHOWN_BYTES));
       return refuse(Code.NOT_A_NUMBER, old.length(), Value.MAX_NUMBER_LENGTH, found);
@@ -205,13 +252,9 @@ final class BatchExecutor {
     return sum;
   }
 
-  /** The number that the value of a key shows; a missing key shows 0. */
-  private static OptionalLong number(@Nullable Value value) {
-    return value == null ? OptionalLong.of(0) : value.number();
-  }
-
   private long transaction(Transaction operation) {
     OpenTransaction open = new OpenTransaction(store);
+    quota.begin();
     boolean holds = holds(operation.getWhenList(), open.result());
     transaction = open;
     for (Operation each : holds ? operation.getThenList() : operation.getOtherwiseList()) {
@@ -221,7 +264,7 @@ final class BatchExecutor {
       open.result().addNumbers(execute(each));
     }
     transaction = null;
-    if (refusal != null) {
+    if (refusal != null || exceedsQuota()) {
       open.rollBack();
       return 0;
     }
@@ -241,8 +284,8 @@ final class BatchExecutor {
       } else {
         value = store.get(key);
       }
-      if (!holds(condition, value)) {
-        inner.setFailed(i).setFailedVersion(version(value));
+      if (!Conditions.holds(condition, value)) {
+        inner.setFailed(i).setFailedVersion(Conditions.version(value));
         return false;
       }
     }
@@ -251,9 +294,12 @@ final class BatchExecutor {
 
   /** Returns null if no key is selected, or if the operation is refused. */
   private KeySelection.@Nullable Match select(Bytes prefix, Selector selector) {
-    int limit = Math.min(mayExamine, Limits.MAX_SELECTOR_KEYS);
+    if (exceedsWork()) {
+      return null;
+    }
+    int limit = budget.mayExamine();
     KeySelection selection = KeySelection.of(store, prefix, selector, limit);
-    mayExamine -= Math.min(limit, selection.examined());
+    budget.selected(selection);
     if (selection.examined() > limit) {
       refuse(Code.TOO_MANY_KEYS, selection.examined(), limit);
       return null;
@@ -261,33 +307,12 @@ final class BatchExecutor {
     return selection.found();
   }
 
-  /** Whether a condition holds for the value of its key; null if there is no such key. */
-  private static boolean holds(Condition condition, @Nullable Value value) {
-    long wanted = condition.getNumber();
-    return switch (condition.getKind()) {
-      case VERSION_IS -> version(value) == wanted;
-      case VERSION_IS_NOT -> version(value) != wanted;
-      case VALUE_IS -> value != null && value.toByteString().equals(condition.getValue());
-      case LENGTH_IS -> (value == null ? 0 : value.length()) == wanted;
-      case SELECTS_NONE -> value == null;
-      case AT_LEAST -> number(value).stream().anyMatch(number -> number >= wanted);
-      case AT_MOST -> number(value).stream().anyMatch(number -> number <= wanted);
-      case KIND_UNSPECIFIED, UNRECOGNIZED ->
-          throw new IllegalStateException("bug: an invalid command passed validation");
-    };
-  }
-
-  /** The version of a missing key is 0. */
-  private static long version(@Nullable Value value) {
-    return value == null ? 0 : value.version();
-  }
-
   private long get(Bytes key) {
     Value value = store.get(key);
     long readBytes = requireNonNull(transaction).read(value);
     return readBytes > Limits.MAX_TRANSACTION_READ_BYTES
         ? refuse(Code.ANSWER_TOO_LARGE, readBytes, Limits.MAX_TRANSACTION_READ_BYTES)
-        : version(value);
+        : Conditions.version(value);
   }
 
   private long expire(Bytes key, long lease, long millis) {
@@ -362,9 +387,10 @@ final class BatchExecutor {
 
   private long closeLease(long id) {
     Lease lease = expiries.lease(id) == null ? null : own(id);
-    if (lease == null || !mayDeleteAtOnce(lease.keys().size())) {
+    if (lease == null || exceedsWork() || !mayDeleteAtOnce(lease.keys().size())) {
       return 0;
     }
+    lease.keys().forEach(each -> budget.listed(each.key()));
     return transaction == null ? store.end(lease, version) : transaction.close(lease, version);
   }
 }

@@ -1,88 +1,218 @@
 package io.ratiskv.statemachine.core;
 
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.protocol.WorkSteps;
 import io.ratiskv.protocol.v1.Selector;
+import io.ratiskv.statemachine.core.RadixTree.Branch;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.PriorityQueue;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates a {@link Selector} on the store.
- *
- * @param found null if the selector selects no key
- * @param examined the number of keys that were examined. If it exceeds the limit, the search was
- *     abandoned and the result is unknown
+ * Evaluates a {@link Selector} on the tree. Only the selected key is assembled, so the cost of
+ * examining a key does not depend on its length.
  */
-record KeySelection(@Nullable Match found, int examined) {
+final class KeySelection {
   record Match(Bytes key, Value value) {}
 
-  private static final Comparator<Match> BY_KEY = Comparator.comparing(Match::key);
-  private static final Comparator<Match> BY_VERSION =
-      Comparator.<Match>comparingLong(match -> match.value().version()).thenComparing(BY_KEY);
+  /**
+   * A key that meets the selector's requirements.
+   *
+   * @param rank ascends with the keys
+   */
+  private record Candidate(Position position, Value value, int rank) {}
+
+  private static final Comparator<Candidate> OLDEST_FIRST =
+      Comparator.<Candidate>comparingLong(each -> each.value().version())
+          .thenComparingInt(Candidate::rank);
+
+  /** A node or a value, with the path that leads to it. */
+  private static final class Position {
+    final @Nullable Position parent;
+    final int place;
+    final Branch branch;
+
+    /** The number of bytes that all keys from here on share. */
+    final int length;
+
+    /** Whether these bytes agree with the pattern. */
+    boolean matches = true;
+
+    /** In a node, the place that is visited next. */
+    int next = RadixNode.HERE;
+
+    Position(@Nullable Position parent, int place, Branch branch, int length) {
+      this.parent = parent;
+      this.place = place;
+      this.branch = branch;
+      this.length = length;
+    }
+
+    RadixNode parentNode() {
+      return (RadixNode) requireNonNull(parent).branch;
+    }
+  }
+
+  private final Selector selector;
+  private final byte[] prefix;
+  private final byte[] pattern;
+  private final byte[] mark;
+  private final int limit;
+  private final long wanted;
+
+  /** The first candidates by version; the head is the last of them. */
+  private final PriorityQueue<Candidate> first;
+
+  private @Nullable Candidate found;
+  private int candidates;
+  private int examined;
+  private long markNodes;
+  private long comparedBytes;
+
+  private KeySelection(Bytes prefix, Selector selector, int limit) {
+    this.selector = selector;
+    this.prefix = prefix.array();
+    this.pattern = selector.getPattern().toByteArray();
+    this.mark = selector.getUnlessSuffix().toByteArray();
+    this.limit = limit;
+    this.wanted = Integer.toUnsignedLong(selector.getSkip()) + 1;
+    boolean isOldestFirst = selector.getOrder() == Selector.Order.OLDEST;
+    this.first = new PriorityQueue<>(isOldestFirst ? OLDEST_FIRST.reversed() : OLDEST_FIRST);
+  }
 
   /** Selects among the keys with a prefix, and examines at most {@code limit + 1} of them. */
   static KeySelection of(Store store, Bytes prefix, Selector selector, int limit) {
-    Comparator<Match> order =
-        switch (selector.getOrder()) {
-          case OLDEST -> BY_VERSION;
-          case NEWEST -> BY_VERSION.reversed();
-          case KEY, UNRECOGNIZED -> BY_KEY;
-        };
-    long wanted = Integer.toUnsignedLong(selector.getSkip()) + 1;
-    // The first matches in the order; its head is the last of them.
-    PriorityQueue<Match> first = new PriorityQueue<>(order.reversed());
-    RadixWalk walk = store.walk(new KeyRange(prefix, end(prefix)));
-    int examined = 0;
-    while (walk.next() && ++examined <= limit) {
-      if (matches(walk.key(), prefix.length(), selector.getPattern())
-          && qualifies(store, walk.key(), walk.value(), selector)) {
-        first.add(new Match(walk.key(), walk.value()));
-        if (first.size() > wanted) {
-          first.remove();
-        }
-        if (first.size() == wanted && selector.getOrder() == Selector.Order.KEY) {
-          break;
-        }
-      }
+    KeySelection selection = new KeySelection(prefix, selector, limit);
+    Position start = selection.descend(store.root());
+    if (start != null) {
+      selection.walk(start);
     }
-    return new KeySelection(first.size() == wanted ? first.peek() : null, examined);
+    return selection;
   }
 
-  private static boolean matches(Bytes key, int offset, ByteString pattern) {
-    if (key.length() - offset != pattern.size()) {
-      return pattern.isEmpty();
+  /** Returns the number of examined keys. If it exceeds the limit, the result is unknown. */
+  int examined() {
+    return examined;
+  }
+
+  /** Returns the work that was done, in the units of {@link WorkBudget}. */
+  long work() {
+    return examined + markNodes + comparedBytes / WorkSteps.PATTERN_BYTES_PER_UNIT;
+  }
+
+  /** Returns the selected key; null if there is none. */
+  @Nullable Match found() {
+    if (found == null) {
+      return null;
     }
-    for (int i = 0; i < pattern.size(); i++) {
-      if (pattern.byteAt(i) != '?' && pattern.byteAt(i) != key.array()[offset + i]) {
-        return false;
+    byte[] key = new byte[found.position().length];
+    for (Position at = found.position(); at.parent != null; at = at.parent) {
+      if (at.place != RadixNode.HERE) {
+        byte[] shared = at.branch.shared;
+        key[at.parent.length] = at.parentNode().label(at.place);
+        System.arraycopy(shared, 0, key, at.parent.length + 1, shared.length);
       }
     }
+    return new Match(Bytes.wrap(key), found.value());
+  }
+
+  /** Returns the position that has all keys with the prefix; null if there are none. */
+  private @Nullable Position descend(RadixNode root) {
+    Position at = new Position(null, RadixNode.HERE, root, 0);
+    while (at.length < prefix.length) {
+      if (!(at.branch instanceof RadixNode node)) {
+        return null;
+      }
+      int place = node.find(prefix[at.length]);
+      Branch child = node.at(place);
+      if (child == null || !agrees(child, prefix, at.length + 1)) {
+        return null;
+      }
+      at = enter(at, place, child);
+    }
+    return at;
+  }
+
+  /** Returns whether the shared bytes equal those of a key from an offset on, until one ends. */
+  private static boolean agrees(Branch branch, byte[] key, int offset) {
+    int length = Math.min(branch.shared.length, key.length - offset);
+    return Arrays.equals(branch.shared, 0, length, key, offset, offset + length);
+  }
+
+  private Position enter(Position parent, int place, Branch child) {
+    int added = place == RadixNode.HERE ? 0 : 1 + child.shared.length;
+    Position at = new Position(parent, place, child, parent.length + added);
+    if (pattern.length > 0) {
+      at.matches = parent.matches && at.length - prefix.length <= pattern.length;
+      for (int i = Math.max(0, prefix.length - parent.length); i < added && at.matches; i++) {
+        byte expected = pattern[parent.length + i - prefix.length];
+        byte actual = i == 0 ? at.parentNode().label(place) : child.shared[i - 1];
+        at.matches = expected == '?' || expected == actual;
+        comparedBytes++;
+      }
+    }
+    return at;
+  }
+
+  /** Examines the keys from a position on, in ascending order. */
+  private void walk(Position start) {
+    Position at = start;
+    while (at != null && at != start.parent) {
+      if (at.branch instanceof RadixNode node && at.next <= node.last()) {
+        int place = at.next++;
+        Branch child = node.at(place);
+        at = child == null ? at : enter(at, place, child);
+      } else if (at.branch instanceof Value value && !examine(at, value)) {
+        return;
+      } else {
+        at = at.parent;
+      }
+    }
+  }
+
+  /** Returns whether the search continues. */
+  private boolean examine(Position at, Value value) {
+    if (++examined > limit) {
+      return false;
+    }
+    if (!qualifies(at, value)) {
+      return true;
+    }
+    Candidate candidate = new Candidate(at, value, ++candidates);
+    if (selector.getOrder() == Selector.Order.KEY) {
+      found = candidates == wanted ? candidate : null;
+      return found == null;
+    }
+    first.add(candidate);
+    if (candidates > wanted) {
+      first.remove();
+    }
+    found = candidates >= wanted ? first.peek() : null;
     return true;
   }
 
-  private static boolean qualifies(Store store, Bytes key, Value value, Selector selector) {
+  private boolean qualifies(Position at, Value value) {
     long before = selector.getBeforeVersion();
-    return (!selector.getLeased() || value.isLeased())
+    return (pattern.length == 0 || (at.matches && at.length - prefix.length == pattern.length))
+        && (!selector.getLeased() || value.isLeased())
         && (before == 0 || Long.compareUnsigned(value.version(), before) < 0)
-        && (selector.getUnlessSuffix().isEmpty()
-            || store.get(concat(key, selector.getUnlessSuffix())) == null);
+        // Only a key that ends in a node is the start of other keys.
+        && (mark.length == 0 || at.place != RadixNode.HERE || !hasMark(at.parentNode()));
   }
 
-  static Bytes concat(Bytes key, ByteString suffix) {
-    return Bytes.copyOf(key.toByteString().concat(suffix));
-  }
-
-  /** Returns the first key after all that have the prefix; empty if there is none. */
-  private static Bytes end(Bytes prefix) {
-    int length = prefix.length();
-    while (length > 0 && prefix.array()[length - 1] == -1) {
-      length--;
+  private boolean hasMark(RadixNode node) {
+    Branch at = node;
+    int length = 0;
+    while (length < mark.length && at instanceof RadixNode inner) {
+      markNodes++;
+      at = inner.at(inner.find(mark[length]));
+      if (at == null || !agrees(at, mark, length + 1)) {
+        return false;
+      }
+      length += 1 + at.shared.length;
     }
-    byte[] end = Arrays.copyOf(prefix.array(), length);
-    if (length > 0) {
-      end[length - 1]++;
-    }
-    return Bytes.wrap(end);
+    return length == mark.length && !(at instanceof RadixNode last && last.here == null);
   }
 }

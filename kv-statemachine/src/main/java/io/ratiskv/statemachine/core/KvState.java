@@ -106,7 +106,7 @@ public final class KvState {
         digest.check(read.getCheck());
       }
       begin(term, read);
-      executor.beginEntry();
+      executor.beginEntry(featureLevel, read.getMaxDataBytes());
       for (int i = 0; i < decoded.requests().size(); i++) {
         reply(i, execute(index, decoded.requests().get(i)), listener);
       }
@@ -182,6 +182,9 @@ public final class KvState {
     String principal = request.command().getPrincipal();
     long fingerprint = Fingerprint.of(batch.getOperations().asReadOnlyByteBuffer());
     Reply answer = sessions.admit(index, principal, batch, fingerprint);
+    if (answer == null) {
+      answer = executor.postpone(request);
+    }
     if (answer != null) {
       return answer;
     }
@@ -319,7 +322,7 @@ public final class KvState {
 
   /** Returns the estimated heap usage of the keys, values and expiries, in bytes. */
   public long dataBytes() {
-    return store.bytes() + KEY_OVERHEAD_BYTES * store.keys() + store.expiries().bytes();
+    return store.dataBytes();
   }
 
   /** Returns what a TTL or a lease adds to {@link #dataBytes} for a key of this length. */

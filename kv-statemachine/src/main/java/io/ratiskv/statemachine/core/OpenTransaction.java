@@ -43,7 +43,7 @@ final class OpenTransaction {
   Bytes keyOf(Operation operation) {
     return operation.getSuffix().isEmpty()
         ? Bytes.copyOf(operation.getKey())
-        : KeySelection.concat(requireNonNull(selected), operation.getSuffix());
+        : Bytes.copyOf(requireNonNull(selected).toByteString().concat(operation.getSuffix()));
   }
 
   /** Records the result of a GET, and returns the bytes of all values that were read. */

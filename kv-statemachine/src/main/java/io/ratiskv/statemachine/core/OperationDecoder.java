@@ -3,6 +3,7 @@ package io.ratiskv.statemachine.core;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.SelectorCost;
+import io.ratiskv.protocol.WorkSteps;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
@@ -57,14 +58,16 @@ public final class OperationDecoder {
    * Checks operations as a replica will. For the service.
    *
    * @param featureLevel of the cluster
+   * @return their {@link WorkSteps}
    */
-  public static void check(ByteString operations, int featureLevel) throws MalformedException {
+  public static int check(ByteString operations, int featureLevel) throws MalformedException {
     OperationDecoder decoder = new OperationDecoder(operations, FeatureLevel.NEWEST);
-    var unused = decoder.batch();
+    List<Operation> decoded = decoder.batch();
     if (decoder.needed > featureLevel) {
       throw new MalformedException(
           Code.FEATURE_LEVEL_TOO_LOW, "feature level of the cluster", featureLevel, decoder.needed);
     }
+    return WorkSteps.of(decoded);
   }
 
   /**

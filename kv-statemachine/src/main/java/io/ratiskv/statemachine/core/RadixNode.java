@@ -68,6 +68,11 @@ final class RadixNode extends Branch {
     return place > HERE && place <= children.length ? children[place - 1] : null;
   }
 
+  /** Returns the byte that leads to the child in a place. */
+  byte label(int place) {
+    return (byte) (labels[place - 1] ^ SIGN);
+  }
+
   /** The last place. */
   int last() {
     return children.length;
@@ -135,7 +140,7 @@ final class RadixNode extends Branch {
     }
     byte[] end = children[place - 1].shared;
     byte[] key = Arrays.copyOf(path, path.length + 1 + end.length);
-    key[path.length] = (byte) (labels[place - 1] ^ SIGN);
+    key[path.length] = label(place);
     System.arraycopy(end, 0, key, path.length + 1, end.length);
     return key;
   }

@@ -153,6 +153,11 @@ final class RadixTree {
     return root;
   }
 
+  /** Returns the root, for reading. It is void once the tree changes. */
+  RadixNode root() {
+    return root;
+  }
+
   /** Begins a walk over a range of keys. It is void once the tree changes. */
   RadixWalk walk(KeyRange range, boolean descending) {
     return new RadixWalk(root, range, descending);

@@ -26,6 +26,12 @@ final class Store {
   private volatile long keys;
   private volatile long replacedBytes;
 
+  /** The part of {@link #dataBytes} of keys that expire. Used only by the writing thread. */
+  private long expiringBytes;
+
+  /** The part of {@link #expiringBytes} of keys with a lease. */
+  private long leasedBytes;
+
   /**
    * A change of one key. Null stands for no value.
    *
@@ -120,15 +126,15 @@ final class Store {
     return deleted;
   }
 
-  /** Starts an ascending walk over a range. It is invalid once the store changes. */
-  RadixWalk walk(KeyRange range) {
-    return values.walk(range, false);
+  /** Returns the root of the values. It is invalid once the store changes. */
+  RadixNode root() {
+    return values.root();
   }
 
   /** The first keys of a range, at most {@code limit}. */
   List<Bytes> keys(KeyRange range, int limit) {
     List<Bytes> found = new ArrayList<>();
-    RadixWalk walk = walk(range);
+    RadixWalk walk = values.walk(range, false);
     while (found.size() < limit && walk.next()) {
       found.add(walk.key());
     }
@@ -151,7 +157,17 @@ final class Store {
       replacedBytes = replacedBytes + KvState.KEY_OVERHEAD_BYTES + key.length() + unshared;
     }
     expiries.changed(now, old);
+    countExpiring(key, now, 1);
+    countExpiring(key, old, -1);
     return old;
+  }
+
+  private void countExpiring(Bytes key, @Nullable Value value, int sign) {
+    if (value != null && value.expires()) {
+      long size = KvState.KEY_OVERHEAD_BYTES + size(key, value) + KvState.expiryBytes(key.length());
+      expiringBytes += sign * size;
+      leasedBytes += value.isLeased() ? sign * size : 0;
+    }
   }
 
   private static int size(Bytes key, @Nullable Value value) {
@@ -169,6 +185,13 @@ final class Store {
   /** Begins a transaction: its changes can be taken back. */
   void begin() {
     changes = new ArrayList<>();
+  }
+
+  /** Returns whether the open transaction has made few changes, and written only short values. */
+  boolean changesAreWithin(int count, int valueBytes) {
+    return changes != null
+        && changes.size() <= count
+        && changes.stream().allMatch(each -> each.now == null || each.now.length() <= valueBytes);
   }
 
   void commit() {
@@ -212,6 +235,21 @@ final class Store {
 
   long bytes() {
     return bytes;
+  }
+
+  /** Returns the estimated heap usage of the keys, values and expiries, in bytes. */
+  long dataBytes() {
+    return bytes + KvState.KEY_OVERHEAD_BYTES * keys + expiries.bytes();
+  }
+
+  /** Returns the part of {@link #dataBytes} of keys that never expire. */
+  long permanentBytes() {
+    return dataBytes() - expiringBytes;
+  }
+
+  /** Returns the part of {@link #dataBytes} of keys with a lease. */
+  long leasedBytes() {
+    return leasedBytes;
   }
 
   long replacedBytes() {

@@ -56,6 +56,12 @@ final class Entries {
         .toByteArray();
   }
 
+  /** The same entry from a leader with a data limit. */
+  static byte[] limited(long maxDataBytes, byte[] entry) {
+    ByteString limit = LogEntry.newBuilder().setMaxDataBytes(maxDataBytes).build().toByteString();
+    return ByteString.copyFrom(entry).concat(limit).toByteArray();
+  }
+
   /** An entry without commands. */
   static byte[] barrier() {
     return entry();

@@ -135,17 +135,19 @@ class LeaseTest {
   }
 
   @Test
-  void oneBatchClosesLeasesOnlyUpToTheLimitOfDeletedKeys() {
+  void belowLevelFiveOneBatchClosesLeasesOnlyUpToTheLimitOfDeletedKeys() {
+    ClientSession client =
+        new ClientSession(Replica.of(KvState.empty(0, FeatureLevel.SELECTORS), 0), ALICE);
     List<Operation> closing = new ArrayList<>();
     for (int lease = 1; lease <= 11; lease++) {
-      fill(alice, lease);
+      fill(client, lease);
       closing.add(close(lease));
     }
-    OperationRefusal refusal = refusal(alice, closing.toArray(new Operation[0]));
+    OperationRefusal refusal = refusal(client, closing.toArray(new Operation[0]));
     assertThat(refusal.getPosition()).isEqualTo(10);
     assertThat(refusal.getCode()).isEqualTo(Code.TOO_MANY_KEYS);
     assertThat(refusal.getActual()).isEqualTo(11_000);
-    assertThat(alice.number(close(11))).isEqualTo(1_000);
+    assertThat(client.number(close(11))).isEqualTo(1_000);
   }
 
   @Test

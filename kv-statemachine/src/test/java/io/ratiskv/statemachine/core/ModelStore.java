@@ -12,11 +12,13 @@ import io.ratiskv.protocol.v1.TransactionResult;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class ModelStore {
   private static final int MAX_VALUE = 1 << 20;
   private static final int MAX_READ = 1 << 16;
+  private static final int RESERVE = 1 << 17;
   private static final Pattern NUMBER = Pattern.compile("0|-?[1-9][0-9]*");
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
@@ -76,6 +79,12 @@ final class ModelStore {
   private long lost;
   private boolean lostUnknown;
   private String principal = "";
+
+  /** The data limit; 0 for none. */
+  long maxData;
+
+  /** The changes of the current operation: the length of each new value, or 0 for a deletion. */
+  private final List<Integer> changes = new ArrayList<>();
 
   /**
    * Begins an entry: sets the time by a leader's reading, and deletes what has expired. Time that
@@ -129,16 +138,60 @@ final class ModelStore {
         if (denied.contains(i)) {
           throw new Refused(Code.DENIED, 0, 0);
         }
-        result.addNumbers(execute(operations.get(i), result));
+        changes.clear();
+        BatchResult.Builder attempt = result.clone();
+        attempt.addNumbers(execute(operations.get(i), attempt));
+        if (maxData > 0 && !fits(before)) {
+          throw new Refused(Code.DATA_TOO_LARGE, size(values, any -> true), maxData);
+        }
+        result = attempt;
       } catch (Refused e) {
         values = before;
         boolean tooLong =
-            operations.get(i).getKind() == Kind.APPEND && e.refusal.getCode() != Code.DENIED;
+            operations.get(i).getKind() == Kind.APPEND
+                && e.refusal.getCode() == Code.VALUE_TOO_LARGE;
         result.addNumbers(tooLong ? get(operations.get(i).getKey()).value.size() : 0);
         result.addRefusals(e.refusal.toBuilder().setPosition(i));
       }
     }
     return result.build();
+  }
+
+  /** Whether the data limit allows the step from these values to the present ones. */
+  private boolean fits(Map<ByteString, Versioned> before) {
+    Predicate<Versioned> permanent = each -> each.expiry == null;
+    Predicate<Versioned> leased = each -> each.expiry != null && each.expiry.getLease() != 0;
+    Predicate<Predicate<Versioned>> grows = part -> size(values, part) > size(before, part);
+    long total = size(values, any -> true);
+    long unleased = size(values, leased.negate());
+    if (total > maxData + RESERVE) {
+      return !grows.test(any -> true);
+    }
+    boolean isLock =
+        grows.test(leased)
+            && !grows.test(permanent)
+            && changes.size() <= 8
+            && changes.stream().allMatch(length -> length <= 512);
+    return (total <= maxData || !grows.test(any -> true) || isLock)
+        && (unleased <= maxData || !grows.test(permanent))
+        && (unleased <= maxData + RESERVE / 2 || !grows.test(leased.negate()));
+  }
+
+  private static long size(Map<ByteString, Versioned> of, Predicate<Versioned> part) {
+    long size = 0;
+    for (Map.Entry<ByteString, Versioned> each : of.entrySet()) {
+      int key = each.getKey().size();
+      Versioned value = each.getValue();
+      if (part.test(value)) {
+        size += 100 + key + value.value.size() + (value.expiry == null ? 0 : 110 + key);
+      }
+    }
+    return size;
+  }
+
+  private long deleted(long keys) {
+    changes.addAll(Collections.nCopies((int) keys, 0));
+    return keys;
   }
 
   private long execute(Operation operation, BatchResult.Builder result) {
@@ -212,8 +265,8 @@ final class ModelStore {
       case PUT -> put(key, write.getValue(), MISSING);
       case PUT_KEEPING_EXPIRY -> put(key, write.getValue(), get(key));
       case APPEND -> put(key, get(key).value.concat(write.getValue()), get(key));
-      case DELETE -> values.remove(key) == null ? 0 : 1;
-      case DELETE_RANGE -> deleteRange(key, write.getEnd());
+      case DELETE -> deleted(values.remove(key) == null ? 0 : 1);
+      case DELETE_RANGE -> deleted(deleteRange(key, write.getEnd()));
       case INCREMENT -> increment(key, BigInteger.valueOf(write.getDelta()));
       case EXPIRE -> expire(write, get(key));
       case OPEN_LEASE -> hold(write, leases.containsKey(write.getLease()));
@@ -232,6 +285,7 @@ final class ModelStore {
     }
     boolean stays = expire.getLease() == 0 && expire.getMillis() == 0;
     long deadline = time + expire.getMillis();
+    changes.add(old.value.size());
     values.put(
         expire.getKey(), new Versioned(old.value, old.version, stays ? null : expire, deadline));
     return 1;
@@ -264,6 +318,7 @@ final class ModelStore {
     if (value.size() > MAX_VALUE) {
       throw new Refused(Code.VALUE_TOO_LARGE, value.size(), MAX_VALUE);
     }
+    changes.add(value.size());
     values.put(key, new Versioned(value, version, old.expiry, old.deadline));
     return value.size();
   }

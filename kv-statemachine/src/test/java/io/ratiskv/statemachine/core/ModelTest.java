@@ -87,6 +87,9 @@ class ModelTest {
         millis += random.nextInt(10);
         long shown = oneIn(10) ? Math.max(0, millis - random.nextInt(50)) : millis;
         boolean counts = !oneIn(10);
+        if (oneIn(15)) {
+          model.store().maxData = oneIn(2) ? 0 : 100 + random.nextInt(1_000);
+        }
         if (oneIn(50)) {
           unreadable();
         } else {
@@ -97,10 +100,12 @@ class ModelTest {
           }
         }
         apply(
-            Entries.at(
-                counts ? Replica.TERM : 2,
-                shown,
-                commands.toArray(new io.ratiskv.protocol.v1.Command[0])));
+            Entries.limited(
+                model.store().maxData,
+                Entries.at(
+                    counts ? Replica.TERM : 2,
+                    shown,
+                    commands.toArray(new io.ratiskv.protocol.v1.Command[0]))));
         snapshots();
       }
       finish();

@@ -67,6 +67,13 @@ final class RandomOperations {
   }
 
   private Operation transaction(boolean reads) {
+    if (!reads && oneIn(3)) {
+      String key = key();
+      Operation lock = put(key, "x".repeat(oneIn(5) ? 510 + random.nextInt(6) : 1));
+      return oneIn(2)
+          ? Transactions.all(lock, Leases.attach(key, lease()))
+          : Transactions.all(lock, Leases.attach(key, lease()), write());
+    }
     List<Condition> when = new ArrayList<>();
     List<Operation> then = new ArrayList<>();
     List<Operation> otherwise = new ArrayList<>();

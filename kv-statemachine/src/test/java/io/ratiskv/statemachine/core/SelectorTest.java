@@ -95,6 +95,29 @@ class SelectorTest {
   }
 
   @Test
+  void aPrefixOrPatternCanEndInsideTheBytesThatKeysShare() {
+    client.send(put("abcdef1", ""), put("abcdef1mark", ""), put("abcdef2", ""), put("xyz", ""));
+    assertThat(selected("abc", "", "")).isEqualTo("abcdef1");
+    assertThat(selected("abc", "d?f2", "")).isEqualTo("abcdef2");
+    assertThat(selected("abcdef1m", "?rk", "")).isEqualTo("abcdef1mark");
+    assertThat(selected("abc", "????", "mark")).isEqualTo("abcdef2");
+    assertThat(selected("abc", "????", "mar")).isEqualTo("abcdef1");
+    assertThat(selected("abc", "????", "marks")).isEqualTo("abcdef1");
+    assertThat(selected("xyz", "", "")).isEqualTo("xyz");
+    for (String prefix : List.of("abd", "abcdef3", "xyzz", "xz")) {
+      assertThat(selected(prefix, "", "")).isEmpty();
+    }
+    assertThat(selected("abc", "d?", "") + selected("abc", "dx??", "")).isEmpty();
+  }
+
+  private String selected(String prefix, String pattern, String mark) {
+    Selector.Builder selector =
+        Selector.newBuilder().setPattern(copyFromUtf8(pattern)).setUnlessSuffix(copyFromUtf8(mark));
+    TransactionResult result = client.send(all(select(prefix, selector))).getTransactions(0);
+    return result.getSelection().getKey().toStringUtf8();
+  }
+
+  @Test
   void operationsAfterASelectionApplyToTheSelectedKeyOrAreSkipped() {
     Selector.Builder free =
         Selector.newBuilder()
@@ -188,7 +211,7 @@ class SelectorTest {
     return client.send(operation).getRefusals(0).getCode();
   }
 
-  private static Operation select(String prefix, Selector.Builder selector) {
+  static Operation select(String prefix, Selector.Builder selector) {
     return Operation.newBuilder()
         .setKind(Operation.Kind.SELECT)
         .setKey(copyFromUtf8(prefix))
@@ -196,7 +219,7 @@ class SelectorTest {
         .build();
   }
 
-  private static Operation whenNone(String prefix, Selector.Builder selector) {
+  static Operation whenNone(String prefix, Selector.Builder selector) {
     Condition none =
         Condition.newBuilder()
             .setKind(Condition.Kind.SELECTS_NONE)
@@ -206,7 +229,7 @@ class SelectorTest {
     return transaction(List.of(none), List.of(), List.of());
   }
 
-  private static Operation suffixed(Operation operation, String suffix) {
+  static Operation suffixed(Operation operation, String suffix) {
     return operation.toBuilder().setSuffix(copyFromUtf8(suffix)).build();
   }
 

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.SelectorCost;
+import io.ratiskv.protocol.WorkSteps;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operations;
 import io.ratiskv.protocol.v1.Transaction;
@@ -20,6 +21,9 @@ public final class PendingWrite extends PendingCall<BatchAnswer> {
   /** The same for the bytes that its selectors reserve in the reply. */
   private static final int SELECTOR_BYTES =
       Limits.MAX_TRANSACTION_READ_BYTES / Limits.MAX_BATCH_OPERATIONS;
+
+  /** What each of its {@link WorkSteps} counts as. */
+  private static final int STEP_WEIGHT = Limits.MAX_BATCH_OPERATIONS / WorkSteps.PER_BATCH;
 
   /**
    * An encoded {@code Operations} of this one operation. Concatenated encodings of a protobuf
@@ -44,9 +48,15 @@ public final class PendingWrite extends PendingCall<BatchAnswer> {
   public PendingWrite(Operation operation, long timeoutNanos, boolean direct) {
     super(timeoutNanos, direct);
     this.kind = operation.getKind();
-    this.weight = operation.hasTransaction() ? weight(operation.getTransaction()) : 1;
+    this.weight = weight(operation);
     this.featureLevel = FeatureLevel.of(operation);
     this.encoded = Operations.newBuilder().addOperation(operation).build().toByteArray();
+  }
+
+  /** Returns its largest share of any budget of a batch, so that it never runs short of one. */
+  private static int weight(Operation operation) {
+    int work = Math.min(WorkSteps.of(operation) * STEP_WEIGHT, Limits.MAX_BATCH_OPERATIONS);
+    return Math.max(work, operation.hasTransaction() ? weight(operation.getTransaction()) : 1);
   }
 
   private static int weight(Transaction transaction) {

@@ -1,0 +1,86 @@
+package io.ratiskv.service.commit;
+
+import io.ratiskv.protocol.WorkSteps;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+
+/**
+ * Limits the {@link WorkSteps} in a log entry, and shares them fairly between the clients.
+ *
+ * <p>Requests enter the commit queue directly until it has one share of steps. A request beyond
+ * that is held back, and so are all later requests of its client. Each entry takes a second share
+ * from those clients, round-robin. So a client without steps never waits for more than the entries
+ * in flight, and any other client for at most one batch of each competitor.
+ *
+ * <p>Not thread-safe: guarded by the lock of {@link CommitQueue}.
+ */
+final class WorkScheduler {
+  /** In steps. A larger batch takes the second share alone. */
+  static final int SHARE = 128;
+
+  /** The next client comes first. The first request of each queue has steps. */
+  private final Map<Object, Queue<Request>> held = new LinkedHashMap<>();
+
+  private int heldRequests;
+
+  /** The steps of the requests in the commit queue. */
+  private long queuedSteps;
+
+  /** Holds a request back, or returns false if it enters the commit queue now. */
+  boolean hold(Request request) {
+    boolean fits = request.steps() == 0 || queuedSteps + request.steps() <= SHARE;
+    if (fits && (held.isEmpty() || !held.containsKey(request.client()))) {
+      queuedSteps += request.steps();
+      return false;
+    }
+    held.computeIfAbsent(request.client(), client -> new ArrayDeque<>()).add(request);
+    heldRequests++;
+    return true;
+  }
+
+  /** Moves one share of the held requests to the commit queue. */
+  void releaseShare(Queue<Request> to) {
+    long steps = 0;
+    while (!held.isEmpty()) {
+      Map.Entry<Object, Queue<Request>> next = held.entrySet().iterator().next();
+      Object client = next.getKey();
+      Queue<Request> requests = next.getValue();
+      if (steps > 0 && steps + requests.element().steps() > SHARE) {
+        break;
+      }
+      held.remove(client);
+      steps += requests.element().steps();
+      do {
+        to.add(requests.remove());
+        heldRequests--;
+      } while (!requests.isEmpty() && requests.element().steps() == 0);
+      if (!requests.isEmpty()) {
+        held.put(client, requests);
+      }
+    }
+    queuedSteps += steps;
+  }
+
+  /** Notes that a request has left the commit queue. */
+  void removed(Request request) {
+    queuedSteps -= request.steps();
+  }
+
+  int heldRequests() {
+    return heldRequests;
+  }
+
+  /** Takes out all held requests, when the commit queue is emptied. */
+  List<Request> drain() {
+    List<Request> rest = new ArrayList<>();
+    held.values().forEach(rest::addAll);
+    held.clear();
+    heldRequests = 0;
+    queuedSteps = 0;
+    return rest;
+  }
+}

@@ -1,0 +1,139 @@
+package io.ratiskv.service.commit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.protocol.v1.CloseSession;
+import io.ratiskv.protocol.v1.Command;
+import io.ratiskv.protocol.v1.LogEntry;
+import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.Reply;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** How the committer fills entries with requests that can take much work. */
+class WorkSchedulerTest {
+  private static final int SHARE = WorkScheduler.SHARE;
+
+  private final FakeRaft raft = new FakeRaft();
+  private final Committer committer = raft.committer();
+  private final List<String> ended = new CopyOnWriteArrayList<>();
+  private FakeRaft.Submitted inFlight;
+
+  @BeforeEach
+  void start() throws InterruptedException {
+    committer.start(raft);
+    write("z0", 0);
+    inFlight = raft.next();
+  }
+
+  @AfterEach
+  void close() throws InterruptedException {
+    committer.close(Duration.ofMillis(1));
+  }
+
+  @Test
+  void anEntryTakesTwoSharesOfWorkAndTheClientsTakeTurns() throws Exception {
+    for (String name : List.of("a1", "a2", "a3", "a4", "b1", "b2", "c1")) {
+      write(name, SHARE);
+    }
+    assertThat(next()).containsExactly("a1", "a2");
+    assertThat(next()).containsExactly("b1");
+    assertThat(next()).containsExactly("c1");
+    assertThat(next()).containsExactly("a3");
+    assertThat(next()).containsExactly("b2");
+    assertThat(next()).containsExactly("a4");
+  }
+
+  @Test
+  void lightClientsOvertakeAHeavyClientWhoseRequestsKeepTheirOrder() throws Exception {
+    write("a1", 10 * SHARE);
+    write("a2", 10 * SHARE);
+    committer.offer(new Reading("a3", ended));
+    write("a4", 0);
+    write("b1", 0);
+    write("c1", 2);
+    assertThat(next()).containsExactly("b1", "c1", "a1");
+    write("c2", 2);
+    assertThat(next()).containsExactly("c2", "a2", "a4");
+    raft.apply(inFlight);
+    assertThat(ended).containsExactly("z0", "b1", "c1", "a1", "c2", "a2", "a3", "a4");
+    assertThat(committer.load()).isEqualTo(new Committer.Load(0, 0, 0, 0));
+  }
+
+  @Test
+  void closingRefusesTheRequestsThatAreHeldBack() throws Exception {
+    write("a1", 2 * SHARE);
+    assertThat(committer.load().waiting()).isEqualTo(1);
+    committer.close(Duration.ofMillis(1));
+    assertThat(ended).containsExactly("refused a1");
+  }
+
+  @Test
+  void anEntryCarriesTheLeadersDataLimit() {
+    assertThat(inFlight.entry())
+        .extracting(LogEntry::getMaxDataBytes)
+        .isEqualTo(ServiceLimits.DEFAULT.dataBytes());
+  }
+
+  /** Applies the entry in flight, and returns the names of the writes in the next one. */
+  private List<String> next() throws InterruptedException {
+    raft.apply(inFlight);
+    inFlight = raft.next();
+    return inFlight.entry().getCommandsList().stream().map(Command::getPrincipal).toList();
+  }
+
+  private void write(String name, int steps) {
+    assertThat(committer.offer(new Writing(name, steps, ended))).isNull();
+  }
+
+  /** A request whose name starts with the letter of its client. */
+  private interface Named extends Request {
+    String name();
+
+    List<String> ended();
+
+    @Override
+    default int bytes() {
+      return 1;
+    }
+
+    @Override
+    default Object client() {
+      return name().charAt(0);
+    }
+
+    @Override
+    default void refused(Refusal.Builder refusal) {
+      ended().add("refused " + name());
+    }
+  }
+
+  private record Writing(String name, int steps, List<String> ended)
+      implements Named, Request.Write {
+    @Override
+    public Command command() {
+      return Command.newBuilder()
+          .setPrincipal(name)
+          .setClose(CloseSession.getDefaultInstance())
+          .build();
+    }
+
+    @Override
+    public void replied(Reply reply) {
+      ended.add(name);
+    }
+  }
+
+  private record Reading(String name, List<String> ended) implements Named, Request.ReadOnly {
+    @Override
+    public void answered(KvState state) {
+      ended.add(name);
+    }
+  }
+}

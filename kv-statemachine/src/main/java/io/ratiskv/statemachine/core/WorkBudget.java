@@ -1,0 +1,103 @@
+package io.ratiskv.statemachine.core;
+
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.Limits;
+
+/**
+ * Counts the work that depends on the stored data: selectors, range deletions and closing leases.
+ * Work counts even if its operation is then rejected or rolled back.
+ *
+ * <p>From feature level 5 on, each operation has its own limits on keys, and batches and entries
+ * have limits on work. Before, the operations of a batch share the limits on keys.
+ */
+final class WorkBudget {
+  /** The units of work for deleting a key, which cover taking the deletion back. */
+  private static final int DELETION_UNITS = 16;
+
+  private static final int KEY_BYTES_PER_UNIT = 16;
+
+  private boolean isEnforced;
+  private long entryWork;
+  private long batchWork;
+
+  /** By the range deletions of this entry, outside of transactions. */
+  private int deletedStepwise;
+
+  /** By range deletions in transactions, and by closing leases. */
+  private int deletedAtomically;
+
+  private int examined;
+
+  void beginEntry(int featureLevel) {
+    isEnforced = featureLevel >= FeatureLevel.ENFORCED_LIMITS;
+    entryWork = 0;
+    deletedStepwise = 0;
+  }
+
+  void beginBatch() {
+    batchWork = 0;
+    deletedAtomically = 0;
+    examined = 0;
+  }
+
+  void beginOperation() {
+    if (isEnforced) {
+      deletedAtomically = 0;
+      examined = 0;
+    }
+  }
+
+  boolean isEntrySpent() {
+    return isEnforced && entryWork > Limits.MAX_ENTRY_WORK;
+  }
+
+  boolean isBatchSpent() {
+    return isEnforced && batchWork > Limits.MAX_BATCH_WORK;
+  }
+
+  long entryWork() {
+    return entryWork;
+  }
+
+  long batchWork() {
+    return batchWork;
+  }
+
+  /** Returns how many keys a range deletion outside a transaction may delete. */
+  int mayDeleteStepwise() {
+    return Limits.MAX_DELETED_KEYS - deletedStepwise;
+  }
+
+  void deletedStepwise(int keys) {
+    deletedStepwise += keys;
+  }
+
+  /** Returns how many keys the next all-or-nothing deletion may delete. */
+  int mayDeleteAtomically() {
+    return Limits.MAX_DELETED_KEYS - deletedAtomically;
+  }
+
+  void deletedAtomically(int keys) {
+    deletedAtomically += keys;
+  }
+
+  /** Counts a key that was listed for an all-or-nothing deletion. */
+  void listed(Bytes key) {
+    spend(DELETION_UNITS + key.length() / KEY_BYTES_PER_UNIT);
+  }
+
+  /** Returns how many keys the next selector may examine. */
+  int mayExamine() {
+    return Math.min(Limits.MAX_BATCH_SELECTOR_KEYS - examined, Limits.MAX_SELECTOR_KEYS);
+  }
+
+  void selected(KeySelection selection) {
+    examined += Math.min(mayExamine(), selection.examined());
+    spend(selection.work());
+  }
+
+  private void spend(long units) {
+    batchWork += units;
+    entryWork += units;
+  }
+}
