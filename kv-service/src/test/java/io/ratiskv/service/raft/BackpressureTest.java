@@ -44,13 +44,15 @@ class BackpressureTest {
 
   @TempDir Path folder;
 
+  private final CompletableFuture<Void> applying = new CompletableFuture<>();
   private final KvStateMachine machine =
       new KvStateMachine(
           SnapshotPolicy.DEFAULT,
           (reason, message, cause) -> {
             throw new AssertionError(message, cause);
-          });
-  private final CompletableFuture<Void> applying = new CompletableFuture<>();
+          },
+          members -> applying.join(),
+          () -> {});
   private final BlockingQueue<Object> results = new LinkedBlockingQueue<>();
   private final AtomicInteger heartbeatReplies = new AtomicInteger();
   private RaftServers servers;
@@ -70,18 +72,6 @@ class BackpressureTest {
     follower = servers.division(server);
     int port = server.getServerRpc().getInetSocketAddress().getPort();
     channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
-
-    CompletableFuture<Void> reading = new CompletableFuture<>();
-    Runnable blockApply =
-        () ->
-            machine.readAt(
-                -1,
-                state -> {
-                  reading.complete(null);
-                  applying.join();
-                });
-    new Thread(blockApply, "block-apply").start();
-    await().until(reading::isDone);
   }
 
   @AfterEach
@@ -185,8 +175,10 @@ class BackpressureTest {
     for (int index = first; index < first + count; index++) {
       LogEntryProto.Builder entry = request.addEntriesBuilder().setTerm(1).setIndex(index);
       if (index == 0) {
-        // The first entry of a log is always Ratis's own.
-        entry.getMetadataEntryBuilder().setCommitIndex(-1);
+        // Applying the members blocks.
+        entry
+            .getConfigurationEntryBuilder()
+            .addAllPeers(ProtoUtils.toRaftPeerProtos(follower.getRaftConf().getCurrentPeers()));
       } else {
         entry.setStateMachineLogEntry(barrier.setCallId(index));
       }
