@@ -39,6 +39,11 @@ record ClientRead(
   }
 
   @Override
+  public Object client() {
+    return stream;
+  }
+
+  @Override
   public void answered(KvState state) {
     try {
       long applied = read.getSession() == 0 ? 0 : state.lastSequence(read.getSession());

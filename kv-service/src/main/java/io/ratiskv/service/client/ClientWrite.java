@@ -20,10 +20,15 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
  *
  * @param arrivedNanos when it arrived, by {@link System#nanoTime}
  */
-record ClientWrite(ClientStream stream, Command command, int bytes, long arrivedNanos)
+record ClientWrite(ClientStream stream, Command command, int steps, int bytes, long arrivedNanos)
     implements Request.Write {
-  ClientWrite(ClientStream stream, Command command) {
-    this(stream, command, command.getSerializedSize(), System.nanoTime());
+  ClientWrite(ClientStream stream, Command command, int steps) {
+    this(stream, command, steps, command.getSerializedSize(), System.nanoTime());
+  }
+
+  @Override
+  public Object client() {
+    return stream;
   }
 
   @Override
@@ -56,10 +61,7 @@ record ClientWrite(ClientStream stream, Command command, int bytes, long arrived
     if (reply instanceof Reply.Applied applied && applied.duplicate()) {
       return Outcome.DUPLICATE;
     }
-    if (command.getDeniedCount() > 0) {
-      return Outcome.DENIED;
-    }
-    return command.getRefusedCount() > 0 ? Outcome.INVALID : Outcome.DONE;
+    return command.getDeniedCount() > 0 ? Outcome.DENIED : Outcome.DONE;
   }
 
   private ServerMessage message(Reply reply) {

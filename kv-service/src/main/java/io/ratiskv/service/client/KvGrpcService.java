@@ -205,28 +205,32 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
 
     private void write(Command.Builder command) {
       Refusal.Builder refusal = committer.notLeading();
+      int steps = 0;
       try {
         if (refusal == null) {
-          check(command);
+          steps = check(command);
           refusal = refusal(command);
         }
       } catch (MalformedException e) {
         refusal = Refusals.of(e);
       }
-      take(new ClientWrite(stream, command.setPrincipal(access.id()).build()), refusal);
+      take(new ClientWrite(stream, command.setPrincipal(access.id()).build(), steps), refusal);
     }
 
-    private void check(Command.Builder command) throws MalformedException {
+    /** Returns the {@link Request#steps} of a valid command. */
+    private int check(Command.Builder command) throws MalformedException {
       if (command.hasBatch()) {
         Batch batch = command.getBatch();
         EntryDecoder.checkNumbers(batch.getSequence(), batch.getFirstUnanswered());
-        OperationDecoder.check(batch.getOperations(), committer.raft().state().featureLevel());
+        return OperationDecoder.check(
+            batch.getOperations(), committer.raft().state().featureLevel());
       } else if (command.hasOpen()) {
         EntryDecoder.checkNonce(command.getOpen().getNonce().size());
       } else if (command.hasFence()) {
         Fence fence = command.getFence();
         EntryDecoder.checkFence(fence.getSequence(), fence.getFirstUnanswered());
       }
+      return 0;
     }
 
     /**
@@ -241,7 +245,6 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       }
       if (refusal == null && command.hasBatch()) {
         command.addAllDenied(access.deniedOperations(command.getBatch().getOperations()));
-        refusal = committer.dataLimit().check(command, !stream.isHeldByThisThread());
       }
       return refusal;
     }

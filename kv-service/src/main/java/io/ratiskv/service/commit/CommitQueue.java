@@ -144,10 +144,6 @@ final class CommitQueue {
     pendingBytes.addAndGet(-request.bytes());
   }
 
-  long pendingBytes() {
-    return pendingBytes.get();
-  }
-
   /**
    * Adds a request that was admitted.
    *

@@ -57,7 +57,7 @@ public final class Committer {
       LongSupplier nanoTime) {
     this.queue = new CommitQueue(limits, raft, nanoTime);
     this.clusterClock = new ClusterClock(raft, nanoTime);
-    this.dataLimit = new DataLimit(limits.dataBytes(), raft, queue::pendingBytes);
+    this.dataLimit = new DataLimit(limits.dataBytes(), raft);
     this.raft = raft;
     this.leadershipCheck = leadershipCheck;
     this.metrics = new CommitMetrics(metrics);
@@ -119,9 +119,19 @@ public final class Committer {
 
   private Refusal.@Nullable Builder offer(Request request, boolean maySubmit) {
     Refusal.Builder refusal = notLeading();
-    if (refusal == null) {
-      refusal = queue.admit(request);
+    if (refusal != null) {
+      return refusal;
     }
+    DataLimit.Estimated estimated = dataLimit.estimate(request);
+    refusal = enqueue(estimated == null ? request : estimated, maySubmit);
+    if (refusal != null && estimated != null) {
+      estimated.release();
+    }
+    return refusal;
+  }
+
+  private Refusal.@Nullable Builder enqueue(Request request, boolean maySubmit) {
+    Refusal.Builder refusal = queue.admit(request);
     if (refusal != null) {
       return refusal;
     }

@@ -11,43 +11,30 @@ import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.MalformedException;
 import io.ratiskv.statemachine.core.OperationDecoder;
-import java.util.HashMap;
+import io.ratiskv.statemachine.core.Reply;
 import java.util.List;
-import java.util.Map;
-import java.util.function.LongSupplier;
-import java.util.function.ToLongFunction;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects the operations that would grow the data beyond {@code max-data}. All others continue, so
- * that the data can shrink. Requests in flight count with all their bytes.
- *
- * <p>Small leased keys may exceed the limit by a bounded reserve, so that a full store can still be
- * locked and its queues drained.
+ * This server's {@code max-data}. From feature level 5 on, replicas enforce it while they apply an
+ * entry. Below that level the leader rejects operations by an upper bound on their growth: every
+ * write counts as a new key until it is applied. Thread-safe.
  */
 public final class DataLimit {
-  /** What the operations of a batch can add to the data beyond their bytes. */
-  private static final long MAX_OVERHEAD_BYTES =
-      Limits.MAX_BATCH_OPERATIONS * (KvState.KEY_OVERHEAD_BYTES + KvState.expiryBytes(0));
+  /** The length of the longest result of an increment. */
+  private static final int NUMBER_BYTES = 20;
 
-  /** The reserve is 1/64 of the limit, but at least this. */
-  private static final long MIN_RESERVE_BYTES = 128 << 10;
-
-  private static final int MAX_RESERVE_VALUE_BYTES = 512;
-  private static final int MAX_RESERVE_OPERATIONS = 8;
-
-  private final long reserve;
   private final long limit;
   private final Raft raft;
-  private final LongSupplier pendingBytes;
 
-  DataLimit(long limit, Raft raft, LongSupplier pendingBytes) {
+  /** The growth of the requests that were admitted and have no response yet. */
+  private final AtomicLong promised = new AtomicLong();
+
+  DataLimit(long limit, Raft raft) {
     this.limit = limit;
-    this.reserve = Math.max(MIN_RESERVE_BYTES, limit / 64);
     this.raft = raft;
-    this.pendingBytes = pendingBytes;
   }
 
   /** The most bytes of data. */
@@ -56,94 +43,142 @@ public final class DataLimit {
   }
 
   /**
-   * Adds to a batch which of its operations are refused.
+   * A batch whose command lists the operations that don't fit.
    *
-   * @param mayWait whether the thread may wait until an entry is applied
-   * @return null, or why that can't be said now
+   * @param growth of its other operations, which counts in {@code promised} until its response
    */
-  public Refusal.@Nullable Builder check(Command.Builder batch, boolean mayWait) {
-    if (raft.state().featureLevel() >= FeatureLevel.ENFORCED_LIMITS) {
-      return null;
+  record Estimated(Request.Write write, Command command, long growth, AtomicLong promised)
+      implements Request.Write {
+    @Override
+    public int bytes() {
+      return command.getSerializedSize();
     }
-    ByteString operations = batch.getBatch().getOperations();
-    long pending = pendingBytes.getAsLong();
-    // The key of an expiring value is stored twice.
-    if (raft.state().dataBytes() + pending + 2L * operations.size() + MAX_OVERHEAD_BYTES <= limit) {
-      return null;
+
+    @Override
+    public int steps() {
+      return write.steps();
     }
-    if (!mayWait) {
-      return Refusals.of(Code.OVERLOADED, "the store is almost full; retry the request");
+
+    @Override
+    public Object client() {
+      return write.client();
     }
-    try {
-      List<Operation> decoded = OperationDecoder.decode(operations, FeatureLevel.NEWEST);
-      raft.readAt(0, state -> refuse(batch, decoded, state, pending));
-    } catch (MalformedException e) {
-      throw new IllegalArgumentException("bug: a validated batch cannot be parsed", e);
+
+    @Override
+    public void replied(Reply reply) {
+      release();
+      write.replied(reply);
     }
-    return null;
+
+    @Override
+    public void refused(Refusal.Builder refusal) {
+      release();
+      write.refused(refusal);
+    }
+
+    void release() {
+      promised.addAndGet(-growth);
+    }
   }
 
-  private void refuse(
-      Command.Builder batch, List<Operation> operations, KvState state, long pending) {
-    Map<ByteString, DataGrowth.Size> sizes = new HashMap<>();
-    long size = state.dataBytes();
+  /** Returns what to commit instead of a request; null if it needs no estimate. */
+  @Nullable Estimated estimate(Request request) {
+    if (raft.state().featureLevel() >= FeatureLevel.ENFORCED_LIMITS
+        || !(request instanceof Request.Write write && write.command().hasBatch())) {
+      return null;
+    }
+    try {
+      return estimate(
+          write,
+          OperationDecoder.decode(write.command().getBatch().getOperations(), FeatureLevel.NEWEST));
+    } catch (MalformedException e) {
+      // No replica executes it either.
+      return null;
+    }
+  }
+
+  private synchronized Estimated estimate(Request.Write write, List<Operation> operations) {
+    Command.Builder command = write.command().toBuilder();
+    // In this order, so that a request that is applied meanwhile counts at least once.
+    long before = promised.get() + raft.state().dataBytes();
+    long growth = 0;
     for (int i = 0; i < operations.size(); i++) {
-      if (batch.getDeniedList().contains(i)) {
-        continue;
-      }
       Operation operation = operations.get(i);
-      boolean isTransaction = operation.getKind() == Operation.Kind.TRANSACTION;
-      List<DataGrowth> branches =
-          branches(operation).map(branch -> new DataGrowth(state, sizes, branch)).toList();
-      // Concurrent requests can each claim credit for the same deleted key. That must not carry the
-      // data beyond the reserve, so there the credit no longer counts.
-      ToLongFunction<DataGrowth> growth =
-          size > limit + reserve ? DataGrowth::grossBytes : DataGrowth::bytes;
-      long more = branches.stream().mapToLong(growth).max().orElseThrow();
-      // Producers that retry rejected writes keep the pending bytes high. They must not block
-      // locks.
-      long room = mayUseReserve(operation) ? limit + reserve - size : limit - size - pending;
-      if (more > 0 && more > room) {
-        batch.addRefused(
+      long more = write.command().getDeniedList().contains(i) ? 0 : growth(operation);
+      long excess = before + growth + more - limit;
+      if (more == 0 || excess <= 0 || (excess <= Limits.reserveBytes(limit) && isLock(operation))) {
+        growth += more;
+      } else {
+        command.addRefused(
             OperationRefusal.newBuilder()
                 .setPosition(i)
                 .setCode(Code.DATA_TOO_LARGE)
-                .setActual(size + pending + more)
+                .setActual(limit + excess)
                 .setLimit(limit));
-      } else {
-        // A transaction may fail, and then frees nothing.
-        size += isTransaction ? Math.max(0, more) : branches.get(0).bytes();
-        branches.forEach(branch -> branch.remember(!isTransaction));
       }
     }
+    promised.addAndGet(growth);
+    return new Estimated(write, command.build(), growth, promised);
   }
 
-  private static Stream<List<Operation>> branches(Operation operation) {
-    Transaction transaction = operation.getTransaction();
+  private static long growth(Operation operation) {
+    Transaction parts = operation.getTransaction();
     return operation.getKind() == Operation.Kind.TRANSACTION
-        ? Stream.of(transaction.getThenList(), transaction.getOtherwiseList())
-        : Stream.of(List.of(operation));
+        ? Math.max(growth(parts.getThenList()), growth(parts.getOtherwiseList()))
+        : growth(List.of(operation));
   }
 
-  /** Returns whether an operation writes one small value, with a lease, as locks and claims do. */
-  private static boolean mayUseReserve(Operation operation) {
-    List<Operation> parts = branches(operation).flatMap(List::stream).toList();
-    List<Operation> values =
-        parts.stream()
-            .filter(
-                part ->
-                    part.getKind() == Operation.Kind.PUT || part.getKind() == Operation.Kind.APPEND)
-            .toList();
-    return values.size() == 1
-        && parts.size() <= MAX_RESERVE_OPERATIONS
-        && values.get(0).getValue().size() <= MAX_RESERVE_VALUE_BYTES
-        && parts.stream().anyMatch(part -> attaches(part, values.get(0)));
+  private static long growth(List<Operation> branch) {
+    long bytes = 0;
+    int selected = 0;
+    for (Operation part : branch) {
+      int key =
+          part.getSuffix().isEmpty() ? part.getKey().size() : selected + part.getSuffix().size();
+      long entry = KvState.KEY_OVERHEAD_BYTES + key;
+      switch (part.getKind()) {
+        case PUT, PUT_KEEPING_EXPIRY, APPEND -> bytes += entry + part.getValue().size();
+        case INCREMENT -> bytes += entry + NUMBER_BYTES;
+        // Removing an expiry counts too, so that it cannot make a key in the reserve permanent.
+        case EXPIRE -> bytes += KvState.expiryBytes(key);
+        case SELECT -> {
+          int pattern = part.getSelector().getPattern().size();
+          selected = pattern == 0 ? Limits.MAX_KEY_BYTES : key + pattern;
+        }
+        default -> {}
+      }
+    }
+    return bytes;
   }
 
-  private static boolean attaches(Operation expire, Operation write) {
-    return expire.getKind() == Operation.Kind.EXPIRE
-        && expire.getLease() != 0
-        && expire.getKey().equals(write.getKey())
-        && expire.getSuffix().equals(write.getSuffix());
+  /** Returns whether a transaction is small, uses a lease and leaves no permanent key. */
+  private static boolean isLock(Operation operation) {
+    Transaction parts = operation.getTransaction();
+    return operation.getKind() == Operation.Kind.TRANSACTION
+        && parts.getThenCount() + parts.getOtherwiseCount() <= Limits.MAX_RESERVE_CHANGES
+        && Stream.of(parts.getThenList(), parts.getOtherwiseList())
+            .allMatch(branch -> growth(branch) == 0 || isLock(branch));
+  }
+
+  private static boolean isLock(List<Operation> branch) {
+    for (int i = 0; i < branch.size(); i++) {
+      Operation part = branch.get(i);
+      boolean isTemporary =
+          growth(List.of(part)) == 0
+              || isCleanedUp(part, part)
+              || (i + 1 < branch.size() && isCleanedUp(part, branch.get(i + 1)));
+      if (!isTemporary || part.getValue().size() > Limits.MAX_RESERVE_VALUE_BYTES) {
+        return false;
+      }
+    }
+    return branch.stream().anyMatch(part -> part.getLease() != 0);
+  }
+
+  /** Returns whether an operation deletes the key of a write, or makes it expire. */
+  private static boolean isCleanedUp(Operation write, Operation by) {
+    boolean expires =
+        by.getKind() == Operation.Kind.EXPIRE && (by.getLease() != 0 || by.getMillis() != 0);
+    return (expires || by.getKind() == Operation.Kind.DELETE)
+        && by.getKey().equals(write.getKey())
+        && by.getSuffix().equals(write.getSuffix());
   }
 }

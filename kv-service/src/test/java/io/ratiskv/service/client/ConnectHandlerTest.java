@@ -7,6 +7,7 @@ import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.Hello;
 import io.ratiskv.protocol.v1.OpenSession;
 import io.ratiskv.protocol.v1.Operation;
@@ -19,6 +20,7 @@ import io.ratiskv.service.commit.FakeRaft;
 import io.ratiskv.service.commit.Lifecycle;
 import io.ratiskv.service.config.ServerIdentity;
 import java.time.Duration;
+import java.util.Collections;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.AfterEach;
@@ -128,6 +130,36 @@ class ConnectHandlerTest {
     greeted().onNext(expire());
 
     assertThat(call.sent().get(1).getRefusal().getCode()).isEqualTo(Code.NOT_LEADER);
+  }
+
+  @Test
+  void aBatchWithMuchWorkWaitsForItsTurnAndHoldsBackOnlyItsOwnStream() throws Exception {
+    applyEntry(FeatureLevel.NEWEST);
+    StreamObserver<ClientMessage> heavy = greeted();
+    heavy.onNext(open());
+    FakeRaft.Submitted inFlight = raft.next();
+    Operation close =
+        Operation.newBuilder().setKind(Operation.Kind.CLOSE_LEASE).setLease(1).build();
+    ClientMessage.Builder closing = expire().toBuilder();
+    closing
+        .getBatchBuilder()
+        .setOperations(
+            Operations.newBuilder()
+                .addAllOperation(Collections.nCopies(100, close))
+                .build()
+                .toByteString());
+    heavy.onNext(closing.build());
+    heavy.onNext(closing.build());
+    heavy.onNext(read());
+    heavy.onNext(expire());
+    greeted().onNext(open());
+
+    raft.apply(inFlight);
+    FakeRaft.Submitted next = raft.next();
+    assertThat(next.entry().getCommandsList()).map(Command::hasOpen).containsExactly(true, false);
+    raft.apply(next);
+    assertThat(call.sent()).noneMatch(ServerMessage::hasRead);
+    assertThat(raft.next().entry().getCommandsCount()).isEqualTo(2);
   }
 
   private void applyEntry(int featureLevel) throws InterruptedException {

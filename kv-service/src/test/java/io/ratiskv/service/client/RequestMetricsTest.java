@@ -59,6 +59,6 @@ class RequestMetricsTest {
 
   private ClientWrite batch() {
     return new ClientWrite(
-        stream, Command.newBuilder().setBatch(Batch.newBuilder().setSession(1)).build());
+        stream, Command.newBuilder().setBatch(Batch.newBuilder().setSession(1)).build(), 0);
   }
 }

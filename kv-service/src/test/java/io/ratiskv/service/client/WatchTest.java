@@ -93,7 +93,8 @@ class WatchTest {
                     .addAllOperation(List.of(operations))
                     .build()
                     .toByteString());
-    committer.offer(new ClientWrite(client.stream(), Command.newBuilder().setBatch(batch).build()));
+    committer.offer(
+        new ClientWrite(client.stream(), Command.newBuilder().setBatch(batch).build(), 0));
     raft.apply(raft.next());
   }
 

@@ -1,22 +1,37 @@
 package io.ratiskv.service.commit;
 
+import static java.util.Objects.requireNonNull;
+import static org.apache.ratis.thirdparty.com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Code;
-import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.protocol.v1.Operation.Kind;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.Operations;
+import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.protocol.v1.Transaction;
+import io.ratiskv.service.client.FakeClient;
+import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.OperationDecoder;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import java.time.Duration;
+import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet.Field;
 import org.junit.jupiter.api.Test;
 
+/** The leader's estimate, below feature level 5. */
 class DataLimitTest {
   /** As many as a replica reads; the generated parser reads one less within an operation. */
   private static final int NESTED_GROUPS = 100;
+
+  private static final Operation ATTACH = of(Kind.EXPIRE, "k").setLease(7).build();
+
+  private final FakeRaft raft = new FakeRaft();
+  private final FakeClient client = new FakeClient();
+  private final DataLimit limit = new DataLimit(1_000, raft);
 
   @Test
   void everyBatchThatAReplicaReadsIsJudgedWhenTheMemoryIsAlmostFull() throws Exception {
@@ -25,21 +40,85 @@ class DataLimitTest {
       Field group = Field.newBuilder().addGroup(unknown).build();
       unknown = UnknownFieldSet.newBuilder().addField(100, group).build();
     }
-    Operation put =
-        Operation.newBuilder()
-            .setKind(Operation.Kind.PUT)
-            .setKey(ByteString.copyFromUtf8("k"))
-            .setValue(ByteString.copyFrom(new byte[100]))
-            .setUnknownFields(unknown)
-            .build();
-    ByteString operations = Operations.newBuilder().addOperation(put).build().toByteString();
-    OperationDecoder.check(operations, FeatureLevel.NEWEST);
+    Operation put = put(1_000).toBuilder().setUnknownFields(unknown).build();
+    OperationDecoder.check(operations(put).toByteString(), FeatureLevel.NEWEST);
 
-    Command.Builder batch = Command.newBuilder();
-    batch.getBatchBuilder().setOperations(operations);
-    assertThat(new DataLimit(100, new FakeRaft(), () -> 0).check(batch, true)).isNull();
-    assertThat(batch.getRefusedList())
+    assertThat(estimate(put).command().getRefusedList())
         .extracting(OperationRefusal::getCode)
         .containsExactly(Code.DATA_TOO_LARGE);
+  }
+
+  @Test
+  void anAdmittedWriteCountsUntilItsResponseAndDeletionsAlwaysPass() {
+    DataLimit.Estimated first = estimate(put(899));
+    assertThat(first.command().getRefusedList()).isEmpty();
+    assertThat(fits(put(0))).isFalse();
+    assertThat(fits(of(Kind.DELETE, "k").build())).isTrue();
+    first.refused(Refusal.newBuilder());
+    assertThat(fits(put(899))).isTrue();
+  }
+
+  @Test
+  void aKeyDerivedFromASelectionCountsWithTheGreatestLength() {
+    Operation derived = put(0).toBuilder().setSuffix(copyFromUtf8("x")).build();
+    assertThat(fits(all(of(Kind.SELECT, "k").build(), derived))).isFalse();
+  }
+
+  @Test
+  void onlyLocksUseTheReserveAndTogetherTheyStayWithinIt() {
+    assertThat(fits(put(899))).isTrue();
+    Operation persist = of(Kind.EXPIRE, "k").build();
+    assertThat(fits(persist)).isFalse();
+    assertThat(fits(all(put(0), ATTACH, persist))).isFalse();
+    assertThat(fits(all(put(0), ATTACH, of(Kind.INCREMENT, "other").build()))).isFalse();
+    assertThat(fits(all(put(513), ATTACH))).isFalse();
+    int locks = 0;
+    while (locks < 1_000 && fits(all(put(300), ATTACH))) {
+      locks++;
+    }
+    assertThat(locks).isEqualTo((128 << 10) / 512);
+  }
+
+  @Test
+  void aBatchThatTheCommitterDoesNotTakeNoLongerCounts() throws Exception {
+    Committer committer = raft.committer(ServiceLimits.DEFAULT.withDataBytes(1_000), () -> 0);
+    committer.close(Duration.ofMillis(1));
+    Request batch = client.batch(1, 1, operations(put(800)));
+    assertThat(committer.offer(batch)).isNotNull();
+    assertThat(requireNonNull(committer.dataLimit().estimate(batch)).command().getRefusedList())
+        .isEmpty();
+  }
+
+  @Test
+  void fromLevelFiveOnTheLeaderEstimatesNothing() {
+    raft.install(KvState.empty(0, FeatureLevel.ENFORCED_LIMITS));
+    assertThat(limit.estimate(client.batch(1, 1, operations(put(5_000))))).isNull();
+  }
+
+  private boolean fits(Operation operation) {
+    return estimate(operation).command().getRefusedCount() == 0;
+  }
+
+  private DataLimit.Estimated estimate(Operation operation) {
+    return requireNonNull(limit.estimate(client.batch(1, 1, operations(operation))));
+  }
+
+  private static Operations operations(Operation... all) {
+    return Operations.newBuilder().addAllOperation(List.of(all)).build();
+  }
+
+  private static Operation all(Operation... parts) {
+    return Operation.newBuilder()
+        .setKind(Kind.TRANSACTION)
+        .setTransaction(Transaction.newBuilder().addAllThen(List.of(parts)))
+        .build();
+  }
+
+  private static Operation put(int bytes) {
+    return of(Kind.PUT, "k").setValue(copyFromUtf8("x".repeat(bytes))).build();
+  }
+
+  private static Operation.Builder of(Kind kind, String key) {
+    return Operation.newBuilder().setKind(kind).setKey(copyFromUtf8(key));
   }
 }
