@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,6 +18,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs the commands in the manuals with the archive that the build packs. */
 @Slow
 class ManualIT {
+  /** The operations manual starts over a hundred JVMs, while other modules' tests use the CPUs. */
+  private static final int MINUTES_PER_PAGE = 15;
+
   /** One for all pages, which share the class data archives. */
   @TempDir static Path folder;
 
@@ -30,6 +34,7 @@ class ManualIT {
   }
 
   @ParameterizedTest
+  @Timeout(value = MINUTES_PER_PAGE + 1, unit = TimeUnit.MINUTES)
   @ValueSource(
       strings = {
         "quickstart.md",
@@ -144,7 +149,7 @@ class ManualIT {
             "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5");
     Process process = builder.start();
     try {
-      boolean ended = process.waitFor(6, TimeUnit.MINUTES);
+      boolean ended = process.waitFor(MINUTES_PER_PAGE, TimeUnit.MINUTES);
       String how = ended ? "ended with " + process.exitValue() : "did not end";
       return ended && process.exitValue() == 0
           ? ""
