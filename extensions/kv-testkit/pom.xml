@@ -34,9 +34,11 @@
       <groupId>io.ratiskv</groupId>
       <artifactId>kv-statemachine</artifactId>
     </dependency>
+    <!-- Not passed on: it would displace the version that the user's test engine needs. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
+      <scope>provided</scope>
     </dependency>
     <!-- Only to keep it quiet, where a test has it. -->
     <dependency>
