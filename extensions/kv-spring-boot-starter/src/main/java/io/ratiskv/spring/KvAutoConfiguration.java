@@ -58,6 +58,11 @@ public class KvAutoConfiguration {
         : StoreUsage.UNKNOWN;
   }
 
+  @Bean
+  BackOffReport ratiskvBackOffReport(ConfigurableListableBeanFactory beans) {
+    return new BackOffReport(beans);
+  }
+
   /** The same client, which closes only once. */
   @Bean(destroyMethod = "")
   @ConditionalOnMissingBean

@@ -1,13 +1,9 @@
 package io.ratiskv.spring;
 
-import static io.ratiskv.spring.KvFrameworksAutoConfiguration.PREFIX;
-import static io.ratiskv.spring.KvFrameworksAutoConfiguration.activate;
-
 import io.ratiskv.client.KvClient;
 import java.util.List;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
-import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
@@ -38,8 +34,8 @@ class KvCoordinationAutoConfiguration {
     @Bean
     @ConditionalOnProperty(name = "ratiskv.shedlock.enabled", matchIfMissing = true)
     @ConditionalOnMissingBean(value = LockProvider.class, name = "lockProvider")
-    ExtensibleLockProvider lockProvider(KvClient kv, @Value(PREFIX) String prefix) {
-      return new KvLockProvider(kv, activate("shedlock", "ShedLock's locks", prefix));
+    ExtensibleLockProvider lockProvider(KvClient kv, Parts parts) {
+      return new KvLockProvider(kv, parts.activate("shedlock", "ShedLock's locks"));
     }
   }
 
@@ -49,28 +45,24 @@ class KvCoordinationAutoConfiguration {
     @Bean
     @ConditionalOnProperty(name = "ratiskv.locks.enabled", matchIfMissing = true)
     @ConditionalOnMissingBean(value = LockRegistry.class, name = "lockRegistry")
-    LockRegistry lockRegistry(KvClient kv, @Value(PREFIX) String prefix) {
-      return new KvLockRegistry(kv, activate("locks", "Spring Integration's locks", prefix));
+    LockRegistry lockRegistry(KvClient kv, Parts parts) {
+      return new KvLockRegistry(kv, parts.activate("locks", "Spring Integration's locks"));
     }
 
     /** Spring Integration finds this bean by its name. */
     @Bean
     @ConditionalOnProperty(name = "ratiskv.metadata.enabled", matchIfMissing = true)
     @ConditionalOnMissingBean(value = MetadataStore.class, name = "metadataStore")
-    ConcurrentMetadataStore metadataStore(KvClient kv, @Value(PREFIX) String prefix) {
-      return new KvMetadataStore(kv, activate("metadata", "Spring Integration's metadata", prefix));
+    ConcurrentMetadataStore metadataStore(KvClient kv, Parts parts) {
+      return new KvMetadataStore(kv, parts.activate("metadata", "Spring Integration's metadata"));
     }
 
     @Bean
     @ConditionalOnProperty(name = "ratiskv.leaders.enabled", matchIfMissing = true)
     KvLeaderEvents ratiskvLeaderEvents(
-        KvClient kv,
-        @Value(PREFIX) String prefix,
-        KvFrameworkProperties properties,
-        ApplicationContext context) {
+        KvClient kv, Parts parts, KvFrameworkProperties properties, ApplicationContext context) {
       List<String> roles = properties.leaderRoles();
-      String keys =
-          roles.isEmpty() ? prefix : activate("leaders", "the elections for " + roles, prefix);
+      String keys = roles.isEmpty() ? "" : parts.activate("leaders", "the elections for " + roles);
       return new KvLeaderEvents(kv, keys, roles, context);
     }
 

@@ -2,12 +2,9 @@ package io.ratiskv.spring;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.ratiskv.client.KvClient;
-import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -26,6 +23,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 import org.springframework.session.SessionRepository;
 import org.springframework.session.config.annotation.web.http.EnableSpringHttpSession;
@@ -47,17 +45,11 @@ import org.springframework.session.config.annotation.web.http.EnableSpringHttpSe
 @ConditionalOnSingleCandidate(KvClient.class)
 @EnableConfigurationProperties(KvFrameworkProperties.class)
 class KvFrameworksAutoConfiguration {
-  private static final Logger LOG = LoggerFactory.getLogger(KvFrameworksAutoConfiguration.class);
-
-  /** Keeps the keys of different applications apart. */
-  static final String PREFIX = "${ratiskv.key-prefix:${spring.application.name:spring}/}";
-
-  /** Logs that a part is active, and returns the prefix of its keys. */
-  static String activate(String part, String what, String prefix) {
-    String keys = prefix + part + "/";
-    LOG.info(
-        "Ratis KV stores {} under {} (to disable: ratiskv.{}.enabled=false)", what, keys, part);
-    return keys;
+  @Bean
+  Parts ratiskvParts(
+      @Value("${ratiskv.key-prefix:${spring.application.name:spring}/}") String prefix,
+      @Value("${ratiskv.key-prefix:${spring.application.name:}}") String chosen) {
+    return new Parts(prefix, chosen.isEmpty() && !prefix.isEmpty());
   }
 
   @Bean
@@ -74,12 +66,22 @@ class KvFrameworksAutoConfiguration {
 
   @Configuration(proxyBeanMethods = false)
   @Conditional(OnClusterCaches.class)
+  @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheManager")
   static class Caches {
+    private static final String JCACHE = "javax.cache.Caching";
+
     @Bean
-    @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheManager")
+    @ConditionalOnClass(name = JCACHE)
+    static JCacheCoexistence ratiskvJCacheCoexistence() {
+      return new JCacheCoexistence();
+    }
+
+    /** With JCache, {@link JCacheCoexistence} defines the bean from this method. */
+    @Bean
+    @ConditionalOnMissingClass(JCACHE)
     CacheManager cacheManager(
         KvClient kv,
-        @Value(PREFIX) String prefix,
+        Parts parts,
         KvFrameworkProperties properties,
         JavaObjects objects,
         ObjectProvider<StoreUsage> usage,
@@ -87,7 +89,7 @@ class KvFrameworksAutoConfiguration {
       KvCacheManager manager =
           new KvCacheManager(
               kv,
-              activate("cache", "caches", prefix),
+              parts.activate("cache", "caches"),
               properties.cache(),
               objects,
               usage.getIfAvailable(() -> StoreUsage.UNKNOWN));
@@ -97,10 +99,13 @@ class KvFrameworksAutoConfiguration {
   }
 
   @Configuration(proxyBeanMethods = false)
-  @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+  @ConditionalOnWebApplication
   @ConditionalOnClass(SessionRepository.class)
   @ConditionalOnProperty(name = "ratiskv.sessions.enabled", matchIfMissing = true)
-  @ConditionalOnMissingBean(value = SessionRepository.class, name = "sessionRepository")
+  @ConditionalOnMissingBean(
+      value = SessionRepository.class,
+      type = "org.springframework.session.ReactiveSessionRepository",
+      name = "sessionRepository")
   // These are configured by or after Spring Boot's session configuration.
   @ConditionalOnMissingClass({
     "com.hazelcast.spring.session.HazelcastIndexedSessionRepository",
@@ -110,17 +115,60 @@ class KvFrameworksAutoConfiguration {
     "org.springframework.session.hazelcast.HazelcastIndexedSessionRepository",
     "org.springframework.session.jdbc.JdbcIndexedSessionRepository"
   })
-  @EnableSpringHttpSession
   static class Sessions {
     @Bean
-    KvSessionRepository sessionRepository(
-        KvClient kv,
-        @Value(PREFIX) String prefix,
-        @Value("${spring.session.timeout:${server.servlet.session.timeout:30m}}") String timeout,
-        JavaObjects objects) {
-      Duration life = DurationStyle.detectAndParse(timeout, ChronoUnit.SECONDS);
-      return new KvSessionRepository(
-          kv, activate("sessions", "web sessions", prefix), life, objects);
+    @ConditionalOnProperty(name = "ratiskv.sessions.events", matchIfMissing = true)
+    SessionEvents ratiskvSessionEvents(
+        KvClient kv, SessionFormat format, ApplicationContext context) {
+      return new SessionEvents(kv.async(), format, context);
+    }
+
+    private static SessionFormat format(Parts parts, String timeout, JavaObjects objects) {
+      return new SessionFormat(
+          parts.activate("sessions", "web sessions"),
+          DurationStyle.detectAndParse(timeout, ChronoUnit.SECONDS),
+          objects);
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+    @EnableSpringHttpSession
+    static class Servlet {
+      @Bean
+      SessionFormat ratiskvSessionFormat(
+          Parts parts,
+          @Value("${spring.session.timeout:${server.servlet.session.timeout:30m}}") String timeout,
+          JavaObjects objects) {
+        return format(parts, timeout, objects);
+      }
+
+      @Bean
+      KvSessionRepository sessionRepository(KvClient kv, SessionFormat format) {
+        return new KvSessionRepository(kv, format);
+      }
+
+      @Bean
+      SessionOutageFilter ratiskvSessionOutageFilter() {
+        return new SessionOutageFilter();
+      }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
+    @Import(WebFluxSessionManager.class)
+    static class Reactive {
+      @Bean
+      SessionFormat ratiskvSessionFormat(
+          Parts parts,
+          @Value("${spring.session.timeout:${server.reactive.session.timeout:30m}}") String timeout,
+          JavaObjects objects) {
+        return format(parts, timeout, objects);
+      }
+
+      @Bean
+      KvReactiveSessionRepository sessionRepository(KvClient kv, SessionFormat format) {
+        return new KvReactiveSessionRepository(kv.async(), format);
+      }
     }
   }
 }

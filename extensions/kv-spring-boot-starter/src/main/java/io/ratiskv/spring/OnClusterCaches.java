@@ -25,6 +25,6 @@ final class OnClusterCaches extends SpringBootCondition {
             .bindOrCreate("ratiskv.cache", KvFrameworkProperties.Cache.class)
             .isConfigured();
     return new ConditionOutcome(
-        isConfigured, "ratiskv.cache is " + (isConfigured ? "configured" : "not configured"));
+        isConfigured, "there is " + (isConfigured ? "a" : "no") + " ratiskv.cache setting");
   }
 }

@@ -4,14 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.web.reactive.WebFluxAutoConfiguration;
+import org.springframework.boot.autoconfigure.web.reactive.WebSessionIdResolverAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.cache.CacheManager;
 import org.springframework.context.annotation.Bean;
@@ -20,7 +26,11 @@ import org.springframework.integration.metadata.MetadataStore;
 import org.springframework.integration.metadata.SimpleMetadataStore;
 import org.springframework.integration.support.locks.DefaultLockRegistry;
 import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.session.MapSessionRepository;
 import org.springframework.session.SessionRepository;
+import org.springframework.session.web.server.session.SpringSessionWebSessionStore;
+import org.springframework.web.server.session.DefaultWebSessionManager;
+import org.springframework.web.server.session.InMemoryWebSessionStore;
 
 class KvFrameworksAutoConfigurationTest {
   private static final Class<?>[] PARTS = {
@@ -32,29 +42,44 @@ class KvFrameworksAutoConfigurationTest {
     SessionRepository.class
   };
 
+  private static final AutoConfigurations STARTER =
+      AutoConfigurations.of(
+          KvAutoConfiguration.class,
+          KvFrameworksAutoConfiguration.class,
+          KvCoordinationAutoConfiguration.class);
+
+  @AutoClose private final SilentServer server = new SilentServer();
+  @AutoClose private final LogLines log = new LogLines();
+
+  private final String[] settings = {
+    "ratiskv.endpoints=" + server.endpoint(),
+    "ratiskv.timeout=1h",
+    "ratiskv.close-timeout=10ms",
+    "ratiskv.leader-roles=reports",
+    "ratiskv.sessions.events=false",
+    "spring.session.timeout=300"
+  };
+
   private final WebApplicationContextRunner runner =
-      new WebApplicationContextRunner()
-          .withConfiguration(
-              AutoConfigurations.of(
-                  KvAutoConfiguration.class,
-                  KvFrameworksAutoConfiguration.class,
-                  KvCoordinationAutoConfiguration.class))
-          .withPropertyValues(
-              "ratiskv.endpoints=127.0.0.1:1",
-              "ratiskv.timeout=1h",
-              "ratiskv.close-timeout=10ms",
-              "ratiskv.leader-roles=reports",
-              "spring.session.timeout=300");
+      new WebApplicationContextRunner().withConfiguration(STARTER).withPropertyValues(settings);
+
+  private final ReactiveWebApplicationContextRunner reactive =
+      new ReactiveWebApplicationContextRunner()
+          .withConfiguration(STARTER)
+          .withPropertyValues(settings);
 
   @Test
   void anApplicationWithAllPartsStartsWhileTheClusterIsAway() {
     runner
-        .withPropertyValues("ratiskv.cache.time-to-live=1m")
+        .withPropertyValues("ratiskv.cache.time-to-live=1m", "ratiskv.sessions.events=true")
         .run(
             context -> {
               for (Class<?> part : PARTS) {
                 assertThat(context).hasSingleBean(part);
               }
+              assertThat(log.lines()).noneMatch(line -> line.contains("does not provide"));
+              assertThat(context.getBean(SessionEvents.class).isRunning()).isTrue();
+              assertThat(context).hasSingleBean(SessionOutageFilter.class);
               assertThat(context.getBean("leaderEvents", KvLeaderEvents.class).isRunning())
                   .isTrue();
               assertThat(
@@ -105,6 +130,84 @@ class KvFrameworksAutoConfigurationTest {
     caching
         .withPropertyValues("spring.cache.type=none")
         .run(context -> assertThat(context).doesNotHaveBean(CacheManager.class));
+  }
+
+  @Test
+  void eachPartThatBacksOffIsLoggedWithTheReason() {
+    runner
+        .withPropertyValues("spring.cache.type=none", "ratiskv.shedlock.enabled=false")
+        .withBean("ownLocks", LockRegistry.class, DefaultLockRegistry::new)
+        .withBean("ownSessions", SessionRepository.class, () -> new MapSessionRepository(Map.of()))
+        .run(context -> assertThat(context).hasNotFailed());
+    assertThat(log.lines())
+        .filteredOn(line -> line.contains("does not provide"))
+        .satisfiesExactlyInAnyOrder(
+            line -> assertThat(line).contains("caches", "spring.cache.type"),
+            line -> assertThat(line).contains("web sessions", "ownSessions"),
+            line -> assertThat(line).contains("ShedLock", "ratiskv.shedlock.enabled"),
+            line -> assertThat(line).contains("Integration's locks", "ownLocks"));
+  }
+
+  @Test
+  void severalClientsWithoutAPrimaryOneAreLoggedAsTheReason() {
+    runner
+        .withBean("orders", KvClient.class, () -> server.client().build())
+        .withBean("billing", KvClient.class, () -> server.client().build())
+        .run(context -> assertThat(context).doesNotHaveBean(SessionRepository.class));
+    assertThat(log.lines()).singleElement().asString().contains("sessions", "orders", "billing");
+  }
+
+  @Test
+  void onlyAnApplicationWithoutANameOrPrefixIsWarnedThatItSharesItsKeys() {
+    for (String setting : List.of("spring.application.name=shop", "ratiskv.key-prefix=spring/")) {
+      runner.withPropertyValues(setting).run(context -> assertThat(context).hasNotFailed());
+    }
+    assertThat(log.lines()).noneMatch(line -> line.startsWith("WARN"));
+    runner.run(
+        context ->
+            assertThat(context.getBean(SessionFormat.class).prefix())
+                .isEqualTo("spring/sessions/"));
+    assertThat(log.lines())
+        .filteredOn(line -> line.startsWith("WARN"))
+        .singleElement()
+        .asString()
+        .contains("spring.application.name", "ratiskv.key-prefix=spring/");
+  }
+
+  @Test
+  void aWebFluxApplicationStoresItsSessionsInTheCluster() {
+    reactive
+        .withConfiguration(AutoConfigurations.of(WebFluxAutoConfiguration.class))
+        .withPropertyValues("server.reactive.session.cookie.name=SHOP")
+        .withConfiguration(AutoConfigurations.of(WebSessionIdResolverAutoConfiguration.class))
+        .run(
+            context -> {
+              DefaultWebSessionManager manager = context.getBean(DefaultWebSessionManager.class);
+              assertThat(manager.getSessionStore())
+                  .isInstanceOf(SpringSessionWebSessionStore.class);
+              assertThat(manager.getSessionStore().createWebSession().block().getMaxIdleTime())
+                  .hasMinutes(5);
+              assertThat(manager.getSessionIdResolver()).extracting("cookieName").isEqualTo("SHOP");
+            });
+  }
+
+  @Test
+  void aWebFluxApplicationWithoutASessionManagerGetsOne() {
+    reactive.run(
+        context ->
+            assertThat(context.getBean(DefaultWebSessionManager.class).getSessionStore())
+                .isInstanceOf(SpringSessionWebSessionStore.class));
+  }
+
+  @Test
+  void aWebFluxApplicationIsWarnedIfItsOwnManagerKeepsSessionsInMemory() {
+    reactive
+        .withBean("webSessionManager", DefaultWebSessionManager.class)
+        .run(
+            context ->
+                assertThat(context.getBean(DefaultWebSessionManager.class).getSessionStore())
+                    .isInstanceOf(InMemoryWebSessionStore.class));
+    assertThat(log.lines()).anyMatch(line -> line.startsWith("WARN Web sessions stay in memory"));
   }
 
   @AutoConfiguration

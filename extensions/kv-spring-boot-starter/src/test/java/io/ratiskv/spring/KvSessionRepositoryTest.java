@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
-import io.ratiskv.spring.KvSessionRepository.KvSession;
 import io.ratiskv.testkit.KvClusterExtension;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,7 +26,9 @@ class KvSessionRepositoryTest {
     kv = client;
     sessions =
         new KvSessionRepository(
-            client, "sessions/", Duration.ofMinutes(30), new JavaObjects(List.of(), null));
+            client,
+            new SessionFormat(
+                "sessions/", Duration.ofMinutes(30), new JavaObjects(List.of(), null)));
   }
 
   /** Returns the id of a new session. */
@@ -179,7 +180,9 @@ class KvSessionRepositoryTest {
         };
     KvSessionRepository custom =
         new KvSessionRepository(
-            kv, "sessions/", Duration.ofMinutes(1), new JavaObjects(List.of(), null, notes));
+            kv,
+            new SessionFormat(
+                "sessions/", Duration.ofMinutes(1), new JavaObjects(List.of(), null, notes)));
     KvSession session = custom.createSession();
     session.setAttribute("note", new Note("pears"));
     custom.save(session);

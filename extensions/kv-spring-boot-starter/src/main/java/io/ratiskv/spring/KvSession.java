@@ -1,0 +1,166 @@
+package io.ratiskv.spring;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.springframework.session.MapSession;
+import org.springframework.session.Session;
+
+/** A web session as one request sees it, and what the request has changed. Not thread-safe. */
+final class KvSession implements Session {
+  /**
+   * How the cluster has the session.
+   *
+   * @param version 0 if it has not been written yet
+   * @param indexKey null if no user is logged in
+   */
+  record Stored(String id, long version, @Nullable String indexKey) {}
+
+  private final MapSession session;
+
+  /** The value is null for an attribute that was removed. */
+  private final Map<String, @Nullable Object> changes = new HashMap<>();
+
+  private Stored stored;
+
+  /** Counts changes, because a reactive request can make more while a write is in flight. */
+  private long revision;
+
+  private long writtenRevision;
+  private boolean isUsed;
+  private boolean isTimeoutChanged;
+  private @Nullable Throwable outage;
+  private long outageNanos;
+
+  KvSession(MapSession session, Stored stored) {
+    this.session = session;
+    this.stored = stored;
+    this.revision = stored.version() == 0 ? 1 : 0;
+  }
+
+  Stored stored() {
+    return stored;
+  }
+
+  long revision() {
+    return revision;
+  }
+
+  boolean needsWrite() {
+    return revision != writtenRevision;
+  }
+
+  /** Returns whether the request has accessed the session since it was last saved. */
+  boolean needsRenewal() {
+    return isUsed;
+  }
+
+  void renewed() {
+    isUsed = false;
+  }
+
+  void written(Stored now, long ofRevision) {
+    stored = now;
+    writtenRevision = ofRevision;
+    isUsed = false;
+    if (!needsWrite()) {
+      isTimeoutChanged = false;
+      changes.clear();
+    }
+  }
+
+  void recordOutage(Throwable failure) {
+    outage = failure;
+    outageNanos = System.nanoTime();
+  }
+
+  /** Returns the failure that was recorded at most that long ago; null if there is none. */
+  @Nullable Throwable outageWithin(Duration age) {
+    return System.nanoTime() - outageNanos <= age.toNanos() ? outage : null;
+  }
+
+  /** Applies this request's changes to what a concurrent request has written. */
+  void merge(KvSession theirs) {
+    stored = theirs.stored;
+    if (!isTimeoutChanged) {
+      session.setMaxInactiveInterval(theirs.getMaxInactiveInterval());
+    }
+    session.getAttributeNames().forEach(session::removeAttribute);
+    theirs
+        .getAttributeNames()
+        .forEach(name -> session.setAttribute(name, theirs.getAttribute(name)));
+    changes.forEach(session::setAttribute);
+  }
+
+  @Override
+  public String getId() {
+    return session.getId();
+  }
+
+  @Override
+  public String changeSessionId() {
+    revision++;
+    session.setId(UUID.randomUUID().toString());
+    return session.getId();
+  }
+
+  @Override
+  @SuppressWarnings("TypeParameterUnusedInFormals") // as in the interface
+  public <T> @Nullable T getAttribute(String name) {
+    return session.getAttribute(name);
+  }
+
+  @Override
+  public Set<String> getAttributeNames() {
+    return session.getAttributeNames();
+  }
+
+  @Override
+  public void setAttribute(String name, @Nullable Object value) {
+    revision++;
+    changes.put(name, value);
+    session.setAttribute(name, value);
+  }
+
+  @Override
+  public void removeAttribute(String name) {
+    setAttribute(name, null);
+  }
+
+  @Override
+  public Instant getCreationTime() {
+    return session.getCreationTime();
+  }
+
+  @Override
+  public void setLastAccessedTime(Instant time) {
+    isUsed = true;
+    session.setLastAccessedTime(time);
+  }
+
+  @Override
+  public Instant getLastAccessedTime() {
+    return session.getLastAccessedTime();
+  }
+
+  @Override
+  public void setMaxInactiveInterval(Duration interval) {
+    revision++;
+    isTimeoutChanged = true;
+    session.setMaxInactiveInterval(interval);
+  }
+
+  @Override
+  public Duration getMaxInactiveInterval() {
+    return session.getMaxInactiveInterval();
+  }
+
+  @Override
+  public boolean isExpired() {
+    return session.isExpired();
+  }
+}

@@ -1,0 +1,109 @@
+package io.ratiskv.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.springframework.session.FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
+
+import io.ratiskv.client.Expiry;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.testkit.KvClusterExtension;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+@ExtendWith(KvClusterExtension.class)
+class KvReactiveSessionRepositoryTest {
+  private static final SessionFormat FORMAT =
+      new SessionFormat("sessions/", Duration.ofMinutes(30), new JavaObjects(List.of(), null));
+
+  private static KvClient kv;
+  private static KvReactiveSessionRepository sessions;
+
+  @BeforeAll
+  static void start(KvClient client) {
+    kv = client;
+    sessions = new KvReactiveSessionRepository(client.async(), FORMAT);
+  }
+
+  private static String logIn(String user) {
+    KvSession session = sessions.createSession().block();
+    session.setAttribute(PRINCIPAL_NAME_INDEX_NAME, user);
+    save(session);
+    return session.getId();
+  }
+
+  private static KvSession find(String id) {
+    return sessions.findById(id).block();
+  }
+
+  private static void save(KvSession session) {
+    sessions.save(session).block();
+  }
+
+  @Test
+  void concurrentReactiveAndServletRequestsKeepEachOthersChanges() {
+    KvSessionRepository servlet = new KvSessionRepository(kv, FORMAT);
+    String id = logIn("anna");
+    KvSession one = servlet.findById(id);
+    KvSession two = find(id);
+    one.setAttribute("cart", "pears");
+    two.setAttribute("colour", "blue");
+    servlet.save(one);
+    save(two);
+    assertThat(servlet.findById(id).getAttributeNames()).contains("cart", "colour");
+  }
+
+  @Test
+  void aLateRequestDoesNotReviveADeletedSession() {
+    String id = logIn("bert");
+    KvSession late = find(id);
+    sessions.deleteById(id).block();
+    late.setAttribute("cart", "pears");
+    save(late);
+    assertThat(find(id)).isNull();
+    assertThat(kv.count(KeyRange.prefix(FORMAT.indexPrefix("bert")))).isZero();
+  }
+
+  @Test
+  void aSessionIsFoundByItsUserAfterItsIdHasChanged() {
+    String id = logIn("carl");
+    KvSession session = find(id);
+    String changed = session.changeSessionId();
+    save(session);
+    assertThat(find(id)).isNull();
+    assertThat(sessions.findByPrincipalName("carl").block()).containsOnlyKeys(changed);
+  }
+
+  @Test
+  void aReadOnlyRequestRenewsTheSessionAndAddsAMissingIndexKey() {
+    String id = logIn("dora");
+    kv.expire(FORMAT.key(id), Expiry.after(Duration.ofMinutes(10)));
+    kv.deleteRange(KeyRange.prefix(FORMAT.indexPrefix("dora")));
+    KvSession session = find(id);
+    session.setLastAccessedTime(Instant.now());
+    save(session);
+    assertThat(kv.get(FORMAT.key(id)).expiresAfter().orElseThrow())
+        .isGreaterThan(Duration.ofMinutes(20));
+    assertThat(sessions.findByPrincipalName("dora").block()).containsOnlyKeys(id);
+  }
+
+  @Test
+  void aChangeDuringAWriteIsSavedByTheNextWrite() {
+    KvSession session = FORMAT.create();
+    SessionFormat.Write write = FORMAT.write(session);
+    var inFlight = kv.async().commit(write.transaction());
+    session.setAttribute("cart", "pears");
+    assertThat(write.complete(inFlight.join())).isTrue();
+    save(session);
+    assertThat(find(session.getId()).getAttributeNames()).containsExactly("cart");
+  }
+
+  @Test
+  void anOversizedCookieIsNoSession() {
+    assertThat(find("x".repeat(5_000))).isNull();
+    sessions.deleteById("x".repeat(5_000)).block();
+  }
+}
