@@ -1,0 +1,5 @@
+/** What the client and the recipes share. Not part of the API. */
+@NullMarked
+package io.ratiskv.internal;
+
+import org.jspecify.annotations.NullMarked;
