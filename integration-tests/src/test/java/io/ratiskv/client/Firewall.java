@@ -43,13 +43,14 @@ public final class Firewall implements Transport {
   }
 
   @Override
-  public Stream<ScanRequest> scan(Endpoint endpoint, boolean alone, Listener<ScanReply> listener) {
-    return transport.scan(route(endpoint), alone, listener);
+  public Stream<ScanRequest> scan(
+      Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener) {
+    return transport.scan(route(endpoint), epoch, alone, listener);
   }
 
   @Override
-  public Stream<WatchRequest> watch(Endpoint endpoint, Listener<WatchReply> listener) {
-    return transport.watch(route(endpoint), listener);
+  public Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener) {
+    return transport.watch(route(endpoint), epoch, listener);
   }
 
   @Override

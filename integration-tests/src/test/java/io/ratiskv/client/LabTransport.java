@@ -57,13 +57,14 @@ final class LabTransport implements Transport {
 
   /** Nothing is lost: a scan has no messages that could be sent again. */
   @Override
-  public Stream<ScanRequest> scan(Endpoint endpoint, boolean alone, Listener<ScanReply> listener) {
-    return grpc.scan(endpoint, alone, listener);
+  public Stream<ScanRequest> scan(
+      Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener) {
+    return grpc.scan(endpoint, epoch, alone, listener);
   }
 
   @Override
-  public Stream<WatchRequest> watch(Endpoint endpoint, Listener<WatchReply> listener) {
-    return grpc.watch(endpoint, listener);
+  public Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener) {
+    return grpc.watch(endpoint, epoch, listener);
   }
 
   @Override

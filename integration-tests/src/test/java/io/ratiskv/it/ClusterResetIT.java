@@ -3,11 +3,14 @@ package io.ratiskv.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.Lease;
 import io.ratiskv.client.Outcome;
 import io.ratiskv.client.WrongClusterException;
+import io.ratiskv.it.network.TcpProxy;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
@@ -18,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +87,16 @@ class ClusterResetIT {
             .hasMessageContainingAll("two clusters", endpoint, other);
       }
       assertThat(first.get("k").found() || second.get("k").found()).isFalse();
+
+      // Its first connection leads to one cluster, and every second one to the other.
+      try (TcpProxy balancer =
+              new TcpProxy(List.of(Member.Endpoint.parse(endpoint), Member.Endpoint.parse(other)));
+          KvClient balanced = client(balancer.endpoint().toString()).build()) {
+        assertThat(balanced.get("up").valueAsString()).isEqualTo("1");
+        try (Stream<Entry> entries = balanced.scan(KeyRange.all())) {
+          assertThat(entries.map(Entry::valueAsString)).containsExactly("1");
+        }
+      }
     }
   }
 

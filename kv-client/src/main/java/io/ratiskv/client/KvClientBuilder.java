@@ -38,6 +38,8 @@ public final class KvClientBuilder {
 
   /**
    * Sets the addresses of some or all servers. One reachable server suffices to find the leader.
+   * These addresses define the cluster: the client also uses the members that it learns of, but
+   * only if they belong to the same cluster.
    *
    * @param hostAndPorts each {@code host:port} or {@code [v6]:port}
    */

@@ -15,8 +15,10 @@ import java.util.function.Consumer;
  * old, may lack this client's own writes, and may be older than an earlier read. Each result has
  * the store version that the server had reached. Never base a lock or a fencing check on them.
  *
- * <p>Reads go to the first of the client's endpoints, and move to the next when that one fails. So
- * list the nearest server first. Servers before release 0.3.0 redirect them to the leader.
+ * <p>Reads go to the first of the client's endpoints that responds, and return to an earlier one
+ * within seconds after it recovers. So list the nearest server first. If no endpoint responds,
+ * other members serve them. Servers before release 0.3.0 redirect them to the leader. A cluster
+ * reset affects them like other calls; see {@link KvClientBuilder#rejectClusterReset}.
  */
 public final class StaleReads {
   private final Calls calls;

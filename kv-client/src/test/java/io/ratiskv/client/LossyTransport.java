@@ -51,12 +51,13 @@ final class LossyTransport implements Transport {
   }
 
   @Override
-  public Stream<ScanRequest> scan(Endpoint endpoint, boolean alone, Listener<ScanReply> listener) {
+  public Stream<ScanRequest> scan(
+      Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener) {
     throw new UnsupportedOperationException("scans are tested with a FakeCluster");
   }
 
   @Override
-  public Stream<WatchRequest> watch(Endpoint endpoint, Listener<WatchReply> listener) {
+  public Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener) {
     throw new UnsupportedOperationException("watches are tested with a ScriptedTransport");
   }
 

@@ -134,8 +134,10 @@ class ScanFaultsTest {
             Refusal.newBuilder()
                 .setCode(Code.NOT_LEADER)
                 .setLeader(Messages.leader("n9", "h9:9"))));
+    // Only the connection to the leader follows redirects, because it can verify the cluster.
     ServerEnd<ScanRequest, ScanReply> leader = transport.acceptScan();
-    assertThat(leader.endpoint()).hasToString("h9:9");
+    assertThat(leader.endpoint()).hasToString("h2:2");
+    assertThat(transport.leader().takeRead().getKeysCount()).as("whether it still leads").isOne();
     await().until(third::isCancelled);
     assertThat(leader.take()).isEqualTo(first.take());
     // The earlier ones have nothing more to say.

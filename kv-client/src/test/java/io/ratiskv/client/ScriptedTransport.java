@@ -46,7 +46,8 @@ final class ScriptedTransport implements Transport {
   }
 
   @Override
-  public Stream<ScanRequest> scan(Endpoint endpoint, boolean alone, Listener<ScanReply> listener) {
+  public Stream<ScanRequest> scan(
+      Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener) {
     ServerEnd<ScanRequest, ScanReply> scan = new ServerEnd<>(endpoint, listener);
     scan.alone = alone;
     scans.add(scan);
@@ -54,7 +55,7 @@ final class ScriptedTransport implements Transport {
   }
 
   @Override
-  public Stream<WatchRequest> watch(Endpoint endpoint, Listener<WatchReply> listener) {
+  public Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener) {
     ServerEnd<WatchRequest, WatchReply> watch = new ServerEnd<>(endpoint, listener);
     watches.add(watch);
     return watch;

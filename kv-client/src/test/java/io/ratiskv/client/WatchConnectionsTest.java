@@ -58,6 +58,19 @@ class WatchConnectionsTest {
     Awaitility.await().until(() -> watch.version() == 1);
   }
 
+  /** A load balancer can choose another server only for a new connection. */
+  @Test
+  void aScanThatItsServerCannotServeIsRetriedOnANewConnection() {
+    client.count(KeyRange.all());
+    cluster.rule(message -> List.of());
+    cluster.lead(-1);
+    int before = cluster.connections();
+    var count = client.async().count(KeyRange.all());
+    Awaitility.await().until(() -> cluster.connections() - before >= 2);
+    cluster.lead(0);
+    assertThat(Harness.result(count)).isZero();
+  }
+
   private List<Watch> watch(int count) {
     List<Watch> watches = new ArrayList<>();
     for (int i = 0; i < count; i++) {

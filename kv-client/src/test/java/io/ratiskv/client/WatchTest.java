@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.client.ScriptedTransport.ServerEnd;
 import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Endpoint;
+import io.ratiskv.client.internal.stream.WatchCall;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.WatchReply;
@@ -310,6 +311,26 @@ class WatchTest {
       assertThat(frozen.isCancelled()).isTrue();
       assertThat(next.endpoint()).isNotEqualTo(frozen.endpoint());
       assertThat(next.take().getAfterVersion()).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void aWatchMovesWhenALoadBalancerLeadsToAnotherLeader() {
+    long silence = 1L << 40;
+    Tuning patient = new Tuning(silence, silence, 4 * silence, 5_000_000, 1_000_000, 5_000_000);
+    try (KvClient other =
+        Harness.scripted(transport).endpoints("balancer:1").tuning(patient).build()) {
+      WatchCall call = other.async().calls().engine().watch(WatchRequest.newBuilder(), 1L << 60);
+      ServerEnd<WatchRequest, WatchReply> partitioned = transport.acceptWatch();
+      partitioned.say(state(5));
+      assertThat(call.poll()).isNotNull();
+      transport.leader().breakOff();
+      transport.accept().say(Messages.welcome("c", "n2", Messages.leader("n2", "h2:2")));
+
+      call.tick(System.nanoTime() + 2 * silence);
+
+      assertThat(partitioned.isCancelled()).isTrue();
+      assertThat(transport.acceptWatch().endpoint()).isEqualTo(partitioned.endpoint());
     }
   }
 

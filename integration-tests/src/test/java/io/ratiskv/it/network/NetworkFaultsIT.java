@@ -2,6 +2,7 @@ package io.ratiskv.it.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.Entry;
@@ -87,6 +88,36 @@ class NetworkFaultsIT {
       assertThat(kv.put("elected", "yes").version()).isPositive();
     } finally {
       servers.start(leader);
+    }
+  }
+
+  @Test
+  void aClientContinuesWithTheOtherMembersWhenItsOnlyEndpointIsDown() throws IOException {
+    String leader = servers.leader();
+    try (KvClient kv = client().endpoints(servers.listener(leader).toString()).build()) {
+      kv.put("learned", "before");
+      servers.kill(leader);
+      try {
+        assertThat(kv.get("learned").valueAsString()).isEqualTo("before");
+      } finally {
+        servers.start(leader);
+      }
+    }
+  }
+
+  /** The session has another route, and gRPC's own pings would take 15 s to notice. */
+  @Test
+  void aMirrorBehindALoadBalancerLeavesAFollowerThatHangs() throws IOException {
+    var leader = servers.listener(servers.leader());
+    try (TcpProxy follower = new TcpProxy(List.of(servers.listener(servers.follower())));
+        TcpProxy balancer = new TcpProxy(List.of(leader, follower.endpoint(), leader));
+        KvClient kv = client().endpoints(balancer.endpoint().toString()).build();
+        Mirror mirror = kv.mirror(KeyRange.prefix("balanced/"))) {
+      assertThat(follower.forget()).isOne();
+
+      kv.put("balanced/1", "v");
+
+      await().atMost(Duration.ofSeconds(13)).until(() -> mirror.get("balanced/1").found());
     }
   }
 

@@ -7,25 +7,24 @@ import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Code;
-import io.ratiskv.protocol.v1.Hello;
 import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.Refusal.SubjectCase;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.Welcome;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Finds the leader and keeps the client's one connection to it. Scans and watches have others, and
- * learn here where the leader is. Guarded by the engine's lock, but for what they ask.
+ * get their {@link Route} here, so they fail over when this connection does. Guarded by the
+ * engine's lock, but for what they ask.
  */
 public final class LeaderConnection {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderConnection.class);
-  private static final int PROTOCOL_VERSION = 1;
 
   private static final Failure OTHERS_ANSWERED =
       new Failure(
@@ -44,29 +43,29 @@ public final class LeaderConnection {
   private final Tuning tuning;
   private final Connection.Owner owner;
   private final LeaderFinder finder;
-  private final EpochGuard epochs;
-  private final List<Endpoint> configured;
-
-  /** The index of the endpoint that serves stale reads. */
-  private final AtomicInteger staleIndex = new AtomicInteger();
-
-  /** How many connections to a leader have fallen silent. */
-  private final AtomicInteger outages = new AtomicInteger();
+  private final ClusterGuard guard;
+  private final MemberSearch search;
+  private final StaleRoute stale;
 
   /** Null unless the connection is relayed. */
   private @Nullable DirectRoute direct;
 
-  /**
-   * The cluster's name. If the user names none it is that of the first server, since a session of
-   * one cluster must never be taken to another.
-   */
-  private volatile String cluster;
-
   private @Nullable Connection connection;
   private long connectAtNanos = System.nanoTime();
 
-  /** Where the connection is, if that server leads. */
-  private volatile @Nullable Endpoint endpoint;
+  /** Null unless the connection is at the leader. */
+  private volatile @Nullable Route route;
+
+  /** The last route, unless it has fallen silent, and the leader that it led to. */
+  private @Nullable Route lastRoute;
+
+  private Leader lastLeader = Leader.getDefaultInstance();
+
+  /** A scan or watch has failed on the route, so the server may no longer lead. */
+  private volatile boolean isDoubted;
+
+  /** The next attempt waits for the guard's verdict. */
+  private boolean isUndecided;
 
   /** Why calls have no answer, for error messages. */
   private volatile Failure trouble = new Failure(Kind.UNAVAILABLE, "no server has responded yet");
@@ -78,55 +77,42 @@ public final class LeaderConnection {
   private volatile @Nullable Past hopeless;
 
   /**
-   * @param onReset run under the engine's lock when the client finds its cluster replaced
+   * @param onReset run when the client finds its cluster replaced; must not block
    */
   public LeaderConnection(
       ClientSettings settings, Transport transport, Connection.Owner owner, Runnable onReset) {
-    this.configured = settings.endpoints();
-    this.epochs = new EpochGuard(settings, this::probe, onReset);
     this.transport = transport;
     this.tuning = settings.tuning();
     this.owner = owner;
-    this.cluster = settings.cluster();
+    this.guard = new ClusterGuard(settings, transport, onReset);
     this.finder = new LeaderFinder(settings.endpoints(), tuning);
+    this.search = new MemberSearch(guard, finder, tuning);
+    this.stale = new StaleRoute(guard, tuning);
   }
 
   public @Nullable Connection connection() {
     return connection;
   }
 
-  /** Empty until it is known. */
-  public String cluster() {
-    return cluster;
-  }
-
-  public Transport transport() {
-    return transport;
-  }
-
   public Tuning tuning() {
     return tuning;
   }
 
-  /** Where the leader is; null while that isn't known. */
-  public @Nullable Endpoint endpoint() {
-    return endpoint;
+  /** Returns the route to the leader; null while there is none. Any thread may call. */
+  public @Nullable Route route() {
+    Route present = route;
+    return present != null && guard.isCurrent(present) ? present : null;
   }
 
-  /** The server for stale reads. Any thread may call, also the next two methods. */
-  public Endpoint staleEndpoint() {
-    return configured.get(staleIndex.get());
+  /** A scan or watch has failed on a route to the leader. Any thread may call. */
+  public void failed(Route which) {
+    if (which == route) {
+      isDoubted = true;
+    }
   }
 
-  /** A stale read has failed at this server, so later ones use the next. */
-  public void staleFailed(Endpoint server) {
-    staleIndex.compareAndSet(
-        configured.indexOf(server), (configured.indexOf(server) + 1) % configured.size());
-  }
-
-  /** Changes when the leader's connection falls silent; other connections may be dead too. */
-  public int outages() {
-    return outages.get();
+  public StaleRoute stale() {
+    return stale;
   }
 
   /** How a call fails that has waited for the leader since then; null if it may go on. */
@@ -149,23 +135,16 @@ public final class LeaderConnection {
   }
 
   public void connectIfDue(long now) {
+    search.proceed(now);
     if (connectAtNanos - now > 0) {
       return;
     }
-    if (epochs.isVerifying()) {
-      if (!epochs.isDone(now)) {
-        connectAtNanos = now + tuning.sweepNanos();
-        return;
-      }
-      Failure conflict = epochs.finish();
-      if (conflict != null) {
-        LOG.error("{}", conflict.text());
-        finder.prefer(finder.inTurn(now));
-        giveUp(conflict, now);
-        return;
-      }
+    if (isUndecided && guard.isSurveying(now)) {
+      connectAtNanos = now + tuning.sweepNanos();
+      return;
     }
-    ClientMessage hello = hello();
+    isUndecided = false;
+    ClientMessage hello = guard.hello(true);
     try {
       connection = new Connection(finder.next(now), transport, owner, now);
       connection.send(() -> hello);
@@ -173,20 +152,6 @@ public final class LeaderConnection {
       // For example, no memory for a thread.
       lost(new Failure(Kind.UNAVAILABLE, "cannot connect: " + e, e), now);
     }
-  }
-
-  private ClientMessage hello() {
-    return ClientMessage.newBuilder()
-        .setHello(
-            Hello.newBuilder()
-                .setProtocolVersion(PROTOCOL_VERSION)
-                .setCluster(cluster)
-                .setWantsProgress(true))
-        .build();
-  }
-
-  private Probe probe(Endpoint server) {
-    return new Probe(transport, server, hello(), System.nanoTime() + tuning.silenceNanos());
   }
 
   /**
@@ -204,52 +169,91 @@ public final class LeaderConnection {
     } else if (!from.isReady()) {
       welcomed(from, message.getWelcome(), now);
       return from.isReady();
+    } else {
+      learn(message.getWelcome());
     }
     return false;
   }
 
   private void welcomed(Connection by, Welcome welcome, long now) {
+    ClusterGuard.Rejected rejected = guard.check(by.endpoint(), welcome);
+    if (rejected != null) {
+      reject(by, rejected.why(), rejected.isFatal(), now);
+      return;
+    }
     finder.reached();
-    if (welcome.getProtocolVersion() != PROTOCOL_VERSION) {
-      String text =
-          by.endpoint() + " uses the unsupported protocol version " + welcome.getProtocolVersion();
-      giveUp(new Failure(Kind.PROTOCOL, text), now);
-    } else if (!cluster.isEmpty() && !cluster.equals(welcome.getCluster())) {
-      String text =
-          by.endpoint() + " belongs to the cluster " + welcome.getCluster() + ", not to " + cluster;
-      giveUp(new Failure(Kind.WRONG_CLUSTER, text), now);
-    } else {
-      cluster = welcome.getCluster();
-      if (isLeader(welcome)) {
-        reachedLeader(by, welcome, now);
-      } else {
-        redirected(by, welcome.getLeader(), now);
-      }
-    }
-  }
-
-  private void reachedLeader(Connection by, Welcome welcome, long now) {
-    Failure rejection = epochs.rejection(by.endpoint(), welcome);
-    if (rejection != null) {
-      giveUp(rejection, now);
+    if (!isLeader(welcome)) {
+      redirected(by, welcome.getLeader(), now);
       return;
     }
-    if (!epochs.admits(by.endpoint(), welcome)) {
-      finder.prefer(by.endpoint());
-      leave(
-          new Failure(Kind.UNAVAILABLE, "checking that all endpoints belong to one cluster"), now);
-      return;
-    }
-    by.setReady(welcome);
-    refusal = null;
     Endpoint advertised = endpoint(welcome.getLeader());
     // Another address may be a load balancer, whose next connection leads to a follower.
     boolean isOwn = advertised == null || advertised.equals(by.endpoint());
-    endpoint = isOwn ? by.endpoint() : by.endpoint().relay();
-    if (by.endpoint().isRelay() && advertised != null) {
-      direct =
-          new DirectRoute(
-              advertised, welcome.getEpoch(), this::probe, tuning.silenceNanos() / 2, now);
+    ClusterGuard.Verdict verdict =
+        guard.admit(by.endpoint(), welcome, isOwn ? by.endpoint() : by.endpoint().relay(), now);
+    if (verdict instanceof ClusterGuard.Admitted admitted) {
+      reachedLeader(by, welcome, admitted.route());
+      if (by.endpoint().isRelay() && advertised != null) {
+        direct =
+            new DirectRoute(
+                advertised, welcome.getEpoch(), guard::probe, tuning.silenceNanos() / 2, now);
+      }
+    } else if (verdict instanceof ClusterGuard.Rejected other) {
+      reject(by, other.why(), other.isFatal(), now);
+    } else {
+      isUndecided = true;
+      finder.prefer(by.endpoint());
+      leave(
+          new Failure(Kind.UNAVAILABLE, "checking that all endpoints belong to one cluster"), now);
+    }
+  }
+
+  /**
+   * Leaves a server that the client must not use. Unless that is fatal, it counts as unreachable.
+   */
+  private void reject(Connection by, Failure why, boolean isFatal, long now) {
+    if (isFatal) {
+      giveUp(why, now);
+    } else {
+      refusal = new Past(why, now);
+      finder.unreachable(by.endpoint(), now);
+      lost(why, now);
+    }
+  }
+
+  /** Whether an error means only that an address, which a server named, is of no use from here. */
+  private boolean isUnverifiedHint(Connection to) {
+    return !to.isReady() && !guard.isConfigured(to.endpoint().direct());
+  }
+
+  private void reachedLeader(Connection by, Welcome welcome, Route admitted) {
+    by.setReady(welcome);
+    refusal = null;
+    isDoubted = false;
+    search.stop();
+    learn(welcome);
+    if (lastRoute == null
+        || !guard.isCurrent(lastRoute)
+        || !lastRoute.endpoint().equals(admitted.endpoint())
+        || !lastLeader.equals(welcome.getLeader())) {
+      // Behind a load balancer the address is the same, but open connections lead to the old
+      // leader.
+      transport.reset();
+      lastRoute = admitted;
+      lastLeader = welcome.getLeader();
+    }
+    route = lastRoute;
+  }
+
+  private void learn(Welcome welcome) {
+    List<Endpoint> members =
+        welcome.getEndpointsList().stream()
+            .map(LeaderConnection::parse)
+            .filter(Objects::nonNull)
+            .toList();
+    if (!members.isEmpty()) {
+      guard.learn(members);
+      finder.retain(members);
     }
   }
 
@@ -283,7 +287,7 @@ public final class LeaderConnection {
       if (Refusals.isPassing(why.getCode())) {
         lost(failure, now);
       } else {
-        giveUp(failure, now);
+        reject(by, failure, !isUnverifiedHint(by), now);
       }
     }
   }
@@ -301,10 +305,14 @@ public final class LeaderConnection {
 
   /** Null where it isn't known. */
   public static @Nullable Endpoint endpoint(Leader leader) {
+    return parse(leader.getEndpoint());
+  }
+
+  private static @Nullable Endpoint parse(String named) {
     try {
-      return leader.getEndpoint().isEmpty() ? null : Endpoint.parse(leader.getEndpoint());
+      return named.isEmpty() ? null : Endpoint.parse(named);
     } catch (IllegalArgumentException e) {
-      LOG.debug("A server named a leader whose endpoint is invalid", e);
+      LOG.debug("A server named an invalid endpoint", e);
       return null;
     }
   }
@@ -320,7 +328,7 @@ public final class LeaderConnection {
       finder.unreachable(by.endpoint(), now);
     }
     if (why.kind() == Kind.DENIED || finder.isHopeless(why)) {
-      giveUp(failure, now);
+      reject(by, failure, !isUnverifiedHint(by), now);
     } else {
       lost(failure, now);
     }
@@ -343,12 +351,14 @@ public final class LeaderConnection {
   }
 
   public void close() {
-    epochs.close();
+    stale.close();
+    search.stop();
+    guard.close();
     disconnect();
   }
 
   private void disconnect() {
-    endpoint = null;
+    route = null;
     if (direct != null) {
       direct.close();
       direct = null;
@@ -369,12 +379,17 @@ public final class LeaderConnection {
     if (direct != null) {
       tryDirect(direct, now);
     }
+    if (route != null && route() == null) {
+      leave(new Failure(Kind.UNAVAILABLE, "the cluster was reinitialized or restored"), now);
+    }
+    searchMembers(now);
     if (connection == null) {
       return;
     }
     long silent = connection.silentNanos(now);
     if (!connection.isAnswerDue() && !connection.isAsked()) {
-      if (isFollowed && silent > tuning.silenceNanos() / 2) {
+      if (isFollowed && (isDoubted || silent > tuning.silenceNanos() / 2)) {
+        isDoubted = false;
         connection.ask(now);
       }
       return;
@@ -383,12 +398,24 @@ public final class LeaderConnection {
     if (silent > allowed || (silent > 0 && connection.stalledNanos(now) > tuning.stallNanos())) {
       finder.silent(connection.endpoint(), now);
       if (connection.isReady()) {
-        outages.incrementAndGet();
-        transport.reset();
+        // The connections of scans and watches may be dead too.
+        lastRoute = null;
       } else {
         finder.timedOut(connection.endpoint(), now);
       }
       lost(new Failure(Kind.UNAVAILABLE, connection.endpoint() + " is not responding"), now);
+    }
+  }
+
+  /** Ends a pending attempt if a member that is not configured turns out to be the leader. */
+  private void searchMembers(long now) {
+    if (connection != null && !connection.isReady()) {
+      search.proceed(now);
+    }
+    Endpoint leader = search.collect(now);
+    if (leader != null && (connection == null || !connection.endpoint().equals(leader))) {
+      finder.prefer(leader);
+      leave(new Failure(Kind.UNAVAILABLE, "connecting to the leader at " + leader), now);
     }
   }
 }

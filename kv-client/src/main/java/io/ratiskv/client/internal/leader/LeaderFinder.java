@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaderFinder {
   /** Most endpoints that are remembered, including those that the user named. */
-  private static final int MAX_KNOWN = 64;
+  static final int MAX_KNOWN = 64;
 
   /** Redirects that are followed at once. After more, two servers may be naming each other. */
   private static final int PROMPT_REDIRECTS = 2;
@@ -126,6 +126,23 @@ public final class LeaderFinder {
     hint = server;
   }
 
+  /** A member has responded to a probe, so it gets its turn. */
+  void add(Endpoint member) {
+    unreachableUntil.remove(member);
+    remember(member);
+  }
+
+  private void remember(Endpoint server) {
+    if (!known.contains(server) && known.size() < MAX_KNOWN) {
+      known.add(server);
+    }
+  }
+
+  /** Forgets the addresses that are neither configured nor those of these members. */
+  void retain(List<Endpoint> members) {
+    known.removeIf(server -> !configured.contains(server) && !members.contains(server));
+  }
+
   /** A server that knows no leader has responded. Returns the pause in nanoseconds. */
   long leaderless() {
     leaderless++;
@@ -180,9 +197,7 @@ public final class LeaderFinder {
   /** A server named the leader. Returns the pause in nanoseconds. */
   long redirected(Endpoint leader) {
     hint = leader;
-    if (!known.contains(leader) && known.size() < MAX_KNOWN) {
-      known.add(leader);
-    }
+    remember(leader);
     redirects++;
     return redirects <= PROMPT_REDIRECTS ? 0 : failed();
   }

@@ -1,6 +1,7 @@
 package io.ratiskv.client.internal.leader;
 
 import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.Refusals;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.protocol.v1.ClientMessage;
@@ -8,17 +9,27 @@ import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.Welcome;
 import org.jspecify.annotations.Nullable;
 
-/** A short-lived connection that only fetches a server's {@link Welcome}. Its owner polls it. */
+/** A connection that only fetches a server's {@link Welcome}. Its owner polls it. */
 final class Probe implements Transport.Listener<ServerMessage> {
   private final Endpoint endpoint;
   private final long deadlineNanos;
+  private final Runnable onChange;
   private final Transport.Stream<ClientMessage> stream;
   private volatile @Nullable Welcome welcome;
-  private volatile boolean hasEnded;
+  private volatile @Nullable Failure failure;
 
-  Probe(Transport transport, Endpoint endpoint, ClientMessage hello, long deadlineNanos) {
+  /**
+   * @param onChange run on a transport thread when the server responds or the connection ends
+   */
+  Probe(
+      Transport transport,
+      Endpoint endpoint,
+      ClientMessage hello,
+      long deadlineNanos,
+      Runnable onChange) {
     this.endpoint = endpoint;
     this.deadlineNanos = deadlineNanos;
+    this.onChange = onChange;
     this.stream = transport.connect(endpoint, this);
     stream.send(() -> hello);
   }
@@ -29,7 +40,17 @@ final class Probe implements Transport.Listener<ServerMessage> {
 
   /** Whether the server has responded, failed or timed out. */
   boolean isDone(long now) {
-    return hasEnded || now - deadlineNanos > 0;
+    return welcome != null || failure != null || now - deadlineNanos > 0;
+  }
+
+  /** Returns what the server sent, or null if it sent no welcome. */
+  @Nullable Welcome welcome() {
+    return welcome;
+  }
+
+  /** Returns why the server refused the connection, or why it ended; null while it is open. */
+  @Nullable Failure failure() {
+    return failure;
   }
 
   /** Closes the connection. Returns what the server sent, or null if it sent no welcome. */
@@ -42,12 +63,18 @@ final class Probe implements Transport.Listener<ServerMessage> {
   public void onMessage(ServerMessage message, Runnable consumed) {
     if (message.hasWelcome()) {
       welcome = message.getWelcome();
+    } else if (welcome == null && message.hasRefusal()) {
+      failure = Refusals.failure(message.getRefusal());
     }
-    hasEnded = true;
+    consumed.run();
+    onChange.run();
   }
 
   @Override
   public void onClosed(Failure why) {
-    hasEnded = true;
+    if (failure == null) {
+      failure = why;
+    }
+    onChange.run();
   }
 }

@@ -2,6 +2,7 @@ package io.ratiskv.client.internal.net;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Failure.Kind;
+import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.SlowMessage;
 import io.ratiskv.protocol.v1.ClientMessage;
@@ -66,20 +67,26 @@ public final class GrpcTransport implements Transport {
   @Override
   public Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener) {
     Link own = new Link(endpoint, 1, sessionLoop);
-    return new GrpcStream<>(own, KvGrpc.getConnectMethod(), INBOUND_WINDOW, listener);
+    return new GrpcStream<>(own, 0, KvGrpc.getConnectMethod(), INBOUND_WINDOW, listener);
   }
 
   @Override
-  public Stream<ScanRequest> scan(Endpoint endpoint, boolean alone, Listener<ScanReply> listener) {
-    Link link = join(endpoint, alone ? 1 : Limits.MAX_STREAMS_PER_CONNECTION);
+  public Stream<ScanRequest> scan(
+      Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener) {
+    Link link = join(endpoint, alone ? 1 : sharedLimit(endpoint));
     int window = alone ? SCAN_WINDOW : Integer.MAX_VALUE;
-    return new GrpcStream<>(link, KvGrpc.getScanMethod(), window, listener);
+    return new GrpcStream<>(link, epoch, KvGrpc.getScanMethod(), window, listener);
   }
 
   @Override
-  public Stream<WatchRequest> watch(Endpoint endpoint, Listener<WatchReply> listener) {
-    Link link = join(endpoint, Limits.MAX_STREAMS_PER_CONNECTION);
-    return new GrpcStream<>(link, KvGrpc.getWatchMethod(), Integer.MAX_VALUE, listener);
+  public Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener) {
+    Link link = join(endpoint, sharedLimit(endpoint));
+    return new GrpcStream<>(link, epoch, KvGrpc.getWatchMethod(), Integer.MAX_VALUE, listener);
+  }
+
+  /** A {@link RelayCheck} needs one stream. */
+  private static int sharedLimit(Endpoint endpoint) {
+    return Limits.MAX_STREAMS_PER_CONNECTION - (endpoint.isRelay() ? 1 : 0);
   }
 
   /**
@@ -155,10 +162,10 @@ public final class GrpcTransport implements Transport {
 
   /** Reports the progress of messages that take long to arrive. */
   private static final class Download extends ClientStreamTracer.Factory {
-    private final Listener<?> listener;
+    private final Runnable onProgress;
 
-    Download(Listener<?> listener) {
-      this.listener = listener;
+    Download(Runnable onProgress) {
+      this.onProgress = onProgress;
     }
 
     @Override
@@ -174,7 +181,7 @@ public final class GrpcTransport implements Transport {
         @Override
         public void inboundWireSize(long bytes) {
           if (message.continued()) {
-            listener.onProgress();
+            onProgress.run();
           }
         }
       };
@@ -195,6 +202,9 @@ public final class GrpcTransport implements Transport {
     /** Null until the first stream begins. */
     private volatile @Nullable ManagedChannel channel;
 
+    /** Null unless the connection is shared and may be relayed. Used by its thread alone. */
+    private @Nullable RelayCheck relayCheck;
+
     Link(Endpoint endpoint, int limit, EventLoop loop) {
       this.endpoint = endpoint;
       this.limit = limit;
@@ -207,8 +217,24 @@ public final class GrpcTransport implements Transport {
       if (open == null) {
         open = channels.open(endpoint, loop);
         channel = open;
+        if (endpoint.isRelay() && limit > 1) {
+          relayCheck = new RelayCheck(endpoint, open, loop, this::isUsed);
+        }
       }
       return open;
+    }
+
+    private boolean isUsed() {
+      synchronized (GrpcTransport.this) {
+        return calls > 0;
+      }
+    }
+
+    /** Data has arrived. Called by its thread alone. */
+    void active() {
+      if (relayCheck != null) {
+        relayCheck.received();
+      }
     }
 
     void closeIfUnused() {
@@ -233,7 +259,8 @@ public final class GrpcTransport implements Transport {
     /** What had come on the connection when this began. */
     private long receivedBefore;
 
-    GrpcStream(Link link, MethodDescriptor<M, A> method, int window, Listener<A> listener) {
+    GrpcStream(
+        Link link, long epoch, MethodDescriptor<M, A> method, int window, Listener<A> listener) {
       this.link = link;
       this.method = method;
       this.listener = listener;
@@ -244,8 +271,13 @@ public final class GrpcTransport implements Transport {
                 link.channel()
                     .newCall(
                         method,
-                        CallOptions.DEFAULT.withStreamTracerFactory(new Download(listener)));
-            started.start(this, link.endpoint.headers());
+                        CallOptions.DEFAULT.withStreamTracerFactory(
+                            new Download(this::progressed)));
+            Metadata headers = link.endpoint.headers();
+            if (epoch != 0) {
+              headers.put(Headers.EPOCH, Long.toUnsignedString(epoch));
+            }
+            started.start(this, headers);
             started.request(window);
             call = started;
           });
@@ -269,6 +301,20 @@ public final class GrpcTransport implements Transport {
             which.cancel("cancelled by the client", null);
             end(link.received != receivedBefore);
           });
+    }
+
+    @Override
+    public void abandon() {
+      // On this thread, because the caller opens its next stream immediately.
+      synchronized (GrpcTransport.this) {
+        retire(each -> each == link);
+      }
+      cancel();
+    }
+
+    private void progressed() {
+      link.active();
+      listener.onProgress();
     }
 
     /**
@@ -314,6 +360,7 @@ public final class GrpcTransport implements Transport {
     @Override
     public void onMessage(A message) {
       link.received++;
+      link.active();
       listener.onMessage(message, () -> act(from -> from.request(1)));
     }
 

@@ -20,14 +20,16 @@ public interface Transport extends AutoCloseable {
   /**
    * As {@link #connect}, for one scan, which is to be sent as the only message.
    *
+   * @param epoch a server of another epoch rejects the call; 0 for any
    * @param alone whether it has a connection of its own. On a shared one, the number of its
    *     unhandled messages isn't bounded: a slow reader would fill the window of the connection,
    *     and hold up all others
    */
-  Stream<ScanRequest> scan(Endpoint endpoint, boolean alone, Listener<ScanReply> listener);
+  Stream<ScanRequest> scan(
+      Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener);
 
   /** As {@link #connect}, for one watch. The number of its unhandled messages isn't bounded. */
-  Stream<WatchRequest> watch(Endpoint endpoint, Listener<WatchReply> listener);
+  Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener);
 
   /** Makes later scans and watches use new connections, because the existing ones may be dead. */
   default void reset() {}
@@ -45,6 +47,14 @@ public interface Transport extends AutoCloseable {
 
     /** Ends the stream, at any moment. The listener may still be called, and ignores it. */
     void cancel();
+
+    /**
+     * Cancels the stream because its server is of no use. Later streams do not use its connection,
+     * so a load balancer can choose another server.
+     */
+    default void abandon() {
+      cancel();
+    }
   }
 
   /** Receives what the server sends. */

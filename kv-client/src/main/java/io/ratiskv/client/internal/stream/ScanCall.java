@@ -1,7 +1,7 @@
 package io.ratiskv.client.internal.stream;
 
 import io.ratiskv.client.internal.leader.LeaderConnection;
-import io.ratiskv.client.internal.net.Endpoint;
+import io.ratiskv.client.internal.leader.Route;
 import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanReply;
@@ -36,12 +36,9 @@ public final class ScanCall extends StreamCall<ScanReply> {
   }
 
   @Override
-  Transport.Stream<ScanRequest> ask(Endpoint server, Transport.Listener<ScanReply> replies) {
+  Transport.Stream<?> ask(Route route, Transport.Listener<ScanReply> replies) {
     isAlone = isLarge;
-    Transport.Stream<ScanRequest> stream = leader.transport().scan(server, isAlone, replies);
-    ScanRequest next = request.toBuilder().setCluster(leader.cluster()).build();
-    stream.send(() -> next);
-    return stream;
+    return route.scan(request, isAlone, replies);
   }
 
   @Override

@@ -6,7 +6,7 @@ import io.ratiskv.client.internal.Refusals;
 import io.ratiskv.client.internal.leader.Backoff;
 import io.ratiskv.client.internal.leader.LeaderConnection;
 import io.ratiskv.client.internal.leader.LeaderFinder;
-import io.ratiskv.client.internal.net.Endpoint;
+import io.ratiskv.client.internal.leader.Route;
 import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
@@ -17,8 +17,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that the leader answers with a stream of replies. It goes where the client's connection to
- * the leader is, so it leaves a server when the writes do.
+ * A call that the leader answers with a stream of replies. It takes the {@link Route} of the
+ * client's connection to the leader and follows no redirect itself, so it leaves a server when the
+ * writes do.
  *
  * <p>Its replies wait until they are taken. The transport bounds their number, or {@link
  * #isTooMuch} does. Thread-safe; subclasses are called with the lock.
@@ -31,9 +32,8 @@ public abstract class StreamCall<A extends MessageLite> {
   /** What a small reply takes in memory beside its bytes, about. */
   private static final int REPLY_OVERHEAD = 256;
 
-  private static final String NOTHING_MORE = "stopped sending";
-
-  final LeaderConnection leader;
+  private final LeaderConnection leader;
+  private final Runnable begin = this::beginIfDue;
   private final Executor executor;
   private final long quietNanos;
 
@@ -58,8 +58,11 @@ public abstract class StreamCall<A extends MessageLite> {
   /** Attempts since a server last answered. */
   private int tries;
 
-  /** Said to lead by the last server, which may have been another one behind the same address. */
-  private @Nullable Endpoint named;
+  /** The route of the last failed attempt. The pause applies only to this route. */
+  private @Nullable Route failedRoute;
+
+  /** A server before release 0.3.0 has refused to serve it without being the leader. */
+  private boolean needsLeader;
 
   /** Since when the caller has nothing to take. */
   private long waitingSinceNanos = System.nanoTime();
@@ -88,7 +91,7 @@ public abstract class StreamCall<A extends MessageLite> {
   public abstract String name();
 
   /** Opens a stream to a server, and sends the request. */
-  abstract Transport.Stream<?> ask(Endpoint server, Transport.Listener<A> listener);
+  abstract Transport.Stream<?> ask(Route route, Transport.Listener<A> listener);
 
   /** Null if the reply is none. */
   abstract @Nullable Refusal refusal(A reply);
@@ -156,31 +159,35 @@ public abstract class StreamCall<A extends MessageLite> {
 
   /** Sends it to the leader, unless it is under way, pauses, or has replies to take. */
   public final synchronized void beginIfDue() {
-    Endpoint present = isStale() ? leader.staleEndpoint() : leader.endpoint();
-    if (!pages.isEmpty()) {
-      // When they are taken, another server may lead.
-      named = null;
-    } else if (!over
-        && attempt == null
-        && present != null
-        && nextAttemptNanos - System.nanoTime() <= 0) {
+    if (over || attempt != null || !pages.isEmpty()) {
+      return;
+    }
+    long now = System.nanoTime();
+    Route route = usesLeader() ? leader.route() : leader.stale().get(begin, now);
+    if (route != null && (route != failedRoute || nextAttemptNanos - now <= 0)) {
       tries++;
-      Attempt next = new Attempt(named == null ? present : named, present);
+      Attempt next = new Attempt(route, usesLeader());
       attempt = next;
-      named = null;
-      lastFailure = lastFailure.isEmpty() ? next.server + " has not responded yet" : lastFailure;
+      lastFailure = lastFailure.isEmpty() ? next + " has not responded yet" : lastFailure;
       try {
-        next.stream = ask(next.server, next);
+        next.stream = ask(route, next);
       } catch (RuntimeException e) {
-        lost(next, "could not be reached: " + e, null, e);
+        lost(next, "could not be reached: " + e, false, e);
       }
     }
+  }
+
+  private boolean usesLeader() {
+    return !isStale() || needsLeader;
   }
 
   /** Begins another stream in place of one that was answered. */
   final synchronized void renew() {
     if (attempt != null && attempt.isAnswered) {
-      lost(attempt, NOTHING_MORE, attempt.server, null);
+      attempt.cancel();
+      attempt = null;
+      nextAttemptNanos = System.nanoTime();
+      beginIfDue();
     }
   }
 
@@ -206,19 +213,20 @@ public abstract class StreamCall<A extends MessageLite> {
       return true;
     }
     if (silent != null) {
-      lost(silent, "does not respond", null, null);
+      lost(silent, "does not respond", false, null);
     }
     beginIfDue();
     return false;
   }
 
   private Failure late() {
-    boolean hasLeader = (isStale() || leader.endpoint() != null) && !lastFailure.isEmpty();
-    return Failure.late(
-        timeoutNanos,
-        hasLeader
-            ? new Failure(Kind.UNAVAILABLE, lastFailure)
-            : leader.troubleSince(waitingSinceNanos));
+    Failure last = new Failure(Kind.UNAVAILABLE, lastFailure);
+    if (!usesLeader() && attempt == null) {
+      last = leader.stale().trouble();
+    } else if (usesLeader() && (leader.route() == null || lastFailure.isEmpty())) {
+      last = leader.troubleSince(waitingSinceNanos);
+    }
+    return Failure.late(timeoutNanos, last);
   }
 
   /** Returns the next reply; null if there is none yet, or no more. */
@@ -284,27 +292,43 @@ public abstract class StreamCall<A extends MessageLite> {
   /**
    * The attempt has ended, and another one follows if that is possible.
    *
-   * @param next the leader that the server has named; null if it named none
+   * @param isBusy whether the server is only overloaded, which a new connection would make worse
    */
-  private void lost(Attempt from, String why, @Nullable Endpoint next, @Nullable Throwable cause) {
+  private void lost(Attempt from, String why, boolean isBusy, @Nullable Throwable cause) {
+    Failure failed = new Failure(Kind.UNAVAILABLE, from + " " + why, cause);
     synchronized (this) {
       if (attempt != from) {
         return;
       }
-      if (isStale() && next == null) {
-        leader.staleFailed(from.server);
+      long now = System.nanoTime();
+      if (isBusy) {
+        from.cancel();
+      } else if (from.stream != null) {
+        from.stream.abandon();
+      }
+      if (usesLeader() && !isBusy) {
+        leader.failed(from.route);
+      } else if (!usesLeader() && (!isBusy || tries > 2)) {
+        leader.stale().failed(from.route, failed, now);
       }
       if (!isBound()) {
-        from.cancel();
         attempt = null;
-        named = next;
-        lastFailure = from.server + " " + why;
-        nextAttemptNanos = System.nanoTime() + (next == null || tries > 2 ? backoff.next() : 0);
+        failedRoute = from.route;
+        lastFailure = failed.text();
+        nextAttemptNanos = now + backoff.next();
         beginIfDue();
         return;
       }
     }
-    fail(from, new Failure(Kind.UNAVAILABLE, "connection lost: " + from.server + " " + why, cause));
+    fail(from, failed.behind("connection lost: "));
+  }
+
+  /** Only the leader may serve it. The connection to the leader finds out where that is. */
+  private void redirected(Attempt from, Refusal refusal) {
+    synchronized (this) {
+      needsLeader = true;
+    }
+    lost(from, LeaderConnection.named(LeaderConnection.endpoint(refusal.getLeader())), false, null);
   }
 
   private void received(Attempt from, A reply, Runnable consumed) {
@@ -316,7 +340,7 @@ public abstract class StreamCall<A extends MessageLite> {
       from.isAnswered = true;
       backoff.reset();
       tries = 0;
-      lastFailure = from.server + " " + NOTHING_MORE;
+      lastFailure = from + " stopped sending";
       whole = arrived(reply);
       boolean isLeft = !over && isTooMuch(waitingBytes);
       if (whole != null) {
@@ -339,12 +363,8 @@ public abstract class StreamCall<A extends MessageLite> {
 
   /** One stream to one server. */
   private final class Attempt implements Transport.Listener<A> {
-    private final Endpoint server;
-
-    /** Where the client's connection was when this began. */
-    private final Endpoint leaderThen;
-
-    private final int outagesThen = leader.outages();
+    private final Route route;
+    private final boolean isToLeader;
 
     /** When it began, or when bytes of a large reply last arrived. */
     private volatile long activeNanos = System.nanoTime();
@@ -352,9 +372,14 @@ public abstract class StreamCall<A extends MessageLite> {
     private boolean isAnswered;
     private Transport.@Nullable Stream<?> stream;
 
-    Attempt(Endpoint server, Endpoint leaderThen) {
-      this.server = server;
-      this.leaderThen = leaderThen;
+    Attempt(Route route, boolean isToLeader) {
+      this.route = route;
+      this.isToLeader = isToLeader;
+    }
+
+    @Override
+    public String toString() {
+      return route.endpoint().toString();
     }
 
     void cancel() {
@@ -370,12 +395,8 @@ public abstract class StreamCall<A extends MessageLite> {
      * @param waited for how long the caller has had nothing to take, perhaps since earlier attempts
      */
     boolean isSilent(long now, long waited) {
-      Endpoint present = leader.endpoint();
-      boolean isReplaced =
-          present != null
-              && !isStale()
-              && (leader.outages() != outagesThen
-                  || (!present.equals(server) && !present.equals(leaderThen)));
+      Route present = leader.route();
+      boolean isReplaced = isToLeader && present != null && present != route;
       int times = isReplaced ? 1 : Math.min(tries, LeaderFinder.MAX_TIMES);
       long allowed =
           isAnswered && !isReplaced ? quietNanos : times * leader.tuning().silenceNanos();
@@ -388,12 +409,9 @@ public abstract class StreamCall<A extends MessageLite> {
       if (refusal == null) {
         received(this, reply, consumed);
       } else if (refusal.getCode() == Code.NOT_LEADER) {
-        Endpoint next = LeaderConnection.endpoint(refusal.getLeader());
-        // Through a relay, a first retry is faster than an address that may be unreachable.
-        lost(
-            this, LeaderConnection.named(next), server.isRelay() && isAnswered ? null : next, null);
+        redirected(this, refusal);
       } else if (Refusals.isPassing(refusal.getCode())) {
-        lost(this, Refusals.describe(refusal), null, null);
+        lost(this, Refusals.describe(refusal), refusal.getCode() == Code.OVERLOADED, null);
       } else {
         fail(this, Refusals.failure(refusal));
       }
@@ -407,9 +425,9 @@ public abstract class StreamCall<A extends MessageLite> {
     @Override
     public void onClosed(Failure why) {
       if (why.kind() == Kind.DENIED) {
-        fail(this, why.behind(server + ": "));
+        fail(this, why.behind(this + ": "));
       } else {
-        lost(this, "closed the stream: " + why.text(), null, why.cause());
+        lost(this, "closed the stream: " + why.text(), false, why.cause());
       }
     }
   }

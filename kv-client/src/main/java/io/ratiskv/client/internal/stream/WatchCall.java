@@ -1,7 +1,7 @@
 package io.ratiskv.client.internal.stream;
 
 import io.ratiskv.client.internal.leader.LeaderConnection;
-import io.ratiskv.client.internal.net.Endpoint;
+import io.ratiskv.client.internal.leader.Route;
 import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.WatchReply;
@@ -50,12 +50,9 @@ public final class WatchCall extends StreamCall<WatchReply> {
   }
 
   @Override
-  Transport.Stream<WatchRequest> ask(Endpoint server, Transport.Listener<WatchReply> replies) {
+  Transport.Stream<?> ask(Route route, Transport.Listener<WatchReply> replies) {
     point.clear();
-    Transport.Stream<WatchRequest> stream = leader.transport().watch(server, replies);
-    WatchRequest request = next.setCluster(leader.cluster()).build();
-    stream.send(() -> request);
-    return stream;
+    return route.watch(next.build(), replies);
   }
 
   @Override

@@ -1,0 +1,53 @@
+package io.ratiskv.client.internal.leader;
+
+import io.ratiskv.client.internal.net.Endpoint;
+import io.ratiskv.client.internal.net.Transport;
+import io.ratiskv.protocol.v1.ScanReply;
+import io.ratiskv.protocol.v1.ScanRequest;
+import io.ratiskv.protocol.v1.WatchReply;
+import io.ratiskv.protocol.v1.WatchRequest;
+
+/**
+ * An address that the {@link ClusterGuard} has admitted, and the only access of scans and watches
+ * to the network. Each call names the cluster and its epoch, because a new connection to the
+ * address may lead elsewhere. Calls fail over when their route is replaced by another object.
+ * Thread-safe.
+ */
+public final class Route {
+  private final Transport transport;
+  private final Endpoint endpoint;
+  private final String cluster;
+  private final long epoch;
+
+  Route(Transport transport, Endpoint endpoint, String cluster, long epoch) {
+    this.transport = transport;
+    this.endpoint = endpoint;
+    this.cluster = cluster;
+    this.epoch = epoch;
+  }
+
+  public Endpoint endpoint() {
+    return endpoint;
+  }
+
+  long epoch() {
+    return epoch;
+  }
+
+  /** Starts a scan; see {@link Transport#scan}. */
+  public Transport.Stream<?> scan(
+      ScanRequest request, boolean alone, Transport.Listener<ScanReply> replies) {
+    ScanRequest named = request.toBuilder().setCluster(cluster).build();
+    Transport.Stream<ScanRequest> stream = transport.scan(endpoint, epoch, alone, replies);
+    stream.send(() -> named);
+    return stream;
+  }
+
+  /** Starts a watch; see {@link Transport#watch}. */
+  public Transport.Stream<?> watch(WatchRequest request, Transport.Listener<WatchReply> replies) {
+    WatchRequest named = request.toBuilder().setCluster(cluster).build();
+    Transport.Stream<WatchRequest> stream = transport.watch(endpoint, epoch, replies);
+    stream.send(() -> named);
+    return stream;
+  }
+}

@@ -1,0 +1,174 @@
+package io.ratiskv.client.internal.leader;
+
+import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.Failure.Kind;
+import io.ratiskv.client.internal.net.Endpoint;
+import io.ratiskv.protocol.v1.Welcome;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the server for stale reads: the first of the client's servers that responds and that the
+ * {@link ClusterGuard} admits. While a later one serves, the reads probe the earlier ones every few
+ * seconds, without waiting for them. Thread-safe.
+ *
+ * <p>The probe of the chosen server stays open. When it ends, the server may have been replaced,
+ * which a server before release 0.4.0 would not reveal in a read.
+ */
+public final class StaleRoute {
+  /** A server in use, and its position among the client's servers. */
+  private record Choice(Route route, Probe probe, int position, long sinceNanos) {}
+
+  private final ClusterGuard guard;
+  private final long silenceNanos;
+
+  /** Guarded by this object, as all below. */
+  private final Backoff backoff;
+
+  private final Set<Runnable> waiters = new HashSet<>();
+  private @Nullable Choice choice;
+  private @Nullable Probe candidate;
+
+  /** The position of the candidate, or of the next one. */
+  private int position;
+
+  private long dueNanos = System.nanoTime();
+
+  /** How often all servers have failed in a row, up to a limit. */
+  private int rounds;
+
+  private Failure trouble = new Failure(Kind.UNAVAILABLE, "no server has responded yet");
+  private boolean closed;
+
+  StaleRoute(ClusterGuard guard, Tuning tuning) {
+    this.guard = guard;
+    this.silenceNanos = tuning.silenceNanos();
+    this.backoff = new Backoff(tuning);
+  }
+
+  /**
+   * Returns the route, or null while there is none. The caller then has to ask again periodically.
+   *
+   * @param waiter if there is none, run once on a transport thread when it is worth asking sooner
+   */
+  public synchronized @Nullable Route get(Runnable waiter, long now) {
+    if (closed) {
+      return null;
+    }
+    if (choice != null && (choice.probe.failure() != null || !guard.isCurrent(choice.route))) {
+      abandon(choice, now);
+      position = 0;
+      dueNanos = now;
+    }
+    if (candidate != null && candidate.isDone(now)) {
+      judge(candidate, now);
+    }
+    if (candidate == null && now - dueNanos >= 0 && (choice == null || choice.position > 0)) {
+      List<Endpoint> servers = guard.servers();
+      position = position < servers.size() ? position : 0;
+      candidate = guard.probe(servers.get(position), now + (rounds + 1) * silenceNanos, this::wake);
+      // They ask again anyway, unless they have ended.
+      waiters.clear();
+    }
+    if (choice == null) {
+      waiters.add(waiter);
+      return null;
+    }
+    return choice.route;
+  }
+
+  private void judge(Probe probe, long now) {
+    Endpoint server = probe.endpoint();
+    Welcome welcome = probe.welcome();
+    Failure failure = probe.failure();
+    if (failure != null) {
+      skip(failure.behind(server + ": "), now);
+    } else if (welcome == null) {
+      skip(new Failure(Kind.UNAVAILABLE, server + " is not responding"), now);
+    } else {
+      ClusterGuard.Verdict verdict = guard.admit(server, welcome, server, now);
+      if (verdict instanceof ClusterGuard.Rejected rejected) {
+        skip(rejected.why(), now);
+      } else if (verdict instanceof ClusterGuard.Admitted admitted) {
+        candidate = null;
+        if (choice != null) {
+          abandon(choice, now);
+        }
+        choice = new Choice(admitted.route(), probe, position, now);
+        awaitReturn(now);
+      }
+    }
+  }
+
+  /** A read has failed on this route, so later ones use the next server. */
+  public synchronized void failed(Route route, Failure why, long now) {
+    if (choice != null && choice.route == route) {
+      position = choice.position;
+      abandon(choice, now);
+      skip(why, now);
+    }
+  }
+
+  /** Moves on to the next server. */
+  private void skip(Failure why, long now) {
+    trouble = why;
+    dropCandidate();
+    position++;
+    dueNanos = now;
+    if (choice != null && position >= choice.position) {
+      awaitReturn(now);
+    } else if (position >= guard.servers().size()) {
+      position = 0;
+      dueNanos = now + backoff.next();
+      rounds = Math.min(rounds + 1, LeaderFinder.MAX_TIMES - 1);
+    }
+  }
+
+  private void awaitReturn(long now) {
+    position = 0;
+    dueNanos = now + 2 * silenceNanos;
+  }
+
+  private void abandon(Choice former, long now) {
+    // A server that responds to probes but rejects reads must not reset the backoff.
+    if (now - former.sinceNanos > silenceNanos) {
+      backoff.reset();
+      rounds = 0;
+    }
+    var unused = former.probe.finish();
+    choice = null;
+    dropCandidate();
+  }
+
+  private void dropCandidate() {
+    if (candidate != null) {
+      var unused = candidate.finish();
+      candidate = null;
+    }
+  }
+
+  private void wake() {
+    List<Runnable> woken;
+    synchronized (this) {
+      woken = List.copyOf(waiters);
+      waiters.clear();
+    }
+    woken.forEach(Runnable::run);
+  }
+
+  /** Returns why the last server was skipped. */
+  public synchronized Failure trouble() {
+    return trouble;
+  }
+
+  synchronized void close() {
+    closed = true;
+    waiters.clear();
+    dropCandidate();
+    if (choice != null) {
+      abandon(choice, System.nanoTime());
+    }
+  }
+}

@@ -1,0 +1,229 @@
+package io.ratiskv.client;
+
+import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.net.Endpoint;
+import io.ratiskv.client.internal.net.Transport;
+import io.ratiskv.protocol.v1.ClientMessage;
+import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.protocol.v1.ScanReply;
+import io.ratiskv.protocol.v1.ScanRequest;
+import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.protocol.v1.WatchReply;
+import io.ratiskv.protocol.v1.WatchRequest;
+import io.ratiskv.protocol.v1.Welcome;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/**
+ * A network in which a test decides which server each address leads to. The value of every key is
+ * the advertised address of the server that reads it. Like those of release 0.3.0, the servers do
+ * not check the epoch of a call.
+ */
+final class AddressedTransport implements Transport {
+  private final ExecutorService thread =
+      new ThreadPoolExecutor(
+          1,
+          1,
+          0,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          new ThreadPoolExecutor.DiscardPolicy());
+  private final Map<String, Server> servers = new ConcurrentHashMap<>();
+  private final Set<String> silent = ConcurrentHashMap.newKeySet();
+  private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
+  private final Set<Call<?, ?>> open = ConcurrentHashMap.newKeySet();
+
+  /** One server, which leads unless it is told to follow. */
+  static final class Server {
+    /** The calls that it has answered, except for greetings. */
+    final List<String> served = new CopyOnWriteArrayList<>();
+
+    volatile String cluster = "c";
+
+    /** Its response to scans; null to serve them. */
+    volatile Code refusal;
+
+    private final String advertised;
+    private final long epoch;
+    private volatile Server leader = this;
+    private volatile Call<ClientMessage, ServerMessage> session;
+
+    Server(String advertised, long epoch) {
+      this.advertised = advertised;
+      this.epoch = epoch;
+    }
+
+    /** Null for no leader. */
+    Server following(Server other) {
+      leader = other;
+      return this;
+    }
+
+    /** Tells the last client of these members, and returns when it has handled that. */
+    void announce(List<String> members) {
+      ServerMessage message =
+          ServerMessage.newBuilder().setWelcome(welcome().addAllEndpoints(members)).build();
+      CompletableFuture.runAsync(() -> session.say(message), session.thread).join();
+    }
+
+    private Welcome.Builder welcome() {
+      Welcome.Builder welcome =
+          Welcome.newBuilder()
+              .setProtocolVersion(1)
+              .setCluster(cluster)
+              .setServer(advertised)
+              .setEpoch(epoch);
+      return leader == null
+          ? welcome
+          : welcome.setLeader(Messages.leader(leader.advertised, leader.advertised));
+    }
+
+    private void answer(Call<ClientMessage, ServerMessage> call, ClientMessage message) {
+      if (!message.hasHello()) {
+        served.add(message.hasRead() ? "read" : "write");
+        call.say(Messages.found(message.getRead(), 0, List.of(advertised)));
+      } else if (List.of("", cluster).contains(message.getHello().getCluster())) {
+        session = message.getHello().getWantsEndpoints() ? call : session;
+        call.say(ServerMessage.newBuilder().setWelcome(welcome()).build());
+      } else {
+        call.say(Messages.refused(message, Code.WRONG_CLUSTER));
+      }
+    }
+  }
+
+  /** Puts a server at its advertised address. */
+  Server put(Server server) {
+    return put(server.advertised, server);
+  }
+
+  /** Puts a server at an address, and breaks the connections to the previous one. */
+  Server put(String address, Server server) {
+    CompletableFuture.runAsync(
+            () -> {
+              List<Call<?, ?>> previous =
+                  open.stream().filter(call -> call.address.equals(address)).toList();
+              servers.remove(address);
+              previous.forEach(Call::breakOff);
+              servers.put(address, server);
+            },
+            thread)
+        .join();
+    return server;
+  }
+
+  /** Drops everything that is sent to an address. */
+  void silence(String address) {
+    silent.add(address);
+  }
+
+  int attempts(String address) {
+    return attempts.getOrDefault(address, 0);
+  }
+
+  int openConnections() {
+    return open.size();
+  }
+
+  @Override
+  public Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener) {
+    attempts.merge(endpoint.toString(), 1, Integer::sum);
+    return new Call<>(endpoint, listener, (call, message) -> call.server.answer(call, message));
+  }
+
+  @Override
+  public Stream<ScanRequest> scan(
+      Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener) {
+    return new Call<>(
+        endpoint,
+        listener,
+        (call, request) -> {
+          ScanReply.Builder reply = ScanReply.newBuilder();
+          if (call.server.refusal == null) {
+            call.server.served.add("scan in " + epoch);
+            reply.setDone(true);
+            reply.addEntriesBuilder().setValue(ByteString.copyFromUtf8(call.server.advertised));
+          } else {
+            reply.setRefusal(Refusal.newBuilder().setCode(call.server.refusal));
+          }
+          open.remove(call);
+          call.say(reply.build());
+        });
+  }
+
+  @Override
+  public Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener) {
+    return new Call<>(
+        endpoint,
+        listener,
+        (call, request) -> {
+          call.server.served.add("watch in " + epoch);
+          call.say(WatchTest.state(1));
+        });
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+
+  private final class Call<M, A> implements Stream<M> {
+    private final Executor thread = AddressedTransport.this.thread;
+    private final String address;
+    private final Listener<A> listener;
+    private final BiConsumer<Call<M, A>, M> answer;
+
+    /** Null if the connection is refused. */
+    private final Server server;
+
+    Call(Endpoint endpoint, Listener<A> listener, BiConsumer<Call<M, A>, M> answer) {
+      this.address = endpoint.toString();
+      this.listener = listener;
+      this.answer = answer;
+      Server first = servers.get(address);
+      server = first != null && endpoint.isRelay() && first.leader != null ? first.leader : first;
+      open.add(this);
+    }
+
+    @Override
+    public void send(Supplier<M> message) {
+      thread.execute(
+          () -> {
+            if (open.contains(this) && !silent.contains(address)) {
+              if (server == null) {
+                breakOff();
+              } else {
+                answer.accept(this, message.get());
+              }
+            }
+          });
+    }
+
+    void say(A message) {
+      listener.onMessage(message, () -> {});
+    }
+
+    void breakOff() {
+      if (open.remove(this)) {
+        listener.onClosed(new Failure(Failure.Kind.UNAVAILABLE, "no server at " + address));
+      }
+    }
+
+    @Override
+    public void cancel() {
+      open.remove(this);
+    }
+  }
+}

@@ -1,0 +1,244 @@
+package io.ratiskv.client;
+
+import static io.ratiskv.client.Harness.failure;
+import static io.ratiskv.client.Harness.result;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.ratiskv.client.AddressedTransport.Server;
+import io.ratiskv.client.internal.leader.Tuning;
+import io.ratiskv.protocol.v1.Code;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Which cluster, and which of its servers, each kind of call reaches. */
+@Timeout(30)
+class ClusterGuardTest {
+  private static final long OWN = 1;
+  private static final long OTHER = 2;
+  private static final Tuning QUICK =
+      Tuning.of(
+          Duration.ofMillis(100),
+          Duration.ofSeconds(10),
+          Duration.ofMillis(2),
+          Duration.ofMillis(1),
+          Duration.ofMillis(10));
+
+  private final AddressedTransport network = new AddressedTransport();
+  private KvClient kv;
+
+  private KvClientBuilder builder(String... endpoints) {
+    return KvClient.builder()
+        .endpoints(endpoints)
+        .transport(() -> network)
+        .tuning(QUICK)
+        .closeTimeout(Duration.ofMillis(50));
+  }
+
+  @AfterEach
+  void close() {
+    kv.close();
+    assertThat(network.openConnections()).isZero();
+  }
+
+  private String staleServer() {
+    return kv.stale().get("k").value().valueAsString();
+  }
+
+  private String leader() {
+    return kv.get("k").valueAsString();
+  }
+
+  @Test
+  void aRedirectToAnotherClusterIsReplacedByARelayForEveryKindOfCall() {
+    Server remote = new Server("h2:2", OWN);
+    network.put("tunnel:1", new Server("h1:1", OWN).following(remote));
+    Server local = network.put(new Server("h2:2", OTHER));
+    kv = builder("tunnel:1").build();
+
+    kv.get("k");
+    kv.count(KeyRange.all());
+    kv.mirror(KeyRange.all()).close();
+
+    assertThat(remote.served).contains("read", "scan in 1", "watch in 1");
+    assertThat(local.served).isEmpty();
+  }
+
+  @Test
+  void aRedirectToAClusterWithAnotherNameIsReplacedByARelay() {
+    Server remote = new Server("h2:2", OWN);
+    network.put("tunnel:1", new Server("h1:1", OWN).following(remote));
+    network.put(new Server("h2:2", OTHER)).cluster = "other";
+    kv = builder("tunnel:1").build();
+
+    kv.get("k");
+
+    assertThat(remote.served).contains("read");
+  }
+
+  @Test
+  void aRelayNeverIntroducesACluster() {
+    Server local = network.put(new Server("h2:2", OTHER));
+    network.put("tunnel:1", new Server("h1:1", OWN).following(local));
+    kv = builder("tunnel:1").timeout(Duration.ofMillis(700)).build();
+
+    assertThatThrownBy(this::leader).isInstanceOf(DeadlineExceededException.class);
+    assertThat(local.served).isEmpty();
+  }
+
+  @Test
+  void aRedirectBetweenConfiguredEndpointsOfTwoClustersIsAnError() {
+    network.put(new Server("h1:1", OWN).following(new Server("h2:2", OWN)));
+    Server local = network.put(new Server("h2:2", OTHER));
+    kv = builder("h1:1", "h2:2").tuning(Harness.LONG_TIMEOUTS).build();
+
+    assertThatThrownBy(this::leader)
+        .isInstanceOf(WrongClusterException.class)
+        .hasMessageContaining("two clusters");
+    assertThat(local.served).isEmpty();
+  }
+
+  @Test
+  void aRestoredClusterIsAcceptedThroughAConfiguredFollower() {
+    network.put(new Server("h1:1", OWN));
+    kv = builder("h1:1").build();
+    assertThat(leader()).isEqualTo("h1:1");
+
+    network.put(new Server("h1:1", OTHER).following(network.put(new Server("h2:2", OTHER))));
+
+    assertThat(leader()).isEqualTo("h2:2");
+  }
+
+  @Test
+  void everyKindOfCallFailsAfterAResetThatTheClientRejects() {
+    network.put(new Server("h1:1", OWN));
+    kv = builder("h1:1").rejectClusterReset(true).build();
+    staleServer();
+    Mirror mirror = kv.mirror(KeyRange.all());
+
+    Server reset = network.put(new Server("h1:1", OTHER));
+
+    assertThatThrownBy(this::staleServer).isInstanceOf(WrongClusterException.class);
+    assertThatThrownBy(this::leader).isInstanceOf(WrongClusterException.class);
+    failure(kv.async().count(KeyRange.all()), WrongClusterException.class);
+    failure(kv.async().put("k", "v"), WrongClusterException.class);
+    await()
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(mirror::entries)
+                    .hasCauseInstanceOf(WrongClusterException.class));
+    assertThat(reset.served).isEmpty();
+  }
+
+  @Test
+  void staleReadsContinueAfterAResetByDefault() {
+    network.put(new Server("h1:1", OWN));
+    kv = builder("h1:1").build();
+    staleServer();
+
+    Server reset = network.put(new Server("h1:1", OTHER));
+
+    staleServer();
+    assertThat(reset.served).contains("scan in 2");
+  }
+
+  @Test
+  void staleReadsSkipALeftoverOfAnotherClusterAndAServerThatRejectsThem() {
+    network.put(new Server("h3:3", OWN));
+    kv = builder("h1:1", "h2:2", "h3:3").build();
+    leader();
+    Server leftover = network.put(new Server("h1:1", OTHER).following(null));
+    network.put(new Server("h2:2", OWN).following(null)).refusal = Code.UNAVAILABLE;
+
+    assertThat(staleServer()).isEqualTo("h3:3");
+    assertThat(leftover.served).isEmpty();
+  }
+
+  @Test
+  void staleReadsReturnToTheFirstEndpoint() {
+    Server second = network.put(new Server("h2:2", OWN).following(null));
+    kv = builder("h1:1", "h2:2").build();
+    assertThat(staleServer()).isEqualTo("h2:2");
+
+    network.put(new Server("h1:1", OWN).following(second));
+
+    await().until(() -> staleServer().equals("h1:1"));
+  }
+
+  @Test
+  void aServerThatKnowsNoStaleReadsLeavesThemToTheLeader() {
+    Server leader = network.put(new Server("h2:2", OWN));
+    network.put(new Server("h1:1", OWN).following(leader)).refusal = Code.NOT_LEADER;
+    kv = builder("h1:1").build();
+
+    assertThat(staleServer()).isEqualTo("h2:2");
+  }
+
+  @Test
+  void aClientUsesTheMembersThatWereAddedWhenItsEndpointsAreGone() {
+    Server first = network.put(new Server("h1:1", OWN));
+    kv = builder("h1:1").build();
+    leader();
+    network.put(new Server("h4:4", OWN));
+    Server foreign = network.put(new Server("h3:3", OTHER));
+    network.silence("h2:2");
+    first.announce(List.of("h1:1", "not an endpoint", "h2:2", "h3:3", "h4:4"));
+
+    network.silence("h1:1");
+
+    assertThat(leader()).isEqualTo("h4:4");
+    assertThat(staleServer()).isEqualTo("h4:4");
+    assertThat(foreign.served).isEmpty();
+  }
+
+  @Test
+  void aClientStaysWithItsClusterWhenAnotherTakesTheAddressOfARemovedMember() {
+    Server first = network.put(new Server("h1:1", OWN));
+    kv = builder("h1:1").tuning(Harness.SHORT_TIMEOUTS).build();
+    leader();
+    network.put(new Server("h2:2", OWN));
+    first.announce(List.of("h2:2"));
+
+    Server foreign = network.put(new Server("h1:1", OTHER));
+
+    assertThat(leader()).isEqualTo("h2:2");
+    assertThat(foreign.served).isEmpty();
+  }
+
+  /** Waiting for one of these members would take longer than the call may. */
+  @Test
+  void unreachableMembersDoNotDelayAFailover() {
+    Server first = network.put("balancer:1", new Server("h1:1", OWN));
+    kv = builder("balancer:1").tuning(Harness.LONG_TIMEOUTS).build();
+    leader();
+    List.of("h1:1", "h2:2", "h3:3").forEach(network::silence);
+    first.announce(List.of("h1:1", "h2:2", "h3:3"));
+
+    network.put("balancer:1", new Server("h2:2", OWN).following(null));
+    var get = kv.async().get("k");
+    int before = network.attempts("balancer:1");
+    await().until(() -> network.attempts("balancer:1") > before + 5);
+    network.put("balancer:1", new Server("h2:2", OWN));
+
+    assertThat(result(get).valueAsString()).isEqualTo("h2:2");
+  }
+
+  @Test
+  void theNumberOfLearnedMembersIsBounded() {
+    Server first = network.put(new Server("h1:1", OWN));
+    kv = builder("h1:1").build();
+    leader();
+    first.announce(IntStream.rangeClosed(1, 1000).mapToObj(i -> "member:" + i).toList());
+
+    network.silence("h1:1");
+    var unused = kv.async().get("k");
+
+    await().until(() -> network.attempts("member:64") >= 2);
+    assertThat(network.attempts("member:65")).isZero();
+  }
+}
