@@ -1,5 +1,6 @@
 package io.ratiskv.cli.cluster;
 
+import io.ratiskv.cli.connection.ClusterIdentity;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
@@ -47,6 +48,13 @@ record ServerAnswer(String id, String endpoint, @Nullable ServerStatus status, S
       String words = String.valueOf(cause.getMessage());
       return new ServerAnswer(endpoint, null, NETTYS_WORDS.matcher(words).replaceFirst(""));
     }
+  }
+
+  /** Returns this answer, or an error if it is from another cluster. */
+  ServerAnswer within(ClusterIdentity cluster) {
+    return status == null || status.epoch() == 0 || ClusterIdentity.of(status).equals(cluster)
+        ? this
+        : new ServerAnswer(endpoint, null, "the address leads to " + ClusterIdentity.of(status));
   }
 
   static String digest(ServerStatus status) {

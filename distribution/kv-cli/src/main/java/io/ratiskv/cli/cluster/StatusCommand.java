@@ -2,6 +2,7 @@ package io.ratiskv.cli.cluster;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.cli.connection.ClusterIdentity;
 import io.ratiskv.cli.connection.ConnectionOptions;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.DurationConverter;
@@ -117,12 +118,10 @@ public final class StatusCommand implements Callable<Integer> {
       List<ServerAnswer> answers = named;
       boolean takesWrites = true;
       String problem = "";
-      String leader = leader(named);
-      if (!leader.isEmpty()) {
+      ServerAnswer via = bestInformed(named);
+      if (via != null) {
         try (KvAdmin admin = connection.admin(timeout)) {
-          // The leader can only say so if it takes writes.
-          List<ClusterMembers.Member> members = admin.members(leader).members();
-          answers = ask(members.stream().map(one -> at(named, one.id(), one.endpoint())).toList());
+          answers = askMembers(admin, named, via);
         } catch (AccessDeniedException e) {
           problem = "asked only the servers of --endpoints: " + CommandException.reason(e);
         } catch (KvException e) {
@@ -144,15 +143,39 @@ public final class StatusCommand implements Callable<Integer> {
     }
   }
 
-  /** Where the leader answers, or says that it does; empty if none is known. */
-  private static String leader(List<ServerAnswer> answers) {
+  /** Returns the server that knows the leader of the latest term; null if none knows a leader. */
+  private static @Nullable ServerAnswer bestInformed(List<ServerAnswer> answers) {
     return answers.stream()
-        .map(ServerAnswer::status)
-        .filter(status -> status != null && !status.raft().leader().isEmpty())
-        .map(ServerStatus::raft)
-        .max(Comparator.comparingLong(ServerStatus.Raft::term))
-        .map(raft -> at(answers, raft.leader(), raft.leaderEndpoint()))
-        .orElse("");
+        .filter(answer -> answer.status() != null && !answer.status().raft().leader().isEmpty())
+        .max(Comparator.comparingLong(answer -> requireNonNull(answer.status()).raft().term()))
+        .orElse(null);
+  }
+
+  /**
+   * Asks all members of one server's cluster. That server asks those whose advertised address leads
+   * nowhere from here, or to another cluster.
+   *
+   * @throws KvException if the leader does not accept writes
+   */
+  private List<ServerAnswer> askMembers(KvAdmin admin, List<ServerAnswer> named, ServerAnswer via) {
+    ServerStatus known = requireNonNull(via.status());
+    ClusterIdentity cluster = ClusterIdentity.of(known);
+    String leader = at(named, known.raft().leader(), known.raft().leaderEndpoint());
+    boolean isDirect =
+        !leader.isEmpty() && ServerAnswer.ask(admin, leader).within(cluster).status() != null;
+    List<ClusterMembers.Member> members =
+        admin.members(isDirect ? leader : via.endpoint()).members();
+    List<ServerAnswer> answers = new ArrayList<>();
+    ask(members.stream().map(one -> at(named, one.id(), one.endpoint())).toList())
+        .forEach(answer -> answers.add(answer.within(cluster)));
+    List<ServerAnswer> reached = answers.stream().filter(one -> one.status() != null).toList();
+    if (reached.size() < answers.size()) {
+      for (ServerAnswer other : otherMembers(via, reached)) {
+        answers.replaceAll(
+            one -> one.status() == null && one.endpoint().equals(other.endpoint()) ? other : one);
+      }
+    }
+    return answers;
   }
 
   /** Where a server has answered, else where the cluster says that it is. */
@@ -216,9 +239,10 @@ public final class StatusCommand implements Callable<Integer> {
                 Comparator.comparingLong(
                     each -> requireNonNull(each.status()).raft().commitIndex()))
             .orElse(null);
-    if (via == null) {
-      return List.of();
-    }
+    return via == null ? List.of() : otherMembers(via, named);
+  }
+
+  private List<ServerAnswer> otherMembers(ServerAnswer via, List<ServerAnswer> named) {
     List<String> known =
         named.stream().flatMap(answer -> Stream.of(answer.id(), answer.endpoint())).toList();
     try (KvAdmin admin = connection.admin(timeout)) {

@@ -10,13 +10,18 @@ import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.client.Tls;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.List;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the leader and calls it. Repeats calls that are safe to repeat until the timeout. */
+/**
+ * Finds the leader and calls it. Repeats calls that are safe to repeat until the timeout. All calls
+ * go to one cluster, the one that the endpoints belong to. Not thread-safe.
+ */
 public final class LeaderCalls implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(200);
   private static final Duration ONE_STATUS = Duration.ofSeconds(2);
@@ -25,6 +30,11 @@ public final class LeaderCalls implements AutoCloseable {
   private final Duration timeout;
   private final KvAdmin admin;
   private final KvAdmin quick;
+
+  /** The cluster of the first endpoint that knew a leader, and that endpoint. */
+  private @Nullable ClusterIdentity cluster;
+
+  private String clusterAt = "";
 
   /** With TLS, or in plain text if that is null. */
   public LeaderCalls(Collection<String> endpoints, Duration timeout, @Nullable Tls tls) {
@@ -66,7 +76,7 @@ public final class LeaderCalls implements AutoCloseable {
     KvException unknown = null;
     KvException last = null;
     while (true) {
-      String leader = leader();
+      String leader = leader(unknown != null);
       try {
         if (leader != null) {
           return question.apply(admin, leader);
@@ -102,25 +112,69 @@ public final class LeaderCalls implements AutoCloseable {
         unknown);
   }
 
-  /** Returns the leader, or else a follower that can relay to it; null if there is neither. */
-  private @Nullable String leader() {
-    String follower = null;
-    List<String> candidates = new ArrayList<>(endpoints);
-    for (int i = 0; i < candidates.size(); i++) {
-      try {
-        ServerStatus.Raft raft = quick.status(candidates.get(i)).raft();
-        if (raft.role() == ServerStatus.Role.LEADER) {
-          return candidates.get(i);
-        }
-        follower = raft.leaderEndpoint().isEmpty() ? follower : candidates.get(i);
-        if (!raft.leaderEndpoint().isEmpty() && !candidates.contains(raft.leaderEndpoint())) {
-          candidates.add(raft.leaderEndpoint());
-        }
-      } catch (KvException e) {
-        // Another may answer.
+  /**
+   * Returns the leader, or else a follower that can relay to it; null if there is neither.
+   *
+   * @param isUnknown whether an earlier attempt may have taken effect
+   */
+  private @Nullable String leader(boolean isUnknown) {
+    String leader = null;
+    Map<String, ServerStatus> followers = new LinkedHashMap<>();
+    for (String endpoint : endpoints) {
+      ServerStatus status = status(endpoint);
+      if (status != null && isLeader(status)) {
+        checkCluster(endpoint, status, isUnknown);
+        leader = leader == null ? endpoint : leader;
+      } else if (status != null && !status.raft().leaderEndpoint().isEmpty()) {
+        checkCluster(endpoint, status, isUnknown);
+        followers.put(endpoint, status);
       }
     }
-    return follower != null && relays(follower) ? follower : null;
+    return leader != null ? leader : through(followers);
+  }
+
+  /** Returns the leader that a follower names, or else a follower that relays, or null. */
+  private @Nullable String through(Map<String, ServerStatus> followers) {
+    Set<String> asked = new HashSet<>(endpoints);
+    for (ServerStatus follower : followers.values()) {
+      String named = follower.raft().leaderEndpoint();
+      ServerStatus status = asked.add(named) ? status(named) : null;
+      if (status != null && isLeader(status) && ClusterIdentity.of(status).equals(cluster)) {
+        return named;
+      }
+    }
+    return followers.keySet().stream().filter(this::relays).findFirst().orElse(null);
+  }
+
+  private void checkCluster(String endpoint, ServerStatus status, boolean isUnknown) {
+    ClusterIdentity found = ClusterIdentity.of(status);
+    if (cluster == null || cluster.epoch() == 0) {
+      cluster = found;
+      clusterAt = endpoint;
+    } else if (found.epoch() != 0 && !found.equals(cluster)) {
+      throw new CommandException(
+          isUnknown ? ExitCode.UNKNOWN : ExitCode.NOT_APPLIED,
+          "the endpoints must belong to one cluster, but %s reported %s and %s reported %s (%s)"
+              .formatted(
+                  clusterAt,
+                  cluster,
+                  endpoint,
+                  found,
+                  isUnknown ? "unknown whether it was applied" : "not applied"));
+    }
+  }
+
+  private static boolean isLeader(ServerStatus status) {
+    return status.raft().role() == ServerStatus.Role.LEADER;
+  }
+
+  /** Returns null if the server does not respond; another may. */
+  private @Nullable ServerStatus status(String endpoint) {
+    try {
+      return quick.status(endpoint);
+    } catch (KvException e) {
+      return null;
+    }
   }
 
   /** A follower also names a leader that has just failed, so this tries a harmless call. */
