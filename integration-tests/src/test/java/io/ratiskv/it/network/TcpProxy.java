@@ -31,6 +31,7 @@ public final class TcpProxy implements AutoCloseable {
   private final AtomicLong carried = new AtomicLong();
   private final List<Member.Endpoint> targets;
   private volatile long delayNanos;
+  private volatile long maxBytes = Long.MAX_VALUE;
   private volatile long bytesPerSecond = Long.MAX_VALUE;
 
   /** Bytes and when they arrive; no bytes mark the end. */
@@ -58,6 +59,11 @@ public final class TcpProxy implements AutoCloseable {
   /** Limits each direction of each connection. */
   public void throttle(long bytesEachSecond) {
     bytesPerSecond = bytesEachSecond;
+  }
+
+  /** Closes each connection once it has carried this many bytes in one direction. */
+  public void closeAfter(long bytes) {
+    maxBytes = bytes;
   }
 
   /**
@@ -138,7 +144,11 @@ public final class TcpProxy implements AutoCloseable {
 
     private void write(BlockingQueue<Chunk> wire, Socket to)
         throws IOException, InterruptedException {
-      for (Chunk chunk = wire.take(); chunk.bytes().length > 0; chunk = wire.take()) {
+      long sent = 0;
+      for (Chunk chunk = wire.take();
+          chunk.bytes().length > 0 && sent < maxBytes;
+          chunk = wire.take()) {
+        sent += chunk.bytes().length;
         while (chunk.dueNanos() - System.nanoTime() > 0) {
           LockSupport.parkNanos(chunk.dueNanos() - System.nanoTime());
         }

@@ -26,7 +26,7 @@ public enum Release {
   private final String version;
 
   /** The highest feature level that it supports. */
-  final int featureLevel;
+  public final int featureLevel;
 
   Release(String version, int featureLevel) {
     this.version = version;
@@ -74,6 +74,14 @@ public enum Release {
           .map(Path::toString)
           .collect(Collectors.joining(File.pathSeparator));
     }
+  }
+
+  /** Starts its {@code kv} command, which writes both streams to {@code output}. */
+  public Process start(List<String> arguments, Path output) throws IOException {
+    return new ProcessBuilder(KvProgram.command(classPath(), featureLevel, arguments))
+        .redirectErrorStream(true)
+        .redirectOutput(output.toFile())
+        .start();
   }
 
   /** Copies the data directory of its server to a new directory. */

@@ -1,0 +1,296 @@
+package io.ratiskv.it.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.client.ClusterMembers;
+import io.ratiskv.client.KvAdmin;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvException;
+import io.ratiskv.client.ServerStatus;
+import io.ratiskv.client.Tls;
+import io.ratiskv.it.Eventually;
+import io.ratiskv.it.network.TcpProxy;
+import io.ratiskv.it.process.Release;
+import io.ratiskv.service.KvServer;
+import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.statemachine.DaemonThreads;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * The cluster of {@link CallMatrixIT}: servers with mutual TLS, access rules and a nearly full
+ * store. They run in this JVM, except for one of an earlier release.
+ */
+final class MatrixCluster implements AutoCloseable {
+  static final String NAME = "matrix";
+
+  /** The size of the data, at least. */
+  static final int FILLER_BYTES = 10_000;
+
+  /** More than the room that is left in the store. */
+  static final int TOO_MANY_BYTES = 150_000;
+
+  private static final int ROOM_BYTES = 100_000;
+
+  /** A joining server learns its leader from a snapshot's first chunk, which has up to 1 MiB. */
+  private static final int FIRST_CHUNK_BYTES = 1_150_000;
+
+  private static final List<String> FOUNDERS = List.of("n1", "n2", "n3");
+
+  /** May do everything. */
+  final Tls owner;
+
+  /** May use only the keys under {@code billing/}. */
+  final Tls intruder;
+
+  final TlsFolder files;
+
+  /** Forwards to each server in turn, whether or not it runs. */
+  final TcpProxy balancer;
+
+  private final Path directory;
+  private final Path rules;
+  private final Map<String, Member> addresses = new TreeMap<>();
+  private final Map<String, KvServer> running = new ConcurrentHashMap<>();
+  private final Set<String> isolated = ConcurrentHashMap.newKeySet();
+  private final List<String> fatals = new CopyOnWriteArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
+  private final ExecutorService threads =
+      Executors.newCachedThreadPool(DaemonThreads.named("matrix"));
+  private final List<String> members = new ArrayList<>();
+  private final KvAdmin admin;
+  private final int fillerBytes;
+  private int generation;
+
+  /**
+   * Prepares a cluster that does not run yet.
+   *
+   * @param isForJoin whether {@link #beginJoin} will be called, which needs more data
+   */
+  MatrixCluster(Path directory, boolean isForJoin) throws IOException {
+    this.fillerBytes = FILLER_BYTES + (isForJoin ? FIRST_CHUNK_BYTES + 200_000 : 0);
+    this.directory = directory;
+    files = new TlsFolder(directory);
+    owner = files.client(files.clients, "admin", "ops");
+    intruder = files.client(files.clients, "client", "billing");
+    rules = Files.writeString(files.path("rules"), "client/billing read,write billing/\n");
+    admin = KvAdmin.withTimeout(Eventually.TIMEOUT, owner);
+    for (String id : List.of("n1", "n2", "n3", "n4")) {
+      addresses.put(id, new Member(id, freeEndpoint(), freeEndpoint()));
+    }
+    balancer = new TcpProxy(addresses.values().stream().map(Member::client).toList());
+    resources.add(balancer);
+  }
+
+  private static Member.Endpoint freeEndpoint() {
+    return new Member.Endpoint("127.0.0.1", FreePorts.next());
+  }
+
+  /** Starts a new cluster of three servers, which replaces any that runs. */
+  void bootstrap() throws Exception {
+    killAll();
+    generation++;
+    members.clear();
+    members.addAll(FOUNDERS);
+    List<Future<?>> starts = new ArrayList<>();
+    for (String id : FOUNDERS) {
+      ServerConfig config = config(id, FOUNDERS).build();
+      starts.add(threads.submit(() -> start(config)));
+    }
+    for (Future<?> start : starts) {
+      start.get();
+    }
+    fill();
+  }
+
+  /** Starts a cluster whose leader n1 runs a release, and whose follower n2 runs this version. */
+  void bootstrapWith(Release release) throws Exception {
+    List<String> arguments = new ArrayList<>(List.of("server", "--id", "n1", "--cluster", NAME));
+    arguments.addAll(List.of("--data", directory.resolve("old").toString()));
+    Member old = addresses.get("n1");
+    arguments.addAll(List.of("--servers", "n1=" + old.client() + "/" + old.raft()));
+    arguments.addAll(List.of("--access-rules", rules.toString()));
+    arguments.addAll(List.of("--max-data", Integer.toString(fillerBytes + ROOM_BYTES)));
+    arguments.addAll(files.serverArguments("n1"));
+    Process process = release.start(arguments, directory.resolve("old.log"));
+    resources.add(() -> process.destroyForcibly().waitFor());
+    members.add("n1");
+    fill();
+    // With two members either could win an election; this one waits too long to start any.
+    ServerConfig.Builder patient = joining("n2").electionTimeout(Duration.ofSeconds(30));
+    add("n2", patient.build()).get();
+    members.add("n2");
+    awaitReplication();
+  }
+
+  private void fill() {
+    leader();
+    try (KvClient kv = client()) {
+      kv.put(CallKind.SECRET, CallKind.PASSWORD);
+      kv.put("filler", new byte[fillerBytes / 2]);
+      kv.put("more filler", new byte[fillerBytes / 2]);
+    }
+    awaitReplication();
+  }
+
+  private void awaitReplication() {
+    long committed = admin.status(endpoint(leader())).raft().commitIndex();
+    for (String id : members) {
+      await(id + " has the data", id, status -> status.raft().appliedIndex() >= committed);
+    }
+  }
+
+  /** Starts n4 and holds it where it knows the leader, but has no state yet. */
+  String beginJoin() throws Exception {
+    admin.snapshot(endpoint(leader()));
+    Member.Endpoint listener = freeEndpoint();
+    TcpProxy link = new TcpProxy(List.of(listener));
+    resources.add(link);
+    link.throttle(FIRST_CHUNK_BYTES / 2);
+    link.closeAfter(FIRST_CHUNK_BYTES);
+    addresses.put("n4", new Member("n4", addresses.get("n4").client(), link.endpoint()));
+    var unused = add("n4", joining("n4").listenPeer(listener).build());
+    await("n4 knows the leader", "n4", status -> !status.raft().leaderEndpoint().isEmpty());
+    return "n4";
+  }
+
+  private ServerConfig.Builder joining(String id) throws IOException {
+    List<String> all = new ArrayList<>(members);
+    all.add(id);
+    return config(id, all).joins(true);
+  }
+
+  private Future<?> add(String id, ServerConfig config) throws IOException {
+    start(config);
+    String leader = endpoint(leader());
+    var member = new ClusterMembers.Member(id, endpoint(id), addresses.get(id).raft().toString());
+    return threads.submit(() -> admin.addMember(leader, member));
+  }
+
+  /** Cuts the leader off from the other servers. Clients still reach it. */
+  String isolateLeader() {
+    String leader = leader();
+    isolated.add(leader);
+    return leader;
+  }
+
+  /** Restarts a follower that has no snapshot of its data, and keeps it from replaying its log. */
+  String restartFollower() throws IOException {
+    String id = follower();
+    running.remove(id).kill();
+    isolated.add(id);
+    start(config(id, FOUNDERS).build());
+    return id;
+  }
+
+  private ServerConfig.Builder config(String id, List<String> ids) throws IOException {
+    List<Member> all = ids.stream().map(addresses::get).toList();
+    return ServerConfig.builder(NAME, id, all, directory.resolve(id + "-" + generation))
+        .security(files.server(id, rules))
+        .limits(ServiceLimits.DEFAULT.withDataBytes(fillerBytes + ROOM_BYTES));
+  }
+
+  private KvServer start(ServerConfig config) throws IOException {
+    String id = config.id();
+    KvServer server =
+        KvServer.start(
+            config,
+            (reason, message, cause) -> fatals.add(id + ": " + message),
+            other -> !isolated.contains(id) && !isolated.contains(other));
+    running.put(id, server);
+    return server;
+  }
+
+  String endpoint(String id) {
+    return addresses.get(id).client().toString();
+  }
+
+  /** The members' endpoints, with that of {@code first} at the front. */
+  List<String> endpoints(String first) {
+    List<String> ids = new ArrayList<>(members);
+    ids.remove(first);
+    ids.add(0, first);
+    return ids.stream().map(this::endpoint).collect(Collectors.toList());
+  }
+
+  KvClient client() {
+    return KvClient.builder()
+        .endpoints(endpoints(leader()))
+        .tls(owner)
+        .timeout(Eventually.TIMEOUT)
+        .build();
+  }
+
+  /** Waits for a leader that is not isolated. */
+  String leader() {
+    List<String> found = new ArrayList<>();
+    Eventually.until(
+        "a leader",
+        () ->
+            members.stream()
+                .filter(id -> !isolated.contains(id))
+                .filter(id -> status(id).filter(MatrixCluster::leads).isPresent())
+                .anyMatch(found::add));
+    return found.get(0);
+  }
+
+  private static boolean leads(ServerStatus status) {
+    return status.ready() && status.raft().role() == ServerStatus.Role.LEADER;
+  }
+
+  String follower() {
+    String leader = leader();
+    return members.stream().filter(id -> !id.equals(leader)).findFirst().orElseThrow();
+  }
+
+  private void await(String what, String id, Predicate<ServerStatus> condition) {
+    Eventually.until(what, () -> status(id).filter(condition).isPresent());
+  }
+
+  private Optional<ServerStatus> status(String id) {
+    try {
+      return Optional.of(admin.status(endpoint(id)));
+    } catch (KvException e) {
+      return Optional.empty();
+    }
+  }
+
+  private void killAll() throws IOException {
+    for (String id : List.copyOf(running.keySet())) {
+      running.remove(id).kill();
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    List<String> failures = List.copyOf(fatals);
+    threads.shutdownNow();
+    killAll();
+    for (AutoCloseable resource : resources) {
+      try {
+        resource.close();
+      } catch (Exception e) {
+        throw new IOException(e);
+      }
+    }
+    assertThat(failures).as("fatal errors of servers").isEmpty();
+  }
+}
