@@ -12,6 +12,7 @@ java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 rm -rf "$data"
 mkdir -p "$data"
 
+"$here/../kv" --create-class-archive
 "$here/../kv" dev --processes --data "$data" --port 7501 > "$data/dev.log" 2>&1 &
 servers=$!
 trap 'kill $servers; wait $servers || true; rm -rf "$data"' EXIT

@@ -17,7 +17,7 @@ if [ -x "${1:-}/bench.sh" ]; then
 fi
 
 [ -e "$harness/core/target/classes" ] || "$harness/bench.sh" build
-"$here/../kv" --version # builds the servers and the client
+"$here/../kv" --create-class-archive # also builds the servers and the client
 classes=$here/target/side-by-side
 lib=$here/../distribution/kv-cli/target/kv/lib
 "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -cp "$lib/*:$harness/core/target/classes" -d "$classes" "$here/SideBySide.java"

@@ -7,6 +7,7 @@ if [ ! -x "${1:-}/bin/kv" ]; then
   echo "usage: $0 UNPACKED_RATIS_KV_ARCHIVE [option=value ...]" >&2
   exit 2
 fi
+"$1/bin/kv" --create-class-archive
 here=$(cd "$(dirname "$0")" && pwd)
 (cd "$here" && mvn -q -B dependency:build-classpath >&2 < /dev/null)
 "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -proc:none -d "$here/target/classes" -cp "$(cat "$here/target/classpath"):$1/lib/*" \
