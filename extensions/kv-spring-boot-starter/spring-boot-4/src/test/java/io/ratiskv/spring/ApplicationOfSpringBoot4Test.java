@@ -16,6 +16,7 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.SpringBootVersion;
+import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpoint;
@@ -36,6 +37,7 @@ class ApplicationOfSpringBoot4Test {
     assertThat(SpringBootVersion.getVersion()).startsWith("4.");
     try (ConfigurableApplicationContext application =
         new SpringApplicationBuilder(Application.class)
+            .web(WebApplicationType.NONE)
             .properties("ratiskv.endpoints=" + String.join(",", cluster.endpoints()))
             .run()) {
       application.getBean(KvClient.class).put("greeting", "hello");
@@ -56,6 +58,7 @@ class ApplicationOfSpringBoot4Test {
       throws InterruptedException {
     try (ConfigurableApplicationContext application =
         new SpringApplicationBuilder(Application.class)
+            .web(WebApplicationType.NONE)
             .properties(
                 "ratiskv.endpoints=" + String.join(",", cluster.endpoints()),
                 "ratiskv.cache.time-to-live=1m",

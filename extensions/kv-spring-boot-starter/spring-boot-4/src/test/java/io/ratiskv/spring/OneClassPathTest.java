@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -75,6 +76,7 @@ class OneClassPathTest {
       throws Exception {
     try (ConfigurableApplicationContext application =
             new SpringApplicationBuilder(Application.class)
+                .web(WebApplicationType.NONE)
                 .properties(
                     "ratiskv.endpoints=" + String.join(",", cluster.endpoints()),
                     "spring.grpc.server.address=127.0.0.1",
