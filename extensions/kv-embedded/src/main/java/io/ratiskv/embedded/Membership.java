@@ -126,16 +126,28 @@ record Membership(String cluster, List<Member> configured, @Nullable Tls tls) {
 
   private Optional<String> leader() {
     return configured.stream()
-        .flatMap(member -> status(member).stream())
-        .filter(status -> status.cluster().equals(cluster))
-        .map(status -> status.raft().leaderEndpoint())
-        .filter(endpoint -> !endpoint.isEmpty())
+        .flatMap(member -> leaderVia(member.client().toString()).stream())
         .findFirst();
   }
 
-  private Optional<ServerStatus> status(Member member) {
+  /**
+   * Returns the leader that a member names, or that member as a relay if the address is useless.
+   */
+  private Optional<String> leaderVia(String member) {
+    return status(member)
+        .filter(own -> own.cluster().equals(cluster) && !own.raft().leaderEndpoint().isEmpty())
+        .map(
+            own ->
+                status(own.raft().leaderEndpoint())
+                    .filter(
+                        named -> named.cluster().equals(cluster) && named.epoch() == own.epoch())
+                    .map(named -> own.raft().leaderEndpoint())
+                    .orElse(member));
+  }
+
+  private Optional<ServerStatus> status(String endpoint) {
     try (KvAdmin admin = KvAdmin.withTimeout(STATUS_TIMEOUT, tls)) {
-      return Optional.of(admin.status(member.client().toString()));
+      return Optional.of(admin.status(endpoint));
     } catch (KvException e) {
       return Optional.empty();
     }
