@@ -28,6 +28,7 @@ public final class ClientPort {
   /** Creates a port without services; without {@code security} in plain text. */
   public static NettyServerBuilder open(InetSocketAddress address, @Nullable Security security) {
     ClientLimits limits = security == null ? ClientLimits.DEFAULT : security.config().limits();
+    CancelledStreams.silence();
     UploadProgress uploads = new UploadProgress();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
