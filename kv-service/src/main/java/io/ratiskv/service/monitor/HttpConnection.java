@@ -87,11 +87,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (refusal != null) {
       refuse(refusal);
     } else if (part instanceof LastHttpContent && request != null) {
+      // Before the state changes: if this throws, closing the connection returns the place.
+      HttpCall call = new HttpCall(this, request, body.toByteArray());
       state = State.ANSWERS;
       stopClock();
       // The next request has to wait.
       channel.config().setAutoRead(false);
-      server.handle(new HttpCall(this, request, body.toByteArray()));
+      server.handle(call);
     }
   }
 
@@ -109,6 +111,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
     if (part instanceof HttpRequest head) {
       request = head;
+      server.connections.used(channel);
       return begin(head);
     }
     return part instanceof HttpContent content ? receive(content.content()) : null;
@@ -131,6 +134,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       if (!hasPlace) {
         return Answer.text(503, "not applied: too many requests are in progress; retry later");
       }
+      server.connections.pin(channel);
     }
     if (HttpUtil.is100ContinueExpected(head)) {
       channel.writeAndFlush(
@@ -205,6 +209,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (hasPlace) {
       hasPlace = false;
       server.places.release();
+      server.connections.used(channel);
     }
   }
 
@@ -263,6 +268,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private void beginNow(Answer beginning) {
     state = State.ENDS;
     leavePlace();
+    server.connections.pin(channel);
     HttpResponse response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
     setHeaders(response, beginning, false);
     HttpUtil.setTransferEncodingChunked(response, request != null && isVersion11(request));

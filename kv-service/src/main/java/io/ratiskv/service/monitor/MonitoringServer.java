@@ -27,8 +27,6 @@ import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelFuture;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInitializer;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
-import org.apache.ratis.thirdparty.io.netty.channel.group.ChannelGroup;
-import org.apache.ratis.thirdparty.io.netty.channel.group.DefaultChannelGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.nio.NioEventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioServerSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http.HttpDecoderConfig;
@@ -59,6 +57,7 @@ public final class MonitoringServer implements AutoCloseable {
   private static final List<String> PAGES =
       List.of("/", "/cluster", ALIVE, "/metrics", READY, "/status");
 
+  /** More than all requests for the data and all streams, so that a probe always finds a place. */
   private static final int MAX_CONNECTIONS = 256;
 
   /** Requests for the data that are read, answered or sent at a time. */
@@ -75,7 +74,7 @@ public final class MonitoringServer implements AutoCloseable {
 
   private final NioEventLoopGroup loop =
       new NioEventLoopGroup(1, DaemonThreads.named("kv-http-net"));
-  private final ChannelGroup connections = new DefaultChannelGroup(loop.next());
+  final HttpConnections connections = new HttpConnections(loop.next(), MAX_CONNECTIONS);
   final Semaphore places = new Semaphore(MAX_CALLS);
 
   /** A connection has one request at a time, but the requests of those that have gone wait, too. */
@@ -154,11 +153,10 @@ public final class MonitoringServer implements AutoCloseable {
   }
 
   private void connect(Channel channel) {
-    if (connections.size() >= MAX_CONNECTIONS) {
+    if (!connections.admit(channel)) {
       channel.close();
       return;
     }
-    connections.add(channel);
     channel
         .pipeline()
         .addLast(
@@ -221,8 +219,16 @@ public final class MonitoringServer implements AutoCloseable {
       }
     } catch (RuntimeException e) {
       LOG.error("failed to handle an HTTP request", e);
-      call.answer(Answer.text(500, "internal error; see the server's log"));
+      call.answer(internalError());
+    } catch (Error e) {
+      // Only a response returns the request's place.
+      call.answer(internalError());
+      throw e;
     }
+  }
+
+  private static Answer internalError() {
+    return Answer.text(500, "internal error; see the server's log");
   }
 
   private Answer page(HttpCall call) {
@@ -270,7 +276,7 @@ public final class MonitoringServer implements AutoCloseable {
   @Override
   public void close() {
     port.close().awaitUninterruptibly();
-    connections.close().awaitUninterruptibly();
+    connections.close();
     threads.shutdownNow();
     asking.shutdownNow();
     loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();

@@ -8,10 +8,15 @@ import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the messages of one call in both directions, with backpressure: it reads the next message
- * from one side only when the other side can take it.
+ * from one side only when the other side can take it. So each direction holds one message, besides
+ * its flow control window.
+ *
+ * <p>gRPC has no backpressure towards a side that takes a single message. A second message in such
+ * a direction fails the call, as it does without a relay.
  */
 final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
   private final ServerCall<Q, A> client;
@@ -19,15 +24,26 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
   private final Valve requests;
   private final Valve responses;
 
+  /** Why the relay has cancelled the call to the leader; null if it has not. */
+  private volatile @Nullable Status failure;
+
   /** Requests one message at a time from a source, whenever the sink is ready. Thread-safe. */
   private static final class Valve {
     private final IntConsumer source;
     private final BooleanSupplier isSinkReady;
+    private final boolean isSingle;
     private final AtomicBoolean isWaiting = new AtomicBoolean();
+    private final AtomicBoolean isUsed = new AtomicBoolean();
 
-    Valve(IntConsumer source, BooleanSupplier isSinkReady) {
+    Valve(IntConsumer source, BooleanSupplier isSinkReady, boolean isSingle) {
       this.source = source;
       this.isSinkReady = isSinkReady;
+      this.isSingle = isSingle;
+    }
+
+    /** Counts a message, and returns whether the sink may have it. */
+    boolean admit() {
+      return !isSingle || !isUsed.getAndSet(true);
     }
 
     void next() {
@@ -36,7 +52,7 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
     }
 
     void resume() {
-      if (isSinkReady.getAsBoolean() && isWaiting.compareAndSet(true, false)) {
+      if ((isSingle || isSinkReady.getAsBoolean()) && isWaiting.compareAndSet(true, false)) {
         source.accept(1);
       }
     }
@@ -45,12 +61,9 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
   private RelayedCall(ServerCall<Q, A> client, ClientCall<Q, A> leader) {
     this.client = client;
     this.leader = leader;
-    // gRPC never reports readiness to a side that sends only one message.
     var type = client.getMethodDescriptor().getType();
-    this.requests =
-        new Valve(client::request, () -> type.clientSendsOneMessage() || leader.isReady());
-    this.responses =
-        new Valve(leader::request, () -> type.serverSendsOneMessage() || client.isReady());
+    this.requests = new Valve(client::request, leader::isReady, type.clientSendsOneMessage());
+    this.responses = new Valve(leader::request, client::isReady, type.serverSendsOneMessage());
   }
 
   /** Starts the call to the leader, and returns the listener for the client's call. */
@@ -65,13 +78,25 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
 
   @Override
   public void onMessage(Q request) {
-    leader.sendMessage(request);
-    requests.next();
+    if (!requests.admit()) {
+      fail("this call must have exactly one request, got a second");
+    } else if (failure == null) {
+      leader.sendMessage(request);
+      requests.next();
+    }
+  }
+
+  /** {@link Responses#onClose} then closes the client's call, which only one thread may use. */
+  private void fail(String why) {
+    failure = Status.INTERNAL.withDescription(why);
+    leader.cancel(why, null);
   }
 
   @Override
   public void onHalfClose() {
-    leader.halfClose();
+    if (failure == null) {
+      leader.halfClose();
+    }
   }
 
   @Override
@@ -98,8 +123,12 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
 
     @Override
     public void onMessage(A response) {
-      client.sendMessage(response);
-      responses.next();
+      if (responses.admit()) {
+        client.sendMessage(response);
+        responses.next();
+      } else {
+        fail("this call must have exactly one response, but the leader sent a second");
+      }
     }
 
     @Override
@@ -109,15 +138,18 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      // The leader's own statuses have no cause: with one, the connection to it has failed.
-      client.close(
-          status.getCause() == null
-              ? status
-              : Status.UNAVAILABLE.withDescription(
-                  "cannot relay to the leader %s at %s: %s"
-                      .formatted(
-                          from.getServer(), from.getEndpoint(), status.getCause().getMessage())),
-          new Metadata());
+      Status own = failure;
+      client.close(own == null ? forClient(status) : own, new Metadata());
+    }
+
+    /** The leader's own statuses have no cause: with one, the connection to it has failed. */
+    private Status forClient(Status status) {
+      Throwable cause = status.getCause();
+      return cause == null
+          ? status
+          : Status.UNAVAILABLE.withDescription(
+              "cannot relay to the leader %s at %s: %s"
+                  .formatted(from.getServer(), from.getEndpoint(), cause.getMessage()));
     }
   }
 }

@@ -10,6 +10,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class MonitoringServerTest {
@@ -35,13 +39,18 @@ class MonitoringServerTest {
   }
 
   private void open(InetAddress address) throws IOException {
-    server = new MonitoringServer(new InetSocketAddress(address, 0), security, List.of(), SILENCE);
+    open(address, SILENCE);
+  }
+
+  private void open(InetAddress address, Duration silence) throws IOException {
+    server = new MonitoringServer(new InetSocketAddress(address, 0), security, List.of(), silence);
     server.serve(this::data);
   }
 
   private void data(HttpCall call) {
     switch (call.path()) {
       case "/kv/bad" -> throw new IllegalStateException("a secret");
+      case "/kv/broken" -> throw new LinkageError("expected by the test");
       case "/kv/slow" -> {
         awaitRelease();
         call.answer(Answer.text(200, "at last"));
@@ -239,6 +248,59 @@ class MonitoringServerTest {
       for (Socket socket : sockets) {
         socket.close();
       }
+    }
+  }
+
+  @Test
+  void aRequestWhoseHandlerFailsReturnsItsPlace() throws IOException {
+    int places = server.places.availablePermits();
+    assertThat(ask("GET /kv/bad HTTP/1.1")).startsWith("HTTP/1.1 500 ");
+    assertThat(ask("GET /kv/broken HTTP/1.1")).startsWith("HTTP/1.1 500 ");
+    await().until(() -> server.places.availablePermits() == places);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "GET /li",
+        "GET /livez HTTP/1.1\r\nHost: here\r\n\r\n",
+        "POST /status HTTP/1.1\r\nHost: here\r\nContent-Length: 9\r\n\r\nstall"
+      })
+  void idleAndStalledConnectionsGiveWayToProbesButADataRequestDoesNot(String sent)
+      throws IOException {
+    server.close();
+    open(InetAddress.getLoopbackAddress(), Duration.ofMinutes(5));
+    int places = server.places.availablePermits();
+    List<Socket> sockets = new ArrayList<>();
+    try (Socket busy = connect()) {
+      write(busy, "GET /kv/slow HTTP/1.1\r\nHost: here\r\nConnection: close\r\n\r\n");
+      await().until(() -> server.places.availablePermits() < places);
+      for (int i = 0; i < 300; i++) {
+        sockets.add(connect());
+        write(sockets.get(i), sent);
+      }
+      assertThat(ask("GET /livez HTTP/1.1")).endsWith("alive\n");
+      assertThat(ask("GET /readyz HTTP/1.1")).endsWith("starting: reading data\n");
+      assertThat(ask("GET /metrics HTTP/1.1")).endsWith("starting: reading data\n");
+      assertThat(isClosed(sockets.get(0))).as("the oldest connection was evicted").isTrue();
+      held.countDown();
+      assertThat(read(busy)).endsWith("at last\n");
+    } finally {
+      for (Socket socket : sockets) {
+        socket.close();
+      }
+    }
+  }
+
+  private static boolean isClosed(Socket socket) throws IOException {
+    try {
+      read(socket);
+      return true;
+    } catch (SocketException reset) {
+      return true;
+    } catch (SocketTimeoutException e) {
+      return false;
     }
   }
 

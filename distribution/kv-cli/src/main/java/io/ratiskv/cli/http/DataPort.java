@@ -193,15 +193,20 @@ public final class DataPort implements HttpData, AutoCloseable {
     byte[] prefix = request.bytes("prefix");
     request.require(Action.READ, prefix);
     String last = request.call.header("Last-Event-ID");
+    KeyRange range = range(prefix);
+    ChangeStream stream = new ChangeStream(request.call, prefix);
     if (!streams.tryAcquire()) {
       throw new HttpError(503, "too many open streams: the limit is " + MAX_STREAMS);
     }
-    ChangeStream stream = new ChangeStream(request.call, prefix);
     try {
-      stream.watch.complete(kv.watchChanges(range(prefix), last == null ? "" : last, stream));
+      stream.watch.complete(kv.watchChanges(range, last == null ? "" : last, stream));
     } catch (IllegalArgumentException e) {
-      streams.release();
-      throw new HttpError(400, "Last-Event-ID is " + e.getMessage());
+      throw new HttpError(400, "Last-Event-ID: " + e.getMessage());
+    } finally {
+      // A watch that has started returns the permit when it ends.
+      if (!stream.watch.isDone()) {
+        streams.release();
+      }
     }
   }
 
@@ -272,6 +277,7 @@ public final class DataPort implements HttpData, AutoCloseable {
 
     @Override
     public void ended(KvException why) {
+      streams.release();
       if (isOpen) {
         call.end();
       } else if (why instanceof RefusedException) {
@@ -283,7 +289,6 @@ public final class DataPort implements HttpData, AutoCloseable {
       } else {
         call.answer(Answer.text(503, "cannot open the stream: " + CommandException.reason(why)));
       }
-      streams.release();
     }
   }
 

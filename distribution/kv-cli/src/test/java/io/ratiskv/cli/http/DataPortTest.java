@@ -458,6 +458,15 @@ class DataPortTest {
     assertThat(post(1, "Host: localhost")).startsWith("HTTP/1.1 20");
   }
 
+  @Test
+  void aWatchThatCannotStartReturnsItsSlot() {
+    String overlong = "?watch&prefix=" + "x".repeat(5_000);
+    assertThat(send(to(1, overlong)).statusCode()).isEqualTo(413);
+    assertThat(send(to(1, "?watch").header("Last-Event-ID", "x")).statusCode()).isEqualTo(400);
+    assertThat(send(to(1, "?watch").header("Last-Event-ID", "5-1")).statusCode()).isEqualTo(410);
+    Awaitility.await().until(() -> data.streams() == 0);
+  }
+
   private static void beginAndLeave(String path) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), PORTS.get(1))) {
       socket.setSoLinger(true, 0);

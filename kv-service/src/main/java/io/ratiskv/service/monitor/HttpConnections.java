@@ -1,0 +1,62 @@
+package io.ratiskv.service.monitor;
+
+import java.util.LinkedHashSet;
+import java.util.Set;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.group.ChannelGroup;
+import org.apache.ratis.thirdparty.io.netty.channel.group.DefaultChannelGroup;
+import org.apache.ratis.thirdparty.io.netty.util.concurrent.EventExecutor;
+
+/**
+ * Limits the connections of the HTTP port. At the limit, a new connection evicts the least recently
+ * used one, so idle and stalled clients cannot lock out a probe. Only the port's event loop may
+ * call, except for {@link #close}.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // Nothing follows from a failed close.
+final class HttpConnections {
+  private final ChannelGroup open;
+  private final int limit;
+
+  /** The least recently used comes first. */
+  private final Set<Channel> evictable = new LinkedHashSet<>();
+
+  HttpConnections(EventExecutor loop, int limit) {
+    this.open = new DefaultChannelGroup(loop);
+    this.limit = limit;
+  }
+
+  /** Adds a new connection. Returns false if the limit is reached and all are pinned. */
+  boolean admit(Channel channel) {
+    if (open.size() >= limit) {
+      if (evictable.isEmpty()) {
+        return false;
+      }
+      Channel oldest = evictable.iterator().next();
+      evictable.remove(oldest);
+      // Bypasses the TLS shutdown, which would wait for the client.
+      oldest.pipeline().firstContext().close();
+    }
+    open.add(channel);
+    evictable.add(channel);
+    channel.closeFuture().addListener(closed -> evictable.remove(channel));
+    return true;
+  }
+
+  /** Makes a connection the last to be evicted, and ends its pinning. */
+  void used(Channel channel) {
+    evictable.remove(channel);
+    if (channel.isOpen()) {
+      evictable.add(channel);
+    }
+  }
+
+  /** Protects a connection from eviction until {@link #used} is called. */
+  void pin(Channel channel) {
+    evictable.remove(channel);
+  }
+
+  /** Closes all connections and waits for that. */
+  void close() {
+    open.close().awaitUninterruptibly();
+  }
+}
