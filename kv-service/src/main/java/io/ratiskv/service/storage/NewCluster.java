@@ -7,6 +7,7 @@ import io.ratiskv.service.config.ServerIdentity;
 import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.RestoredVersion;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.SnapshotSource;
 import io.ratiskv.statemachine.core.SnapshotSummary;
@@ -38,6 +39,9 @@ public final class NewCluster {
 
   /** The snapshot of an empty cluster takes the place of the log's first entry. */
   private static final long INDEX = 0;
+
+  /** Where a restored or forked cluster starts. */
+  public record Created(long epoch, RestoredVersion start) {}
 
   private NewCluster() {}
 
@@ -107,12 +111,13 @@ public final class NewCluster {
    * don't exist in it, and servers of earlier epochs can't take part.
    *
    * @param into absent or empty
-   * @return the epoch
    * @throws DataFolderException if it is neither
    * @throws IOException if the file system fails
    */
-  public static long create(String cluster, List<Member> members, SnapshotSource data, Path into)
+  public static Created create(String cluster, List<Member> members, SnapshotSource data, Path into)
       throws IOException {
+    RestoredVersion start =
+        RestoredVersion.after(data.summary().version(), System.currentTimeMillis());
     Path target = into.toAbsolutePath().normalize();
     refuseUsed(target);
     Path parent = requireNonNull(target.getParent(), "the root has files");
@@ -134,14 +139,14 @@ public final class NewCluster {
                 RaftFolder.in(folder, member),
                 members,
                 data.summary(),
-                out -> data.writeInEpoch(epoch, out));
+                out -> data.writeInEpoch(epoch, start.version(), out));
         member.write(folder);
         SnapshotReader.check(snapshot);
       }
       DurableFiles.forceFolder(partial);
       Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
       DurableFiles.forceParent(target);
-      return epoch;
+      return new Created(epoch, start);
     } catch (IOException | RuntimeException e) {
       DurableFiles.deleteTree(partial);
       throw e;

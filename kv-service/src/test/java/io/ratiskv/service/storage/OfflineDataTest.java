@@ -38,7 +38,7 @@ class OfflineDataTest {
 
   private static long create(Path folder) throws IOException {
     List<Member> members = List.of(Member.parse("n1=h1:1/h1:2"), Member.parse("n2=h2:1/h2:2"));
-    return NewCluster.create("orders", members, SmallState.view(), folder);
+    return NewCluster.create("orders", members, SmallState.view(), folder).epoch();
   }
 
   private Path current() {

@@ -12,5 +12,8 @@ public interface SnapshotSource {
    * Writes the first snapshot of a new epoch, as {@link SnapshotView#inEpoch} describes it. Does
    * not close {@code out}.
    */
-  void writeInEpoch(long epoch, OutputStream out) throws IOException;
+  void writeInEpoch(long epoch, long version, OutputStream out) throws IOException;
+
+  /** Returns the same data without its leases and their keys. Reads all of it once. */
+  SnapshotSource withoutLeases() throws IOException;
 }

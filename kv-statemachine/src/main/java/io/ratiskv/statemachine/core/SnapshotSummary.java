@@ -53,18 +53,23 @@ public record SnapshotSummary(
   private static final int LENGTH = Integer.BYTES * (1 + LIMITS.length) + Long.BYTES * NUMBERS;
 
   /** Returns the summary of {@link SnapshotView#inEpoch}. */
-  SnapshotSummary inEpoch(long newEpoch) {
+  SnapshotSummary inEpoch(long newEpoch, long newVersion) {
     return new SnapshotSummary(
         newEpoch,
         new Parameters(parameters.sessionTtlMillis()),
         term,
         index,
         new KvState.DigestAt(digest.index(), Digest.inEpoch(digest.digest(), newEpoch)),
-        version + EPOCH_VERSIONS,
+        newVersion,
         lastSession,
         0,
         keys,
         bytes);
+  }
+
+  SnapshotSummary withCounts(long newKeys, long newBytes) {
+    return new SnapshotSummary(
+        epoch, parameters, term, index, digest, version, lastSession, sessions, newKeys, newBytes);
   }
 
   /** The first section, which has all but the retired servers. */

@@ -35,21 +35,32 @@ public record SnapshotView(
    * The same keys and values for a new epoch of the cluster, after a restore from a backup. It has
    * no sessions and no retired servers. Leases stay until their time is over. Session ids are still
    * not reused. The digest changes, so that replicas of different epochs never appear equal.
-   * Versions go on far above all that were given out after the backup, so that they still only
-   * grow.
+   *
+   * @param version after which the new epoch continues; see {@link RestoredVersion}
    */
-  public SnapshotView inEpoch(long epoch) {
-    return new SnapshotView(
-        summary.inEpoch(epoch), featureLevel, time, expiringKeys, leases, List.of(), values);
+  public SnapshotView inEpoch(long epoch, long version) {
+    SnapshotSummary next = summary.inEpoch(epoch, version);
+    return new SnapshotView(next, featureLevel, time, expiringKeys, leases, List.of(), values);
   }
 
   @Override
-  public void writeInEpoch(long epoch, OutputStream out) throws IOException {
-    inEpoch(epoch).writeTo(out);
+  public void writeInEpoch(long epoch, long version, OutputStream out) throws IOException {
+    inEpoch(epoch, version).writeTo(out);
+  }
+
+  @Override
+  public SnapshotSource withoutLeases() throws IOException {
+    return new WithoutLeases(summary, featureLevel, time, this::visit);
+  }
+
+  private void visit(SnapshotWriter.Visitor visitor) throws IOException {
+    for (RadixWalk all = new RadixWalk(values, KeyRange.ALL, false); all.next(); ) {
+      visitor.entry(all.key(), all.value());
+    }
   }
 
   /** Writes the snapshot. Every replica writes the same bytes. Doesn't close {@code out}. */
   public void writeTo(OutputStream out) throws IOException {
-    new SnapshotWriter(out).write(this);
+    new SnapshotWriter(out).write(this, this::visit);
   }
 }

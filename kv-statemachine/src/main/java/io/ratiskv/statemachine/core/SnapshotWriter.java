@@ -32,7 +32,17 @@ final class SnapshotWriter {
     this.out = out;
   }
 
-  void write(SnapshotView view) throws IOException {
+  /** The entries of a snapshot, which can be visited repeatedly in key order. */
+  interface Walk {
+    void visit(Visitor visitor) throws IOException;
+  }
+
+  interface Visitor {
+    void entry(Bytes key, Value value) throws IOException;
+  }
+
+  /** Writes a view, taking its entries from the walk. */
+  void write(SnapshotView view, Walk walk) throws IOException {
     begin(view.summary());
     if (view.featureLevel() >= FeatureLevel.EXPIRY) {
       time(view);
@@ -42,9 +52,7 @@ final class SnapshotWriter {
       endSectionIfFull(SnapshotFormat.SESSIONS);
     }
     endSection(SnapshotFormat.SESSIONS);
-    for (RadixWalk all = new RadixWalk(view.values(), KeyRange.ALL, false); all.next(); ) {
-      entry(all.key(), all.value());
-    }
+    walk.visit(this::entry);
     endEntries();
     end();
   }

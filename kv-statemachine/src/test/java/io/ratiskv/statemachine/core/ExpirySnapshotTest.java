@@ -92,7 +92,7 @@ class ExpirySnapshotTest {
   @Test
   void leasesAndExpiriesOutliveARestoreInANewEpoch() throws Exception {
     Replica replica = small();
-    SnapshotView view = replica.state().view(Replica.TERM, replica.index()).inEpoch(77);
+    SnapshotView view = replica.state().view(Replica.TERM, replica.index()).inEpoch(77, 1L << 40);
     Replica next = Replica.restored(Replica.write(view));
     assertThat(next.state().featureLevel()).isEqualTo(FeatureLevel.NEWEST);
     assertThat(next.tick(30).state().keys()).isEqualTo(1);
@@ -183,16 +183,46 @@ class ExpirySnapshotTest {
   }
 
   @Test
+  void aRestoreThatEndsTheLeasesKeepsAllOtherKeysWithTheirTtls(@TempDir Path folder)
+      throws Exception {
+    Replica replica = small();
+    ClientSession client = new ClientSession(replica, "bob");
+    client.send(Leases.open(8, 20));
+    // Several sections, with leased keys at every position.
+    for (int i = 0; i < 30; i++) {
+      String key = "large " + i;
+      client.send(put(key, "x".repeat(40_000)), i % 3 == 0 ? attach(key, 8) : expire(key, 5));
+    }
+    Path file = Files.write(folder.resolve("backup"), replica.snapshot());
+    ByteArrayOutputStream streamed = new ByteArrayOutputStream();
+    ByteArrayOutputStream forked = new ByteArrayOutputStream();
+
+    Backup.verify(file).withoutLeases().writeInEpoch(77, 1L << 40, streamed);
+    SnapshotView view = replica.state().view(Replica.TERM, replica.index());
+    view.withoutLeases().writeInEpoch(77, 1L << 40, forked);
+
+    assertThat(streamed.toByteArray()).isEqualTo(forked.toByteArray());
+    Replica next = Replica.restored(streamed.toByteArray());
+    assertThat(next.state().leases()).isZero();
+    assertThat(next.state().featureLevel()).isEqualTo(FeatureLevel.NEWEST);
+    assertThat(next.value("large 1")).hasSize(40_000);
+    assertThat(next.tick(14).state().keys()).as("a, b and 20 large ones").isEqualTo(22);
+    assertThat(next.tick(15).state().keys()).isEqualTo(1);
+  }
+
+  @Test
   void aStreamedRestoreWritesTheSameBytesAsOneFromMemory(@TempDir Path folder) throws Exception {
     Replica replica = small();
     Path file = Files.write(folder.resolve("backup"), replica.snapshot());
     ByteArrayOutputStream streamed = new ByteArrayOutputStream();
 
     Backup backup = Backup.verify(file);
-    backup.writeInEpoch(77, streamed);
+    backup.writeInEpoch(77, 1L << 40, streamed);
 
     assertThat(backup.summary().sessions()).as("which the restore drops").isPositive();
     assertThat(streamed.toByteArray())
-        .isEqualTo(Replica.write(replica.state().view(Replica.TERM, replica.index()).inEpoch(77)));
+        .isEqualTo(
+            Replica.write(
+                replica.state().view(Replica.TERM, replica.index()).inEpoch(77, 1L << 40)));
   }
 }

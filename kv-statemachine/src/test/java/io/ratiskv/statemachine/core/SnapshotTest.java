@@ -111,7 +111,7 @@ class SnapshotTest {
     KvState.DigestAt before = replica.state().digest();
 
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    replica.state().view(Replica.TERM, 3).inEpoch(77).writeTo(out);
+    replica.state().view(Replica.TERM, 3).inEpoch(77, 1L << 40).writeTo(out);
     Replica next = Replica.restored(out.toByteArray());
 
     assertThat(next.state().clusterEpoch()).isEqualTo(77);
@@ -123,10 +123,17 @@ class SnapshotTest {
     // A session id of the old epoch is not given to another client.
     assertThat(next.applyOne(open(ALICE, "n"))).isEqualTo(opened(3));
     // The digest differs from that of the old epoch, and from that of any other new one.
-    assertThat(replica.state().view(Replica.TERM, 3).inEpoch(77).summary().digest().digest())
+    assertThat(
+            replica.state().view(Replica.TERM, 3).inEpoch(77, 1L << 40).summary().digest().digest())
         .isNotEqualTo(before.digest())
         .isNotEqualTo(
-            replica.state().view(Replica.TERM, 3).inEpoch(78).summary().digest().digest());
+            replica
+                .state()
+                .view(Replica.TERM, 3)
+                .inEpoch(78, 1L << 40)
+                .summary()
+                .digest()
+                .digest());
     assertThat(replica.state().digest()).isEqualTo(before);
   }
 
@@ -271,10 +278,10 @@ class SnapshotTest {
     assertThat(roundTrip(replica).state().version()).isEqualTo(3);
 
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    replica.state().view(Replica.TERM, replica.index()).inEpoch(77).writeTo(out);
+    replica.state().view(Replica.TERM, replica.index()).inEpoch(77, 1L << 40).writeTo(out);
     Replica next = Replica.restored(out.toByteArray());
     assertThat(new ClientSession(next, ALICE).send(put("k", "3")).getVersion())
-        .isEqualTo((1L << 40) + 4);
+        .isEqualTo((1L << 40) + 1);
   }
 
   @Test

@@ -2,12 +2,15 @@ package io.ratiskv.cli.backup;
 
 import io.ratiskv.cli.config.FileOption;
 import io.ratiskv.cli.config.Setting;
+import io.ratiskv.cli.config.Settings;
 import io.ratiskv.cli.console.CommandException;
+import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.ShellWords;
 import io.ratiskv.cli.server.Members;
 import io.ratiskv.cli.server.ServerOptions;
+import io.ratiskv.cli.server.SharedSettings;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServerIdentity;
@@ -16,9 +19,12 @@ import io.ratiskv.statemachine.core.SnapshotSource;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The options of all commands that make the folders of a new cluster. */
 final class NewClusterOptions {
@@ -41,7 +47,18 @@ final class NewClusterOptions {
           "Where to create the data directories (DIR/n1 and so on). Must be absent or empty.")
   Path into = Path.of("");
 
+  @Option(
+      names = "--end-leases",
+      description =
+          "End all leases and delete their keys, so that every lock is free immediately. Stop"
+              + " the former lock holders first. Default: each lease lasts for the time that it"
+              + " had left.")
+  boolean endsLeases;
+
   @Mixin FileOption file = new FileOption();
+
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec command = CommandSpec.create();
 
   /**
    * Checks the options before the data is read, which may take long.
@@ -70,19 +87,40 @@ final class NewClusterOptions {
   /** Makes the folders, and prints how to start the servers. */
   void make(Shell shell, SnapshotSource data, String cluster) throws IOException {
     List<Member> members = Members.parse(servers, "--servers");
-    long epoch = NewCluster.create(cluster, members, data, into);
+    SnapshotSource kept = endsLeases ? data.withoutLeases() : data;
+    NewCluster.Created created = NewCluster.create(cluster, members, kept, into);
     SnapshotSummary state = data.summary();
     shell.say(
         String.format(
             "cluster %s begins its epoch %s with the data up to term %s, index %s. Old sessions are"
                 + " invalid.",
-            cluster, epoch, state.term(), state.index()));
+            cluster, created.epoch(), state.term(), state.index()));
+    if (endsLeases) {
+      long deleted = state.keys() - kept.summary().keys();
+      shell.say("All leases were ended, which deleted " + Count.of(deleted, "key") + ".");
+    }
+    if (!created.start().followsClock()) {
+      shell.note(
+          "warning: this machine's clock, or that of an earlier restore, is wrong. If this data was"
+              + " restored before or is restored again, versions and fencing tokens can repeat."
+              + " Check the clock, and run the command again if you corrected it");
+    }
+    printStart(shell, cluster, members);
+  }
+
+  private void printStart(Shell shell, String cluster, List<Member> members) {
+    SharedSettings shared = SharedSettings.of((Settings) command.root().defaultValueProvider());
+    String own = shared.perHost().isEmpty() ? "TLS options" : String.join(", ", shared.perHost());
     shell.say(
-        "Copy each directory to its host and start the servers, adding your TLS options. A"
-            + " majority is enough:");
+        "Copy each directory to its host and start the servers, adding each host's "
+            + own
+            + " and your other settings. A majority is enough:");
     for (Member member : members) {
-      ServerConfig config = config(cluster, members, member);
-      shell.say("  " + ShellWords.join(ServerOptions.words(shell.kv(), "server", config)));
+      List<String> words =
+          new ArrayList<>(
+              ServerOptions.words(shell.kv(), "server", config(cluster, members, member)));
+      words.addAll(shared.words());
+      shell.say("  " + ShellWords.join(words));
     }
   }
 }

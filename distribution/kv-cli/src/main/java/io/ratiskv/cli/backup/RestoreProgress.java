@@ -29,10 +29,16 @@ final class RestoreProgress implements SnapshotSource {
   }
 
   @Override
-  public void writeInEpoch(long epoch, OutputStream out) throws IOException {
+  public SnapshotSource withoutLeases() throws IOException {
+    return new RestoreProgress(backup.withoutLeases(), totalBytes, shell);
+  }
+
+  @Override
+  public void writeInEpoch(long epoch, long version, OutputStream out) throws IOException {
     int copy = ++copies;
     backup.writeInEpoch(
         epoch,
+        version,
         new FilterOutputStream(out) {
           private long written;
 

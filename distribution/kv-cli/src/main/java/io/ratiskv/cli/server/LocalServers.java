@@ -23,13 +23,15 @@ import java.util.concurrent.Executors;
 /** Servers in this JVM. */
 public final class LocalServers implements Servers {
   private final Shell shell;
+  private final ServerOptions options;
   private final int count;
   private final List<Running> servers = new ArrayList<>();
 
   private record Running(KvServer server, ServerPorts ports) {}
 
-  private LocalServers(Shell shell, int count) {
+  private LocalServers(Shell shell, ServerOptions options, int count) {
     this.shell = shell;
+    this.options = options;
     this.count = count;
   }
 
@@ -39,7 +41,12 @@ public final class LocalServers implements Servers {
    * @throws CommandException if one can't be started; then none runs
    */
   public static LocalServers start(Shell shell, List<ServerConfig> configs) {
-    LocalServers servers = new LocalServers(shell, configs.size());
+    return start(shell, new ServerOptions(), configs);
+  }
+
+  /** Starts servers whose configurations come from these options. */
+  static LocalServers start(Shell shell, ServerOptions options, List<ServerConfig> configs) {
+    LocalServers servers = new LocalServers(shell, options, configs.size());
     new EndOfProcess(shell, configs.get(0).id()).watchMemory();
     try {
       servers.startAll(configs);
@@ -112,7 +119,7 @@ public final class LocalServers implements Servers {
         count == 1 && Rejoin.helps(config, cause)
             ? "\nIf the other servers are running, this command moves the current data"
                 + " aside and rejoins the cluster:\n  "
-                + ShellWords.join(ServerOptions.words(shell.kv(), "rejoin", config))
+                + ShellWords.join(options.allWords(shell.kv(), "rejoin", config))
             : "";
     return new CommandException(
         code, "server " + config.id() + " cannot start: " + message + help, cause);

@@ -69,14 +69,14 @@ public final class RejoinCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    ServerLog.turnUp();
+    options.configureLog();
     ServerConfig old = options.config(true);
     ServerConfig config = renamed(old);
     LocalServers server = rejoin(old, config);
     shell.say(
         config.id()
             + " is a member and has caught up. From now on start it with:\n  "
-            + ShellWords.join(ServerOptions.words(shell.kv(), "server", config)));
+            + ShellWords.join(options.allWords(shell.kv(), "server", config)));
     return Foreground.stay(shell, server);
   }
 
@@ -93,7 +93,7 @@ public final class RejoinCommand implements Callable<Integer> {
     try (Security security = Security.open(config.security())) {
       Rejoin rejoin = Rejoin.asked(old, security, timeout);
       rejoin.makeRoom(config.id()).ifPresent(aside -> shell.say("its data was moved to " + aside));
-      server = ServerCommand.start(shell, config);
+      server = ServerCommand.start(shell, options, config);
       rejoin.join(config.self(), () -> false);
       return server;
     } catch (IllegalArgumentException e) {

@@ -85,7 +85,7 @@ final class SecurityOptions {
         new ClientLimits(connections, clientsPerPrincipal, requestsPerSecond));
   }
 
-  /** Adds the options of a command line, without limits. */
+  /** Adds the options of a command line. */
   static void addWords(List<String> words, SecurityConfig security) {
     add(words, "--tls", security.clients());
     add(words, "--peer-tls", security.peers());
@@ -93,6 +93,12 @@ final class SecurityOptions {
     if (security.plainTextAllowed()) {
       words.add("--insecure-plain-text");
     }
+    ClientLimits limits = security.limits();
+    ClientLimits usual = ClientLimits.DEFAULT;
+    ServerOptions.add(words, "--max-connections", limits.connections(), usual.connections());
+    ServerOptions.add(words, "--max-clients-per-principal", limits.streams(), usual.streams());
+    ServerOptions.add(
+        words, "--max-requests-per-second", limits.requestsPerSecond(), usual.requestsPerSecond());
   }
 
   private static void add(List<String> words, String prefix, @Nullable TlsFiles files) {

@@ -61,17 +61,14 @@ public final class ServerCommand implements Callable<Integer> {
     if (untilInputEnds) {
       DaemonThreads.named("kv-parent-watch").newThread(this::endWithInput).start();
     }
-    ServerLog.turnUp();
-    if (options.logJson) {
-      ServerLog.useJson();
-    }
+    options.configureLog();
     ServerConfig config = options.config(joins);
     if (joins && config.members().size() == 1) {
       throw new CommandException(
           ExitCode.USAGE,
           "--join: --servers names this server alone; add the servers of the cluster");
     }
-    return Foreground.stay(shell, start(shell, config));
+    return Foreground.stay(shell, start(shell, options, config));
   }
 
   /** The process at the other end is gone then. */
@@ -85,9 +82,8 @@ public final class ServerCommand implements Callable<Integer> {
   }
 
   /** Starts a server, and prints where it listens. */
-  static LocalServers start(Shell shell, ServerConfig config) {
-    ServerLog.turnUp();
-    LocalServers server = LocalServers.start(shell, List.of(config));
+  static LocalServers start(Shell shell, ServerOptions options, ServerConfig config) {
+    LocalServers server = LocalServers.start(shell, options, List.of(config));
     Member self = config.self();
     String others =
         (config.http() == null ? "" : ", HTTP " + config.http())

@@ -210,6 +210,26 @@ public final class ServerOptions {
     return value == null ? null : Member.Endpoint.parse(value);
   }
 
+  /** Sets the level and the format of the log. To be called before anything has logged. */
+  void configureLog() {
+    ServerLog.turnUp();
+    if (logJson) {
+      ServerLog.useJson();
+    }
+  }
+
+  /**
+   * Returns {@link #words} and the options that are no part of a configuration. {@code
+   * ServerOptionsTest} fails if any option of this class is missing.
+   */
+  List<String> allWords(String kv, String command, ServerConfig config) {
+    List<String> words = new ArrayList<>(words(kv, command, config));
+    if (logJson) {
+      words.add("--log-json");
+    }
+    return words;
+  }
+
   /** The command line that starts a server with these settings, but for how it writes its log. */
   public static List<String> words(String kv, String command, ServerConfig config) {
     List<String> words = new ArrayList<>(List.of(kv, command, "--id", config.id()));

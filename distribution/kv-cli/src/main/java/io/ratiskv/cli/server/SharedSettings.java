@@ -1,0 +1,42 @@
+package io.ratiskv.cli.server;
+
+import io.ratiskv.cli.config.Settings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
+
+/**
+ * The server settings in the configuration file and the environment, for a command that prints how
+ * to start the servers of a new cluster. Derived from {@link ServerOptions}, so it covers every
+ * option.
+ *
+ * @param words the options and values that suit every server
+ * @param perHost the options that are set, but name a file or an address of one host
+ */
+public record SharedSettings(List<String> words, List<String> perHost) {
+  /** The command chooses these itself; the file's contents are already among the settings. */
+  private static final Set<String> REPLACED = Set.of("id", "servers", "data", "cluster", "config");
+
+  private static final Set<String> PER_HOST_LABELS = Set.of("FILE", "DIR", "HOST:PORT");
+
+  public static SharedSettings of(Settings settings) {
+    List<String> words = new ArrayList<>();
+    List<String> perHost = new ArrayList<>();
+    for (OptionSpec option : Settings.of(new CommandLine(new ServerOptions())).values()) {
+      String value = settings.find(option).map(Settings.Found::value).orElse("");
+      if (value.isEmpty() || REPLACED.contains(Settings.name(option))) {
+        continue;
+      }
+      if (PER_HOST_LABELS.contains(option.paramLabel())) {
+        perHost.add(option.longestName());
+      } else if (option.arity().max() > 0) {
+        words.addAll(List.of(option.longestName(), value));
+      } else if (Boolean.parseBoolean(value)) {
+        words.add(option.longestName());
+      }
+    }
+    return new SharedSettings(List.copyOf(words), List.copyOf(perHost));
+  }
+}

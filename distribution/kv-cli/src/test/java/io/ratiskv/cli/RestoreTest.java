@@ -1,0 +1,92 @@
+package io.ratiskv.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.client.KvClient;
+import io.ratiskv.recipes.KvLock;
+import io.ratiskv.service.storage.OfflineData;
+import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.testing.Slow;
+import io.ratiskv.testkit.KvClusterExtension;
+import io.ratiskv.testkit.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Restores and forks of a backup that has a plain key and a held lock. */
+@Slow
+@ExtendWith(KvClusterExtension.class)
+class RestoreTest {
+  @TempDir static Path directory;
+  private static String backup;
+
+  @BeforeAll
+  static void takeBackup(TestCluster cluster, KvClient kv) throws InterruptedException {
+    backup = directory.resolve("backup").toString();
+    kv.put("plain", "1");
+    try (var held = new KvLock(kv, "lock", Duration.ofMinutes(1)).acquire()) {
+      Run run = Run.kv("backup", backup, "--endpoints", String.join(",", cluster.endpoints()));
+      assertThat(run.exitCode()).as(run.err()).isZero();
+      assertThat(held.isHeld()).isTrue();
+    }
+  }
+
+  private static Run create(String into, String... command) {
+    List<String> words = new ArrayList<>(List.of(command));
+    words.addAll(List.of("--into", directory.resolve(into).toString(), "--servers", "a=h:1/h:2"));
+    Run run = Run.kv(words.toArray(new String[0]));
+    assertThat(run.exitCode()).as(run.err()).isZero();
+    return run;
+  }
+
+  private static String data(String into) {
+    return directory.resolve(into).resolve("a").toString();
+  }
+
+  private static SnapshotSummary state(String into) throws IOException {
+    try (OfflineData data = OfflineData.open(Path.of(data(into)))) {
+      return data.state().summary();
+    }
+  }
+
+  @Test
+  void eachRestoreAndForkStartsAboveAllEarlierOnes() throws IOException {
+    create("first", "restore", backup);
+    create("second", "restore", backup);
+    create("third", "offline", "fork-cluster", "--from", data("first"));
+    create("fourth", "offline", "fork-cluster", "--from", data("first"));
+    create("fifth", "restore", backup);
+    List<Long> versions = new ArrayList<>();
+    for (String into : List.of("first", "second", "third", "fourth", "fifth")) {
+      versions.add(state(into).version());
+    }
+    assertThat(versions).isSorted().doesNotHaveDuplicates();
+  }
+
+  @Test
+  void leasesSurviveUnlessTheOptionEndsThem() throws IOException {
+    create("kept", "restore", backup);
+    assertThat(state("kept").keys()).isEqualTo(2);
+    assertThat(create("ended", "restore", backup, "--end-leases").out()).contains("deleted 1 key");
+    assertThat(state("ended").keys()).isEqualTo(1);
+    create("forked", "offline", "fork-cluster", "--from", data("kept"), "--end-leases");
+    assertThat(state("forked").keys()).isEqualTo(1);
+  }
+
+  @Test
+  void thePrintedCommandsHaveTheSettingsOfTheFile() throws IOException {
+    Path file = Files.writeString(directory.resolve("kv.properties"), "max-connections = 77\n");
+    assertThat(create("set", "restore", backup, "--config", file.toString()).out())
+        .contains("/set/a --max-connections 77");
+    Run fork =
+        create("reset", "offline", "fork-cluster", "--from", data("set"), "--config", file + "");
+    assertThat(fork.out()).contains("/reset/a --max-connections 77");
+  }
+}
