@@ -5,23 +5,34 @@ import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.ratiskv.cli.connection.Endpoints;
+import io.ratiskv.client.Entry;
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Lease;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.recipes.KvLock;
+import io.ratiskv.recipes.KvWorkQueue;
+import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,6 +105,11 @@ class ImportExportTest {
         "a,\"1,5\"\nb,\n",
         "\uFEFFKEY;Value\r\na;1,5\r\n;\r\n\r\nb;\r\n",
         "sep=;\na;1,5;;\nb;;;",
+        "sep=;;\r\na;1,5;\r\nb;;\r\n",
+        "\"sep=;\",, \na;1,5\nb;",
+        "\uFEFFa;1,5\r\n\uFEFF\"b\";\r\n",
+        "\uFEFF{\"key\":\"a\",\"value\":\"1,5\"}\n\uFEFF{\"key\":\"b\",\"value\":\"\"}",
+        "a\t1,5\nb\t\n",
         "value\tkey\n1,5\ta\n\tb\n",
         "{\"key\":\"a\",\"version\":3,\"value\":\"1,5\"}\n\n{\"keyBase64\":\"Yg==\",\"value\":\"\"}",
         "{\"header\":{\"revision\":3},\"kvs\":[{\"key\":\"YQ==\",\"version\":1,\"value\":\"MSw1\"},"
@@ -101,7 +117,7 @@ class ImportExportTest {
         "[\n{\"key\":\"a\",\"flags\":0,\"value\":\"MSw1\"},{\"key\":\"b\",\"flags\":0,\"value\":\"\"}]"
       })
   void everyFormatGivesTheSameKeys(String file) {
-    assertThat(importText(file).err()).endsWith("imported 2 keys\n");
+    assertThat(importText(file).err()).isEqualTo("imported 2 keys\n");
     assertThat(contents()).isEqualTo("a=1,5 b=");
   }
 
@@ -112,6 +128,10 @@ class ImportExportTest {
         arguments("a,1\n,secret\n", "line 2: the key is empty"),
         arguments("Prices,\nkey,value\na,secret\n", "line 2: a header must be the first row"),
         arguments("a,b;secret\n", "Choose one with --delimiter"),
+        arguments("a,\tsecret\nb,\t2\n", "seems to be ',', but the rows also have a stray tab"),
+        arguments("a;secret\t\nb\t;2\n", "seems to be ';', but the rows also have a stray tab"),
+        arguments("Prices\na,secret\n", "Remove the row if it is a title"),
+        arguments("a,1\nb,sec\0ret\n", "line 2: the text has a NUL character"),
         arguments("a,1\nb," + "x".repeat(Limits.MAX_VALUE_BYTES + 1), "line 2: the value has"),
         arguments(
             "{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\",\"value\":\"secret",
@@ -147,15 +167,153 @@ class ImportExportTest {
     String rows = IntStream.range(0, 6_000).mapToObj(i -> i % 2 + "," + i).collect(joining("\n"));
     assertThat(importText(rows + "\nbroken").err()).contains("line 6001");
     assertThat(contents()).isEmpty();
-    importText(rows);
+    assertThat(importText(rows).err()).contains("5998 keys occurred before");
     assertThat(contents()).isEqualTo("0=5998 1=5999");
   }
 
   @Test
   void whatTheUserMayNotExpectIsReported() {
     assertThat(importText("key, value\na, 1").err()).contains("1 key had a space");
-    assertThat(importText("{\"kvs\":[{\"key\":\"YQ==\",\"lease\":7587}]}").err())
+    assertThat(importText("{\"kvs\":[{\"key\":\"YQ==\",\"value\":\"MQ==\",\"lease\":7587}]}").err())
         .contains("1 key had an etcd lease");
+  }
+
+  static List<Arguments> surprisingFiles() {
+    String header = "line 1: the row looks like a header or a title";
+    return List.of(
+        arguments("Name,Value\na,1\n", header),
+        arguments("Value,Name\n1,a\n", header),
+        arguments("Settings for March,\n,\na,1\n", header),
+        arguments("Exported,2031-03-01\n\na,x\nb,y\nc,z\n", header),
+        arguments("Fruit,Price\na,1\nb,2.5\nc,3\n", header),
+        arguments("key,value\na,1\nName,Value\nb,2\n", "line 3: the row looks like a header"),
+        arguments("a,1\t# one\nb,2\t# two\n", "line 1: both a tab and ',' split the rows"),
+        arguments("a,1\nb,2\t\nc\u00a0,3\n", "2 keys had a space, a tab or an invisible character"),
+        arguments("b,1\na,2\nb,3\n", "1 key occurred before in the file; the last row wins"),
+        arguments("", "standard input is empty"));
+  }
+
+  @ParameterizedTest(name = "{index}: {1}")
+  @MethodSource("surprisingFiles")
+  void aFileThatMayBeMisreadIsImportedWithAWarning(String file, String warning) {
+    Run run = importText(file);
+    assertThat(run.exitCode()).isZero();
+    assertThat(run.err()).contains("warning: " + warning);
+  }
+
+  @Test
+  void aDeclaredHeaderNamesTheOrderOfTheColumns() {
+    Run run = kv("Value,Name\n1,a\n".getBytes(UTF_8), "import", "--header", "-");
+    assertThat(run.err()).isEqualTo("imported 1 key\n");
+    run = kv("name,value\n".getBytes(UTF_8), "import", "--no-header", "-");
+    assertThat(run.err()).isEqualTo("imported 1 key\n");
+    assertThat(contents()).isEqualTo("a=1 name=value");
+  }
+
+  @Test
+  void aByteOrderMarkInsideAQuotedCellIsKept() {
+    importText("a,\"1\n\uFEFF2\"\n");
+    assertThat(contents()).isEqualTo("a=1\n\uFEFF2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-16LE", "UTF-16BE"})
+  void utf16WithoutAMarkIsDetectedInAnyScript(String encoding) {
+    kv("\u0434\u0430,\u4e00\n".getBytes(Charset.forName(encoding)), "import", "-");
+    kv("\u4e00,\u0434\n".getBytes(Charset.forName(encoding)), "import", "-");
+    assertThat(contents()).isEqualTo("\u0434\u0430=\u4e00 \u4e00=\u0434");
+  }
+
+  static List<Arguments> lossyFiles() {
+    return List.of(
+        arguments("{\"kvs\":[{\"key\":\"YQ==\"}],\"count\":1}", "--keys-only"),
+        arguments("{\"kvs\":[{\"key\":\"YQ==\",\"value\":\"MQ==\"}],\"more\":true}", "--limit"),
+        arguments(
+            "[{\"key\":\"a\",\"flags\":0},{\"key\":\"a\",\"flags\":0,\"namespace\":\"test\"}]",
+            "several Consul namespaces"));
+  }
+
+  @ParameterizedTest(name = "{1}")
+  @MethodSource("lossyFiles")
+  void aDumpThatWouldLoseDataIsImportedOnlyByForce(String file, String cause) {
+    Run run = importText(file);
+    assertThat(run.exitCode()).isEqualTo(2);
+    assertThat(run.err()).contains(cause, "--force");
+    assertThat(contents()).isEmpty();
+    assertThat(kv(file.getBytes(UTF_8), "import", "--force", "-").err()).contains("warning: line");
+    assertThat(contents()).startsWith("a=");
+  }
+
+  @Test
+  void aHeldLockIsSkippedAndAllOtherKeysAreReplaced() throws InterruptedException {
+    client.put("plain", "exported");
+    client.put("ttl", "exported", Expiry.after(Duration.ofHours(1)));
+    KvLock lock = new KvLock(client, "lock", Duration.ofMinutes(1));
+    try (KvLock.Held held = lock.acquire()) {
+      byte[] file = kv(new byte[0], "export").bytes();
+      client.put("plain", "changed");
+      client.put("ttl", "changed", Expiry.after(Duration.ofHours(1)));
+
+      assertThat(kv(file, "import", "-").err())
+          .contains("skipped 1 leased key;")
+          .endsWith("imported 2 keys\n");
+
+      assertThat(client.get(held.key()).leased()).isTrue();
+      assertThat(client.get(held.key()).version()).isEqualTo(held.token());
+      assertThat(contents()).endsWith("plain=exported ttl=exported");
+    }
+  }
+
+  @Test
+  @Slow
+  void aKeyThatGetsALeaseDuringTheImportIsNotReplaced() {
+    client.put("a", "old");
+    try (Lease lease = client.lease(Duration.ofMinutes(1))) {
+      for (int i = 0; i < 10; i++) {
+        CompletableFuture<Run> run = CompletableFuture.supplyAsync(() -> importText("a,1"));
+        while (!run.isDone()) {
+          client.put("a", "held", lease);
+          assertThat(client.get("a").valueAsString()).isEqualTo("held");
+          client.put("a", "free");
+        }
+        assertThat(run.join().exitCode()).as(run.join().err()).isZero();
+      }
+    }
+  }
+
+  @Test
+  void theDelayOfAJobIsWrittenBeforeTheJobWhateverItsSize() throws InterruptedException {
+    KvWorkQueue queue = new KvWorkQueue(client, "jobs", Duration.ofMinutes(1));
+    for (int bytes : new int[] {1, 300_000, Limits.MAX_VALUE_BYTES}) {
+      queue.add("x".repeat(bytes), Duration.ofDays(7));
+    }
+    byte[] file = kv(new byte[0], "export").bytes();
+    deleteAll();
+
+    assertThat(kv(file, "import", "-").err()).endsWith("imported 6 keys\n");
+
+    try (var entries = client.scan(KeyRange.all())) {
+      assertThat(
+              entries
+                  .sorted(Comparator.comparingLong(Entry::version))
+                  .map(entry -> entry.expiresAfter().isPresent()))
+          .containsExactly(true, true, true, false, false, false);
+    }
+    assertThat(queue.tryTake(Duration.ZERO)).isEmpty();
+  }
+
+  @Test
+  void anInterruptedImportReportsHowFarItGot() throws Exception {
+    String nobody = "127.0.0.1:" + FreePorts.next();
+    FutureTask<Run> task =
+        new FutureTask<>(() -> kv("a,1".getBytes(UTF_8), "import", "--endpoints", nobody, "-"));
+    Thread importer = new Thread(task);
+    importer.start();
+    await().until(() -> Arrays.toString(importer.getStackTrace()).contains("RowWriter.await"));
+    importer.interrupt();
+    Run run = task.get();
+    assertThat(run.exitCode()).isEqualTo(4);
+    assertThat(run.err()).contains("stopped after 0 of 1 keys and can be run again: interrupted");
   }
 
   @Test

@@ -8,74 +8,37 @@ import de.siegmar.fastcsv.reader.FieldMismatchStrategy;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.TypedText;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.io.Reader;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads two columns of CSV or TSV, as spreadsheets save them. Cells are imported exactly as they
- * are. Where a file is ambiguous, it is rejected rather than guessed at.
+ * are.
  *
  * @param hasHeader whether the first row is a header; null: only if it is {@code key,value}
  */
 record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
-  private static final List<Character> DELIMITERS = List.of('\t', ';', ',');
   private static final int SAMPLE_ROWS = 1_000;
 
   /** The largest value, even if every character is a doubled quote. */
   private static final int MAX_ROW_CHARS = 3 * Limits.MAX_VALUE_BYTES;
 
-  /** Excel's way to name the delimiter in the first line. */
-  private static final Pattern DECLARATION = Pattern.compile("(?i)sep=(.)\\R");
-
-  private static final Pattern DECIMAL_COMMA = Pattern.compile("[-+]?[0-9][0-9.]*,[0-9]+");
-
-  /** Returns the delimiter that splits the most leading rows into two columns. */
-  static char detectDelimiter(TextFile file) throws IOException {
-    String start = file.start();
-    Matcher declared = DECLARATION.matcher(start);
-    if (declared.lookingAt()) {
-      return declared.group(1).charAt(0);
-    }
-    List<Integer> fits = new ArrayList<>();
-    for (char delimiter : DELIMITERS) {
-      fits.add(new CsvRows(file, delimiter, null).countLeading(CsvRows::hasTwoColumns));
-    }
-    int best = fits.stream().reduce(0, Math::max);
-    if (best == 0) {
-      // The first row is wrong. Report it for the delimiter that it seems to have.
-      String row = start.strip().lines().findFirst().orElse("");
-      return DELIMITERS.stream().filter(each -> row.indexOf(each) >= 0).findFirst().orElse(',');
-    }
-    char delimiter = DELIMITERS.get(fits.indexOf(best));
-    if (delimiter == ';'
-        && fits.get(DELIMITERS.indexOf(',')) == best
-        && new CsvRows(file, ';', null).countLeading(CsvRows::hasDecimalComma) < best) {
-      throw new BadFileException(
-          1, "both ';' and ',' split the rows into two columns. Choose one with --delimiter");
-    }
-    return delimiter;
-  }
-
   private static boolean hasTwoColumns(List<String> cells) {
     return cells.size() >= 2 && cells.stream().skip(2).allMatch(String::isBlank);
   }
 
-  private static boolean hasDecimalComma(List<String> cells) {
-    return hasTwoColumns(cells) && DECIMAL_COMMA.matcher(cells.get(1)).matches();
-  }
-
-  private int countLeading(Predicate<List<String>> condition) throws IOException {
+  /** Counts the leading rows that have two columns and meet the condition, up to a thousand. */
+  int countLeading(Predicate<List<String>> condition) throws IOException {
     try (CsvReader<CsvRecord> reader = open()) {
       int count = 0;
       try {
         for (CsvRecord row : reader) {
-          if (!isBlank(row) && (!condition.test(row.getFields()) || ++count == SAMPLE_ROWS)) {
+          boolean fits = hasTwoColumns(row.getFields()) && condition.test(row.getFields());
+          if (!isBlank(row) && (!fits || ++count == SAMPLE_ROWS)) {
             break;
           }
         }
@@ -87,26 +50,29 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
   }
 
   /** Passes each row to the consumer, in the order of the file. */
-  void read(Consumer<Row> rows) throws IOException {
-    boolean hasDeclaration = DECLARATION.matcher(file.start()).lookingAt();
+  void read(Consumer<Row> rows, Warnings warnings) throws IOException {
+    CsvHeader header = new CsvHeader(hasHeader, warnings);
     long nextLine = 1;
-    boolean isFirst = true;
-    int keyColumn = 0;
+    boolean followsBlankRow = false;
     try (CsvReader<CsvRecord> reader = open()) {
       for (CsvRecord row : reader) {
         long line = row.getStartingLineNumber();
         nextLine = line + lineCount(row);
-        if (isBlank(row) || (hasDeclaration && line == 1)) {
-          continue;
+        boolean isBlank = isBlank(row);
+        if (!isBlank && header.isData(line, twoColumns(row), followsBlankRow)) {
+          String key = row.getField(header.keyColumn());
+          String value = row.getField(1 - header.keyColumn());
+          if (isPadded(key) || isPadded(value)) {
+            warnings.count(
+                line,
+                "had a space, a tab or an invisible character around the key or the value, which"
+                    + " is kept");
+          }
+          rows.accept(new Row(line, Row.utf8(line, key), Row.utf8(line, value), 0));
         }
-        List<String> cells = twoColumns(row);
-        if (isHeader(line, cells, isFirst)) {
-          keyColumn = name(cells.get(1)).equals("key") ? 1 : 0;
-        } else {
-          rows.accept(row(line, cells.get(keyColumn), cells.get(1 - keyColumn)));
-        }
-        isFirst = false;
+        followsBlankRow = isBlank;
       }
+      header.finish();
     } catch (CsvParseException e) {
       throw new BadFileException(
           nextLine,
@@ -115,10 +81,14 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
     }
   }
 
-  private static Row row(long line, String key, String value) {
-    boolean hasSpace = key.startsWith(" ") || key.endsWith(" ") || value.startsWith(" ");
-    Row.Warning warning = hasSpace ? Row.Warning.SURROUNDING_SPACE : Row.Warning.NONE;
-    return new Row(line, Row.utf8(line, key), Row.utf8(line, value), 0, warning);
+  private static boolean isPadded(String cell) {
+    return !cell.isEmpty()
+        && (isPadding(cell.charAt(0)) || isPadding(cell.charAt(cell.length() - 1)));
+  }
+
+  /** A line break is deliberate, because it needs quotes. */
+  private static boolean isPadding(char c) {
+    return c != '\n' && c != '\r' && TypedText.strip(String.valueOf(c)).isEmpty();
   }
 
   private static long lineCount(CsvRecord row) {
@@ -140,31 +110,11 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
               .formatted(
                   name,
                   row.getFieldCount(),
-                  row.getFieldCount() > 2 ? ". Quote cells that contain " + name : ""));
+                  row.getFieldCount() > 2
+                      ? ". Quote cells that contain " + name
+                      : ". Remove the row if it is a title or a comment, or set --delimiter"));
     }
     return row.getFields();
-  }
-
-  private boolean isHeader(long line, List<String> cells, boolean isFirst) {
-    if (hasHeader != null) {
-      return hasHeader && isFirst;
-    }
-    String first = name(cells.get(0));
-    String second = name(cells.get(1));
-    boolean namesColumns =
-        (first.equals("key") && second.equals("value"))
-            || (first.equals("value") && second.equals("key"));
-    if (namesColumns && !isFirst) {
-      throw new BadFileException(
-          line,
-          "a header must be the first row. Remove it or the title above it, or use --no-header to"
-              + " import it as a key");
-    }
-    return namesColumns;
-  }
-
-  private static String name(String cell) {
-    return cell.length() > 16 ? cell : TypedText.strip(cell).toLowerCase(Locale.ROOT);
   }
 
   private static boolean isBlank(CsvRecord row) {
@@ -172,6 +122,10 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
   }
 
   private CsvReader<CsvRecord> open() throws IOException {
+    Matcher declaration = CsvDelimiter.DECLARATION.matcher(file.start());
+    Reader text = file.open(true);
+    // The line break stays, so the line becomes a blank row.
+    long unused = text.skip(declaration.lookingAt() ? declaration.end() : 0);
     return CsvReader.builder()
         .fieldSeparator(delimiter)
         .skipEmptyLines(false)
@@ -184,6 +138,6 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
                 .maxFieldSize(MAX_ROW_CHARS)
                 .maxRecordSize(MAX_ROW_CHARS)
                 .build(),
-            file.open());
+            text);
   }
 }

@@ -1,12 +1,14 @@
 package io.ratiskv.cli.transfer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.cli.console.SignalHook;
 import io.ratiskv.cli.data.DataCommand;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
-import io.ratiskv.client.Outcome;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -15,10 +17,11 @@ import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.EnumMap;
+import java.util.Arrays;
 import java.util.Locale;
-import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -33,7 +36,8 @@ import picocli.CommandLine.Parameters;
       "Detects the format: the output of 'kv export', 'etcdctl get -w json' or 'consul kv export',"
           + " or CSV or TSV with two columns, key and value.",
       "The whole file is validated before anything is written. Existing keys are overwritten, so an"
-          + " interrupted import can be run again."
+          + " interrupted import can be run again. Keys with a lease, such as held locks, are"
+          + " skipped."
     },
     footer = {
       "",
@@ -45,6 +49,9 @@ import picocli.CommandLine.Parameters;
 public final class ImportCommand extends DataCommand {
   /** A CSV key may also start with a bracket, as in {@code {user}:1}. */
   private static final Pattern JSON_START = Pattern.compile("\\s*(\\{\\s*[\"}]|\\[\\s*[{\\]])");
+
+  /** The suffix of the key that holds back a job of a {@code KvWorkQueue}. */
+  private static final byte[] DELAY_SUFFIX = "/worker".getBytes(UTF_8);
 
   @Parameters(paramLabel = "FILE", description = "The file; - for standard input.")
   private Path path = Path.of("-");
@@ -68,14 +75,24 @@ public final class ImportCommand extends DataCommand {
       description = "The file's encoding, such as windows-1252. Default: UTF-8 or UTF-16.")
   private @Nullable Charset encoding;
 
+  @Option(
+      names = "--force",
+      description =
+          "Import etcd output that is incomplete or has no values, or Consul keys of several"
+              + " namespaces.")
+  private boolean force;
+
   @Option(names = "--dry-run", description = "Only validate the file.")
   private boolean dryRun;
 
   /** The rows of a file, which can be read several times. */
   @FunctionalInterface
   private interface Source {
-    void read(Consumer<Row> rows) throws IOException;
+    void read(Consumer<Row> rows, Warnings warnings) throws IOException;
   }
+
+  /** How many rows a valid file has, and how many of them are {@linkplain #isDelay delays}. */
+  private record Contents(long rows, long delays) {}
 
   @Override
   protected int run(KvClient kv) {
@@ -123,23 +140,25 @@ public final class ImportCommand extends DataCommand {
   }
 
   private void importFile(KvClient kv, Path file) throws IOException {
-    Source source = source(TextFile.of(file, encoding));
-    long total = validate(source);
+    Warnings warnings = new Warnings(force);
+    Source source = source(TextFile.of(file, encoding), warnings);
+    Contents contents = validate(source, warnings);
     if (dryRun) {
-      shell.note(name() + " is valid: " + Count.of(total, "key"));
+      shell.note(name() + " is valid: " + Count.of(contents.rows(), "key"));
     } else {
-      write(kv, source, total);
+      write(kv, source, contents);
     }
   }
 
-  private Source source(TextFile file) throws IOException {
+  private Source source(TextFile file, Warnings warnings) throws IOException {
     String name = name().toLowerCase(Locale.ROOT);
     boolean isJson =
         name.matches(".*\\.(json|jsonl|ndjson)") || JSON_START.matcher(file.start()).lookingAt();
     if (delimiter == null && isJson) {
-      return rows -> JsonRows.read(file, rows);
+      return (rows, found) -> JsonRows.read(file, rows, found);
     }
-    char separator = delimiter == null ? CsvRows.detectDelimiter(file) : parseDelimiter(delimiter);
+    char separator =
+        delimiter == null ? CsvDelimiter.detect(file, warnings) : parseDelimiter(delimiter);
     return new CsvRows(file, separator, header)::read;
   }
 
@@ -155,53 +174,75 @@ public final class ImportCommand extends DataCommand {
     return text.charAt(0);
   }
 
-  /** Returns the number of rows. */
-  private long validate(Source source) throws IOException {
+  private Contents validate(Source source, Warnings warnings) throws IOException {
     Progress progress = new Progress(shell, keys -> "validated " + keys + " keys so far");
-    Map<Row.Warning, Long> warnings = new EnumMap<>(Row.Warning.class);
+    DuplicateKeys duplicates = new DuplicateKeys(warnings);
+    AtomicLong delays = new AtomicLong();
     source.read(
         row -> {
-          warnings.merge(row.warning(), 1L, Long::sum);
+          duplicates.check(row);
+          delays.addAndGet(isDelay(row) ? 1 : 0);
           progress.add(1);
-        });
-    warn(warnings.get(Row.Warning.ETCD_LEASE), "had an etcd lease and will not expire here");
-    warn(warnings.get(Row.Warning.CONSUL_FLAGS), "had Consul flags, which are not imported");
-    warn(
-        warnings.get(Row.Warning.SURROUNDING_SPACE),
-        "had a space around the key or before the value, which is kept");
-    return progress.count();
-  }
-
-  private void warn(@Nullable Long keys, String text) {
-    if (keys != null) {
-      shell.note("warning: " + Count.of(keys, "key") + " " + text);
+        },
+        warnings);
+    warnings.sentences().forEach(sentence -> shell.note("warning: " + sentence));
+    if (progress.count() == 0) {
+      shell.note("warning: " + name() + " is empty or has no keys");
     }
+    return new Contents(progress.count(), delays.get());
   }
 
-  private void write(KvClient kv, Source source, long total) {
+  /** Depends only on the key, so that the rows of one key keep their order. */
+  private static boolean isDelay(Row row) {
+    byte[] key = row.key();
+    int start = key.length - DELAY_SUFFIX.length;
+    return start > 0 && Arrays.equals(key, start, key.length, DELAY_SUFFIX, 0, DELAY_SUFFIX.length);
+  }
+
+  private void write(KvClient kv, Source source, Contents contents) {
+    long total = contents.rows();
     Progress progress = new Progress(shell, keys -> "imported " + keys + " of " + total + " keys");
-    RowWriter writer = new RowWriter(kv.async(), progress);
+    RowWriter writer = new RowWriter(kv, progress);
+    SignalHook hook =
+        new SignalHook("kv-import-end", () -> shell.note(stopped(progress, total, "interrupted")));
     try {
-      source.read(writer::add);
-      writer.finish();
+      // A job without its delay would be delivered, so all delays are written before any job.
+      if (contents.delays() > 0) {
+        writeAll(source, ImportCommand::isDelay, writer);
+      }
+      writeAll(source, row -> !isDelay(row), writer);
     } catch (KvException e) {
-      boolean wroteNothing =
-          e.outcome() == Outcome.NOT_APPLIED && progress.count() == 0 && writer.awaitNoneApplied();
-      ExitCode code = wroteNothing ? ExitCode.NOT_APPLIED : ExitCode.UNKNOWN;
-      throw stopped(code, CommandException.reason(e), progress.count(), total, e);
+      String reason = CommandException.reason(e);
+      throw new CommandException(writer.exitCode(), stopped(progress, total, reason), e);
+    } catch (CommandException e) {
+      throw new CommandException(e.exitCode(), stopped(progress, total, e.getMessage()), e);
     } catch (BadFileException | IOException | UncheckedIOException e) {
       String reason = name() + " changed after it was validated: " + e.getMessage();
-      throw stopped(ExitCode.UNKNOWN, reason, progress.count(), total, e);
+      throw new CommandException(ExitCode.UNKNOWN, stopped(progress, total, reason), e);
+    } finally {
+      hook.remove();
+      if (writer.skipped() > 0) {
+        String keys = Count.of(writer.skipped(), "leased key");
+        shell.note("warning: skipped " + keys + "; an import never replaces a key with a lease");
+      }
     }
-    shell.note("imported " + Count.of(progress.count(), "key"));
+    shell.note("imported " + Count.of(progress.count() - writer.skipped(), "key"));
   }
 
-  private static CommandException stopped(
-      ExitCode code, String reason, long done, long total, Exception cause) {
-    return new CommandException(
-        code,
-        "the import stopped after %d of %d keys and can be run again: %s"
-            .formatted(done, total, reason),
-        cause);
+  private void writeAll(Source source, Predicate<Row> isWanted, RowWriter writer)
+      throws IOException {
+    source.read(
+        row -> {
+          if (isWanted.test(row)) {
+            writer.add(row);
+          }
+        },
+        new Warnings(force));
+    writer.flush();
+  }
+
+  private static String stopped(Progress progress, long total, @Nullable String reason) {
+    return "the import stopped after %d of %d keys and can be run again: %s"
+        .formatted(progress.count(), total, reason);
   }
 }

@@ -12,6 +12,7 @@ import io.ratiskv.protocol.Limits;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -45,16 +46,21 @@ final class JsonRows {
 
   private final JsonParser parser;
   private final Consumer<Row> rows;
+  private final Warnings warnings;
 
-  private JsonRows(JsonParser parser, Consumer<Row> rows) {
+  /** The partition and the namespace of the first Consul entry. */
+  private List<String> consulScope = List.of();
+
+  private JsonRows(JsonParser parser, Consumer<Row> rows, Warnings warnings) {
     this.parser = parser;
     this.rows = rows;
+    this.warnings = warnings;
   }
 
   /** Passes each entry to the consumer, in the order of the file. */
-  static void read(TextFile file, Consumer<Row> rows) throws IOException {
-    try (JsonParser parser = JSON.createParser(file.open())) {
-      JsonRows reader = new JsonRows(parser, rows);
+  static void read(TextFile file, Consumer<Row> rows, Warnings warnings) throws IOException {
+    try (JsonParser parser = JSON.createParser(file.open(false))) {
+      JsonRows reader = new JsonRows(parser, rows, warnings);
       try {
         while (parser.nextToken() != null) {
           reader.readTopLevel();
@@ -103,13 +109,38 @@ final class JsonRows {
         throw unknownField(name, ETCD_REPLY_FIELDS);
       }
       if (name.equals("kvs") && value != JsonToken.VALUE_NULL) {
-        require(JsonToken.START_ARRAY, "an array in \"kvs\"");
-        while (parser.nextToken() != JsonToken.END_ARRAY) {
-          rows.accept(etcdRow(readFields(startObject(), ETCD_FIELDS)));
-        }
+        readEtcdEntries();
+      } else if (name.equals("more") && value == JsonToken.VALUE_TRUE) {
+        warnings.rejectUnlessForced(
+            line(),
+            "the etcd output is incomplete (\"more\":true)",
+            "Export it again without --limit");
       } else {
         parser.skipChildren();
       }
+    }
+  }
+
+  /** etcd omits an empty value, so only the absence of all values reveals a list of keys. */
+  private void readEtcdEntries() throws IOException {
+    require(JsonToken.START_ARRAY, "an array in \"kvs\"");
+    long line = line();
+    boolean hasKeys = false;
+    boolean hasValues = false;
+    while (parser.nextToken() != JsonToken.END_ARRAY) {
+      Fields fields = readFields(startObject(), ETCD_FIELDS);
+      hasKeys = true;
+      hasValues |= fields.has("value");
+      if (fields.isSet("lease")) {
+        warnings.count(fields.line, "had an etcd lease and will not expire here");
+      }
+      rows.accept(new Row(fields.line, fields.base64("key"), fields.base64("value"), 0));
+    }
+    if (hasKeys && !hasValues) {
+      warnings.rejectUnlessForced(
+          line,
+          "the etcd output has no values, so it overwrites existing values with empty ones",
+          "Export it again without --keys-only");
     }
   }
 
@@ -161,29 +192,35 @@ final class JsonRows {
           "expiresAfterMillis must be from 1 to %d, got %d"
               .formatted(Limits.MAX_EXPIRY_MILLIS, ttl));
     }
-    return new Row(
-        fields.line,
-        fields.textOrBase64("key"),
-        fields.textOrBase64("value"),
-        ttl,
-        Row.Warning.NONE);
+    return new Row(fields.line, fields.textOrBase64("key"), fields.textOrBase64("value"), ttl);
   }
 
-  private static Row etcdRow(Fields fields) {
-    Row.Warning warning = fields.isSet("lease") ? Row.Warning.ETCD_LEASE : Row.Warning.NONE;
-    return new Row(fields.line, fields.base64("key"), fields.base64("value"), 0, warning);
-  }
-
-  private static Row consulRow(Fields fields) {
+  private Row consulRow(Fields fields) {
     // Otherwise a plain value that happens to be valid Base64 would be decoded.
     if (!fields.has("flags")) {
       throw fields.bad(
           "an array must be the output of 'consul kv export', whose entries have \"flags\"."
               + " For other data, write one JSON object per line");
     }
-    Row.Warning warning = fields.isSet("flags") ? Row.Warning.CONSUL_FLAGS : Row.Warning.NONE;
-    return new Row(
-        fields.line, Row.utf8(fields.line, fields.text("key")), fields.base64("value"), 0, warning);
+    if (fields.isSet("flags")) {
+      warnings.count(fields.line, "had Consul flags, which are not imported");
+    }
+    List<String> scope = List.of(scope(fields, "partition"), scope(fields, "namespace"));
+    if (consulScope.isEmpty()) {
+      consulScope = scope;
+    } else if (!scope.equals(consulScope)) {
+      warnings.rejectUnlessForced(
+          fields.line,
+          "the keys belong to several Consul namespaces or partitions, so keys with the same name"
+              + " overwrite each other",
+          "Export one namespace at a time");
+    }
+    byte[] key = Row.utf8(fields.line, fields.text("key"));
+    return new Row(fields.line, key, fields.base64("value"), 0);
+  }
+
+  private static String scope(Fields fields, String name) {
+    return fields.text(name).isEmpty() ? "default" : fields.text(name);
   }
 
   private record Field(JsonToken type, String text) {}

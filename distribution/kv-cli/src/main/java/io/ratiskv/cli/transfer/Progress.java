@@ -2,16 +2,20 @@ package io.ratiskv.cli.transfer;
 
 import io.ratiskv.cli.console.Shell;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 
-/** Counts keys, and reports the count on standard error every few seconds. For one thread. */
+/**
+ * Counts keys, and reports the count on standard error every few seconds. For one thread, but any
+ * thread may read the count.
+ */
 final class Progress {
   private static final long PERIOD_NANOS = Duration.ofSeconds(2).toNanos();
 
   private final Shell shell;
   private final LongFunction<String> message;
   private long reportedNanos = System.nanoTime();
-  private long count;
+  private final AtomicLong count = new AtomicLong();
 
   Progress(Shell shell, LongFunction<String> message) {
     this.shell = shell;
@@ -19,15 +23,15 @@ final class Progress {
   }
 
   void add(long keys) {
-    count += keys;
+    long total = count.addAndGet(keys);
     long now = System.nanoTime();
     if (now - reportedNanos >= PERIOD_NANOS) {
       reportedNanos = now;
-      shell.note(message.apply(count));
+      shell.note(message.apply(total));
     }
   }
 
   long count() {
-    return count;
+    return count.get();
   }
 }

@@ -10,17 +10,9 @@ import io.ratiskv.protocol.Limits;
  *
  * @param line where it starts in the file, from 1
  * @param ttlMillis 0 if the key never expires
- * @param warning what the user may not expect of this row
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
-record Row(long line, byte[] key, byte[] value, long ttlMillis, Warning warning) {
-  enum Warning {
-    NONE,
-    ETCD_LEASE,
-    CONSUL_FLAGS,
-    SURROUNDING_SPACE
-  }
-
+record Row(long line, byte[] key, byte[] value, long ttlMillis) {
   Row {
     if (key.length == 0) {
       throw new BadFileException(line, "the key is empty");

@@ -1,95 +1,194 @@
 package io.ratiskv.cli.transfer;
 
-import io.ratiskv.client.AsyncKvClient;
+import io.ratiskv.cli.console.CommandException;
+import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.client.Expiry;
+import io.ratiskv.client.GetResult;
+import io.ratiskv.client.If;
+import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Outcome;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.client.TransactionResult;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.ExecutionException;
 
 /**
- * Writes rows in the order in which they are added, as a pipeline of transactions. Holds a few
- * megabytes at most. Its methods throw the {@link KvException} of a failed write. For one thread.
+ * Writes rows, except over leased keys. Of several rows with one key, the last wins. Holds a few
+ * megabytes of rows, and writes them as concurrent transactions.
+ *
+ * <p>Each put is conditional, so a key that gets a lease meanwhile is not replaced either. A key is
+ * first assumed to be absent. If its transaction fails, the key is read, and is then skipped or
+ * written on condition of its version.
+ *
+ * <p>The methods throw the {@link KvException} of a failed call, or a {@link CommandException}. For
+ * one thread.
  */
 final class RowWriter {
-  /** A row with a TTL is two of the 1,024 operations that a transaction may have. */
-  private static final int BATCH_ROWS = 500;
+  /** A row takes up to three of a transaction's 1,024 parts: a condition, a put and a TTL. */
+  private static final int BATCH_ROWS = 340;
 
   private static final int BATCH_BYTES = 256 << 10;
-  private static final int MAX_IN_FLIGHT = 8;
+  private static final int MAX_BATCHES = 8;
 
-  private record Sent(CompletableFuture<?> result, int rows) {}
+  /** A read returns the existing values, each of up to 1 MiB. */
+  private static final int READ_KEYS = 64;
 
-  private final AsyncKvClient kv;
-  private final Progress progress;
-  private final Queue<Sent> inFlight = new ArrayDeque<>();
-  private Transaction batch = new Transaction();
-  private int rows;
-  private long bytes;
+  private static final int MAX_ATTEMPTS = 200;
 
   /**
-   * @param progress counts the acknowledged rows
+   * @param rows how many rows of the file it stands for
+   * @param guard holds only if the key has no lease
    */
-  RowWriter(AsyncKvClient kv, Progress progress) {
+  private record Put(Row row, long rows, If guard) {
+    long bytes() {
+      return 3L * row.key().length + row.value().length;
+    }
+  }
+
+  private final KvClient kv;
+  private final Progress progress;
+  private final Map<byte[], Put> pending = new TreeMap<>(Arrays::compareUnsigned);
+  private long pendingBytes;
+  private long skipped;
+  private boolean mayHaveWritten;
+
+  /**
+   * @param progress counts the rows that are acknowledged or skipped
+   */
+  RowWriter(KvClient kv, Progress progress) {
     this.kv = kv;
     this.progress = progress;
   }
 
   void add(Row row) {
-    long size = 2L * row.key().length + row.value().length;
-    if (rows == BATCH_ROWS || bytes + size > BATCH_BYTES) {
-      send();
-    }
-    if (row.ttlMillis() == 0) {
-      batch.put(row.key(), row.value());
-    } else {
-      batch.put(row.key(), row.value(), Expiry.after(Duration.ofMillis(row.ttlMillis())));
-    }
-    rows++;
-    bytes += size;
-  }
-
-  /** Returns when all rows are acknowledged. */
-  void finish() {
-    send();
-    awaitUntil(0);
-  }
-
-  private void send() {
-    if (rows > 0) {
-      awaitUntil(MAX_IN_FLIGHT - 1);
-      inFlight.add(new Sent(kv.commit(batch), rows));
-      batch = new Transaction();
-      rows = 0;
-      bytes = 0;
+    Put earlier = pending.get(row.key());
+    Put put = new Put(row, earlier == null ? 1 : earlier.rows + 1, If.absent());
+    pending.put(row.key(), put);
+    pendingBytes += put.bytes();
+    if (pending.size() == MAX_BATCHES * BATCH_ROWS || pendingBytes >= MAX_BATCHES * BATCH_BYTES) {
+      flush();
     }
   }
 
-  /** After a failure, waits for the later writes and returns whether none of them took effect. */
-  boolean awaitNoneApplied() {
-    return inFlight.stream()
-        .map(sent -> sent.result.handle((result, failure) -> isNotApplied(failure)))
-        .allMatch(CompletableFuture::join);
-  }
-
-  private static boolean isNotApplied(@Nullable Throwable failure) {
-    return failure instanceof KvException known && known.outcome() == Outcome.NOT_APPLIED;
-  }
-
-  private void awaitUntil(int remaining) {
-    while (inFlight.size() > remaining) {
-      Sent oldest = inFlight.remove();
-      try {
-        oldest.result.join();
-      } catch (CompletionException e) {
-        throw e.getCause() instanceof KvException failure ? failure : e;
+  /** Returns when all rows so far are acknowledged or skipped. */
+  void flush() {
+    List<Put> left = List.copyOf(pending.values());
+    pending.clear();
+    pendingBytes = 0;
+    int batchRows = BATCH_ROWS;
+    for (int attempt = 1; !left.isEmpty(); attempt++) {
+      if (Thread.interrupted()) {
+        throw new CommandException(exitCode(), "interrupted");
       }
-      progress.add(oldest.rows);
+      if (attempt > MAX_ATTEMPTS) {
+        throw new CommandException(
+            exitCode(), "another client keeps writing the key in line " + left.get(0).row.line());
+      }
+      left = withoutLeased(commit(batches(left, batchRows)));
+      if (attempt > 1) {
+        // Separates a contended key from the others.
+        batchRows = Math.max(1, batchRows / 4);
+      }
+    }
+  }
+
+  /** Returns the number of rows that were not written because their key has a lease. */
+  long skipped() {
+    return skipped;
+  }
+
+  /** Returns the exit code of an import that stops now. */
+  ExitCode exitCode() {
+    return mayHaveWritten ? ExitCode.UNKNOWN : ExitCode.NOT_APPLIED;
+  }
+
+  private static List<List<Put>> batches(List<Put> puts, int maxRows) {
+    List<List<Put>> batches = new ArrayList<>();
+    List<Put> batch = new ArrayList<>();
+    long bytes = 0;
+    for (Put put : puts) {
+      if (batches.isEmpty() || batch.size() == maxRows || bytes + put.bytes() > BATCH_BYTES) {
+        batch = new ArrayList<>();
+        batches.add(batch);
+        bytes = 0;
+      }
+      batch.add(put);
+      bytes += put.bytes();
+    }
+    return batches;
+  }
+
+  /** Waits for all batches, even after a failure. Returns the puts of those whose guard failed. */
+  private List<Put> commit(List<List<Put>> batches) {
+    List<CompletableFuture<TransactionResult>> results = new ArrayList<>();
+    batches.forEach(batch -> results.add(kv.async().commit(transaction(batch))));
+    List<Put> conflicts = new ArrayList<>();
+    KvException failure = null;
+    for (int i = 0; i < batches.size(); i++) {
+      try {
+        if (await(results.get(i)).applied()) {
+          mayHaveWritten = true;
+          progress.add(batches.get(i).stream().mapToLong(Put::rows).sum());
+        } else {
+          conflicts.addAll(batches.get(i));
+        }
+      } catch (KvException e) {
+        mayHaveWritten |= e.outcome() != Outcome.NOT_APPLIED;
+        failure = failure == null ? e : failure;
+      }
+    }
+    if (failure != null) {
+      throw failure;
+    }
+    return conflicts;
+  }
+
+  private static Transaction transaction(List<Put> puts) {
+    Transaction transaction = new Transaction();
+    for (Put put : puts) {
+      Row row = put.row;
+      transaction.when(row.key(), put.guard).put(row.key(), row.value());
+      if (row.ttlMillis() != 0) {
+        transaction.expire(row.key(), Expiry.after(Duration.ofMillis(row.ttlMillis())));
+      }
+    }
+    return transaction;
+  }
+
+  /** Skips the keys that have a lease, and guards the others with their current versions. */
+  private List<Put> withoutLeased(List<Put> puts) {
+    List<Put> unleased = new ArrayList<>();
+    for (int from = 0; from < puts.size(); from += READ_KEYS) {
+      List<Put> some = puts.subList(from, Math.min(puts.size(), from + READ_KEYS));
+      List<GetResult> found =
+          await(kv.async().getAllBinary(some.stream().map(put -> put.row.key()).toList()));
+      for (int i = 0; i < some.size(); i++) {
+        Put put = some.get(i);
+        if (found.get(i).leased()) {
+          skipped += put.rows;
+          progress.add(put.rows);
+        } else {
+          unleased.add(new Put(put.row, put.rows, If.version(found.get(i).version())));
+        }
+      }
+    }
+    return unleased;
+  }
+
+  private static <T> T await(CompletableFuture<T> call) {
+    try {
+      return call.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+    } catch (InterruptedException e) {
+      throw new CommandException(ExitCode.UNKNOWN, "interrupted", e);
     }
   }
 }

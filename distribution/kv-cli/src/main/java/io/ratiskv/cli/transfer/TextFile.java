@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.Reader;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.channels.ReadableByteChannel;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A text file that can be read several times. Malformed bytes are errors, never replaced. */
 record TextFile(Path path, Charset charset) {
-  private static final char BOM = '\uFEFF';
+  private static final Charset UTF_32LE = Charset.forName("UTF-32LE");
   private static final int BUFFER = 1 << 16;
 
   /**
@@ -31,21 +31,22 @@ record TextFile(Path path, Charset charset) {
    */
   static TextFile of(Path path, @Nullable Charset given) throws IOException {
     TextFile file = new TextFile(path, detect(path, given));
-    file.checkEncoding();
+    file.checkEncoding(UTF_8.equals(given));
     return file;
   }
 
   private static Charset detect(Path path, @Nullable Charset given) throws IOException {
     byte[] start;
     try (InputStream in = Files.newInputStream(path)) {
-      start = in.readNBytes(4);
+      start = in.readNBytes(BUFFER);
     }
     if (startsWith(start, 0x1F, 0x8B) || startsWith(start, 'P', 'K', 3, 4)) {
       throw new BadFileException(
           1, "the file is compressed or a workbook. Decompress it, or save it as CSV");
     }
-    for (Charset charset : new Charset[] {UTF_8, UTF_16LE, UTF_16BE}) {
-      byte[] mark = String.valueOf(BOM).getBytes(charset);
+    // The mark of UTF-32LE starts with that of UTF-16LE.
+    for (Charset charset : new Charset[] {UTF_8, UTF_32LE, UTF_16LE, UTF_16BE}) {
+      byte[] mark = String.valueOf(JoinedText.BOM).getBytes(charset);
       if (Arrays.equals(mark, Arrays.copyOf(start, mark.length))) {
         return charset;
       }
@@ -53,10 +54,20 @@ record TextFile(Path path, Charset charset) {
     if (given != null) {
       return given;
     }
+    // A line break has a zero byte in UTF-16, whatever the script.
+    int little = countLineBreaks(new String(start, UTF_16LE));
+    int big = countLineBreaks(new String(start, UTF_16BE));
+    if (little != big) {
+      return little > big ? UTF_16LE : UTF_16BE;
+    }
     if (start.length >= 2 && (start[0] == 0) != (start[1] == 0)) {
       return start[0] == 0 ? UTF_16BE : UTF_16LE;
     }
     return UTF_8;
+  }
+
+  private static int countLineBreaks(String text) {
+    return (int) text.chars().filter(c -> c == '\n' || c == '\r').count();
   }
 
   private static boolean startsWith(byte[] bytes, int... start) {
@@ -69,7 +80,7 @@ record TextFile(Path path, Charset charset) {
   }
 
   /** A reader decodes ahead, so its exception would not tell the line. */
-  private void checkEncoding() throws IOException {
+  private void checkEncoding(boolean allowsNul) throws IOException {
     CharsetDecoder decoder = charset.newDecoder();
     ByteBuffer bytes = ByteBuffer.allocate(BUFFER);
     CharBuffer chars = CharBuffer.allocate(2 * BUFFER);
@@ -83,6 +94,14 @@ record TextFile(Path path, Charset charset) {
           char next = chars.get();
           line += next == '\r' || (next == '\n' && previous != '\r') ? 1 : 0;
           previous = next;
+          if (next == 0 && !allowsNul) {
+            throw new BadFileException(
+                line,
+                "the text has a NUL character, so it may not be "
+                    + charset
+                    + ". Name its encoding, such as --encoding UTF-16LE; --encoding UTF-8 keeps"
+                    + " NUL characters");
+          }
         }
         if (result.isError()) {
           throw new BadFileException(
@@ -95,19 +114,14 @@ record TextFile(Path path, Charset charset) {
     }
   }
 
-  /** Opens the text after its byte order mark. */
-  BufferedReader open() throws IOException {
-    BufferedReader reader = Files.newBufferedReader(path, charset);
-    reader.mark(1);
-    if (reader.read() != BOM) {
-      reader.reset();
-    }
-    return reader;
+  /** Opens the text without its byte order marks; see {@link JoinedText}. */
+  Reader open(boolean isCsv) throws IOException {
+    return new JoinedText(Files.newBufferedReader(path, charset), isCsv);
   }
 
   /** Returns the first characters, at most a few thousand. */
   String start() throws IOException {
-    try (BufferedReader reader = open()) {
+    try (Reader reader = open(false)) {
       CharBuffer start = CharBuffer.allocate(4_096);
       int unused = reader.read(start);
       return start.flip().toString();

@@ -1,0 +1,83 @@
+package io.ratiskv.cli.transfer;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Detects the delimiter of a CSV file. An ambiguous file is rejected rather than guessed at. */
+final class CsvDelimiter {
+  /** Excel's way to name the delimiter in the first line, which a spreadsheet pads or quotes. */
+  static final Pattern DECLARATION =
+      Pattern.compile("(?i)[ \\t]*\"?sep *= *([^\"\\r\\n])\"?[ \\t,;|]*(?=[\\r\\n]|\\z)");
+
+  private static final List<Character> DELIMITERS = List.of('\t', ';', ',');
+  private static final Pattern DECIMAL_COMMA = Pattern.compile("[-+]?[0-9][0-9.]*,[0-9]+");
+
+  private CsvDelimiter() {}
+
+  /** Returns the delimiter that splits the most leading rows into two columns. */
+  static char detect(TextFile file, Warnings warnings) throws IOException {
+    String start = file.start();
+    Matcher declared = DECLARATION.matcher(start);
+    if (declared.lookingAt()) {
+      return declared.group(1).charAt(0);
+    }
+    List<Integer> fits = new ArrayList<>();
+    for (char delimiter : DELIMITERS) {
+      fits.add(count(file, delimiter, cells -> true));
+    }
+    int best = fits.stream().reduce(0, Math::max);
+    if (best == 0) {
+      // The first row is wrong. Report it for the delimiter that it seems to have.
+      String row = start.strip().lines().findFirst().orElse("");
+      return DELIMITERS.stream().filter(each -> row.indexOf(each) >= 0).findFirst().orElse(',');
+    }
+    char delimiter = DELIMITERS.get(fits.indexOf(best));
+    if (delimiter == '\t') {
+      for (int i = 1; i < DELIMITERS.size(); i++) {
+        checkTabs(file, best, DELIMITERS.get(i).toString(), fits.get(i) == best, warnings);
+      }
+    } else if (delimiter == ';'
+        && fits.get(DELIMITERS.indexOf(',')) == best
+        && count(file, ';', cells -> DECIMAL_COMMA.matcher(cells.get(1)).matches()) < best) {
+      throw new BadFileException(
+          1, "both ';' and ',' split the rows into two columns. Choose one with --delimiter");
+    }
+    return delimiter;
+  }
+
+  /** Checks whether the tabs in these rows are only whitespace around another delimiter. */
+  private static void checkTabs(
+      TextFile file, int rows, String other, boolean otherFits, Warnings warnings)
+      throws IOException {
+    if (count(file, '\t', cells -> isStrayTab(cells, other)) == rows) {
+      throw new BadFileException(
+          1,
+          "the delimiter seems to be '%s', but the rows also have a stray tab. Remove the tabs, or choose with --delimiter"
+              .formatted(other));
+    }
+    if (otherFits && count(file, '\t', cells -> cells.get(0).contains(other)) == rows) {
+      warnings.note(
+          1,
+          "both a tab and '%s' split the rows into two columns; the tab is used. Choose with --delimiter"
+              .formatted(other));
+    }
+  }
+
+  /** Returns whether the tab is next to the other delimiter, or at an end of a row that has it. */
+  private static boolean isStrayTab(List<String> cells, String other) {
+    String before = cells.get(0).strip();
+    String after = cells.get(1).strip();
+    return (before.isEmpty() || after.isEmpty())
+        ? before.contains(other) || after.contains(other)
+        : before.endsWith(other) || after.startsWith(other);
+  }
+
+  private static int count(TextFile file, char delimiter, Predicate<List<String>> condition)
+      throws IOException {
+    return new CsvRows(file, delimiter, null).countLeading(condition);
+  }
+}
