@@ -12,19 +12,41 @@ import io.ratiskv.client.Codec;
 import java.io.IOException;
 
 /**
- * Stores objects as JSON in UTF-8, with Jackson 2. Thread-safe.
+ * Stores objects as JSON in UTF-8, with Jackson 2. A value is read back as the mapper itself would
+ * read it, including the properties of subclasses. Thread-safe.
  *
  * @param <T> the type of the objects
  */
 public final class Jackson2Codec<T> implements Codec<T> {
   private final JavaType type;
   private final ObjectReader reader;
+  private final ObjectWriter declaredWriter;
   private final ObjectWriter writer;
+  private final JsonForms<T> forms =
+      new JsonForms<>(this::asDeclared, this::asActual, this::decode);
 
   private Jackson2Codec(ObjectMapper mapper, JavaType type) {
     this.type = type;
     this.reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-    this.writer = mapper.writerFor(type);
+    this.declaredWriter = hasElements() ? isolatedWriter(mapper, type) : mapper.writerFor(type);
+    this.writer = mapper.writer();
+  }
+
+  /**
+   * Returns a writer that leaves the mapper's cache alone. The cached serializer would drop the
+   * properties of subclasses wherever the mapper meets this container type.
+   */
+  private static ObjectWriter isolatedWriter(ObjectMapper mapper, JavaType type) {
+    try {
+      return mapper.copy().writerFor(type);
+    } catch (IllegalStateException e) {
+      // A subclass of the mapper that cannot be copied.
+      return mapper.writer().forType(type);
+    }
+  }
+
+  private boolean hasElements() {
+    return type.isContainerType() || type.isReferenceType();
   }
 
   /** Creates a codec for a class, with the configuration of the mapper. */
@@ -39,8 +61,30 @@ public final class Jackson2Codec<T> implements Codec<T> {
 
   @Override
   public byte[] encode(T value) {
+    boolean isExact = type.hasRawClass(requireNonNull(value, "value").getClass()) && !hasElements();
+    return isExact ? asDeclared(value) : forms.write(value);
+  }
+
+  private byte[] asDeclared(T value) {
+    return write(declaredWriter, value);
+  }
+
+  /** Type arguments are kept, because they determine which elements get type IDs. */
+  private byte[] asActual(T value) {
+    if (hasElements()) {
+      return write(writer.forType(type), value);
+    }
+    return type.hasGenericTypes()
+        ? write(
+            writer.forType(
+                writer.getTypeFactory().constructSpecializedType(type, value.getClass())),
+            value)
+        : write(writer, value);
+  }
+
+  private byte[] write(ObjectWriter with, T value) {
     try {
-      return writer.writeValueAsBytes(requireNonNull(value, "value"));
+      return with.writeValueAsBytes(value);
     } catch (IOException e) {
       throw new IllegalArgumentException("Cannot write " + typeName() + " as JSON", e);
     }

@@ -4,13 +4,22 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 import io.ratiskv.client.Codec;
 import io.ratiskv.client.DecodingException;
+import java.lang.reflect.Type;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 class JacksonCodecsTest {
@@ -39,6 +48,103 @@ class JacksonCodecsTest {
           .isInstanceOf(DecodingException.class)
           .hasMessageContainingAll("orders/1", "List<", "Order>")
           .hasMessageNotContaining("secret");
+    }
+  }
+
+  @JsonDeserialize(as = Line.class)
+  @tools.jackson.databind.annotation.JsonDeserialize(as = Line.class)
+  public interface Item {
+    String getName();
+  }
+
+  public static class Line implements Item {
+    public String name = "pears";
+    public int quantity;
+
+    @Override
+    public String getName() {
+      return name;
+    }
+  }
+
+  /** A strict mapper rejects its property when it reads a {@link Line}. */
+  public static class NotedLine extends Line {
+    public String note = "ripe";
+  }
+
+  record Cart(List<Item> items) {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, defaultImpl = Cat.class)
+  @JsonSubTypes({@JsonSubTypes.Type(Cat.class), @JsonSubTypes.Type(Dog.class)})
+  interface Animal {}
+
+  record Cat(int age) implements Animal {}
+
+  record Dog(int age) implements Animal {}
+
+  private final ObjectMapper mapper2 = new ObjectMapper();
+  private final JsonMapper mapper3 =
+      JsonMapper.builder().enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
+
+  /** Returns the codecs of both versions. */
+  private <T> List<Codec<T>> both(TypeReference<T> type) {
+    return List.of(
+        Jackson2Codec.of(mapper2, type),
+        Jackson3Codec.of(
+            mapper3,
+            new tools.jackson.core.type.TypeReference<T>() {
+              @Override
+              public Type getType() {
+                return type.getType();
+              }
+            }));
+  }
+
+  private <T> void assertRoundTrip(TypeReference<T> type, T value) {
+    for (Codec<T> codec : both(type)) {
+      assertThat(List.<Object>of(codec.decode(codec.encode(value))))
+          .as("%s of %s", codec.getClass().getSimpleName(), codec.typeName())
+          .usingRecursiveComparison()
+          .isEqualTo(List.<Object>of(value));
+    }
+  }
+
+  @Test
+  void thePropertiesOfSubclassesSurviveAtTheRootAndInContainers() {
+    Line line = new Line();
+    line.quantity = 12;
+    assertRoundTrip(new TypeReference<Item>() {}, line);
+    assertRoundTrip(new TypeReference<List<Item>>() {}, List.of(line));
+    assertRoundTrip(new TypeReference<Item[]>() {}, new Item[] {line});
+    assertRoundTrip(new TypeReference<Map<String, List<Item>>>() {}, Map.of("a", List.of(line)));
+    assertRoundTrip(new TypeReference<Cart>() {}, new Cart(List.of(line)));
+  }
+
+  @Test
+  void typeIdsThatDependOnTheDeclaredTypeAreWritten() {
+    assertRoundTrip(new TypeReference<Animal>() {}, new Dog(1));
+    assertRoundTrip(new TypeReference<Set<Animal>>() {}, Set.of(new Dog(1), new Cat(2)));
+    mapper2.activateDefaultTyping(
+        BasicPolymorphicTypeValidator.builder().allowIfSubType(Long.class).build());
+    Codec<Object> codec = Jackson2Codec.of(mapper2.copy(), Object.class);
+    assertThat(codec.decode(codec.encode(5L))).isEqualTo(5L);
+  }
+
+  @Test
+  void aSubclassThatTheMapperCouldNotReadBackIsStoredAsTheDeclaredType() {
+    for (Codec<List<Line>> codec : both(new TypeReference<List<Line>>() {})) {
+      assertThat(codec.decode(codec.encode(List.of(new NotedLine()))).get(0).name)
+          .isEqualTo("pears");
+    }
+    for (Codec<Line> codec : both(new TypeReference<Line>() {})) {
+      assertThat(codec.decode(codec.encode(new NotedLine())).name).isEqualTo("pears");
+    }
+  }
+
+  @Test
+  void aValueThatWasStoredWithOnlyTheDeclaredPropertiesIsReadable() {
+    for (Codec<Item> codec : both(new TypeReference<Item>() {})) {
+      assertThat(codec.decode("{\"name\":\"plums\"}".getBytes(UTF_8)).getName()).isEqualTo("plums");
     }
   }
 }
