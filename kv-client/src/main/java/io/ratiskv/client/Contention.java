@@ -5,11 +5,13 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.ratiskv.client.internal.Failure;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class Contention {
-  private static final int QUEUES = 32;
   private static final long MAX_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
 
   /**
@@ -29,12 +30,23 @@ final class Contention {
 
   private final KvClient kv;
   private final long timeoutNanos;
-  private final Lock[] queues = new Lock[QUEUES];
+
+  /** Has only the keys that a thread is retrying. */
+  private final Map<ByteString, KeyQueue> queues = new ConcurrentHashMap<>();
+
+  private record KeyQueue(Lock lock, int threads) {
+    KeyQueue join(KeyQueue newcomer) {
+      return new KeyQueue(lock, threads + newcomer.threads);
+    }
+
+    @Nullable KeyQueue leave() {
+      return threads == 1 ? null : new KeyQueue(lock, threads - 1);
+    }
+  }
 
   Contention(KvClient kv) {
     this.kv = kv;
     this.timeoutNanos = kv.async().calls().timeoutNanos();
-    Arrays.setAll(queues, i -> new ReentrantLock(true));
   }
 
   /** One read and its conditional write. */
@@ -57,7 +69,9 @@ final class Contention {
       return result;
     }
     long lastRetry = start + timeoutNanos - timeoutNanos / RESERVE_DIVISOR;
-    Lock queue = queues[Math.floorMod(Arrays.hashCode(key), QUEUES)];
+    ByteString name = ByteString.copyFrom(key);
+    Lock queue =
+        queues.merge(name, new KeyQueue(new ReentrantLock(true), 1), KeyQueue::join).lock();
     try {
       if (queue.tryLock(lastRetry - System.nanoTime(), NANOSECONDS)) {
         try {
@@ -68,6 +82,8 @@ final class Contention {
       }
     } catch (InterruptedException e) {
       throw KvException.interrupted("update", e);
+    } finally {
+      queues.computeIfPresent(name, (same, waiting) -> waiting.leave());
     }
     if (result == null) {
       throw timedOut(key, "other writers kept changing it");

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Atomicity.</b> Every operation on one key is linearizable and takes effect exactly once,
  * even across a failover. A method that depends on the current value reads it and then writes only
  * if it is unchanged. Under contention it retries, so a function may be called more than once and
- * must not have side effects. Operations on several keys are not atomic.
+ * must not have side effects. Operations on several keys are not atomic: they batch their writes,
+ * and if one batch fails, the earlier ones have taken effect.
  *
  * <p><b>Errors.</b> The client's timeout bounds each operation on one key, including its retries. A
  * failed call throws a {@link KvException}, whose {@link KvException#outcome outcome} reports
@@ -37,7 +38,9 @@ import org.jspecify.annotations.Nullable;
  * do not read the old value.
  *
  * <p><b>Iteration</b> is in the order of the encoded keys and weakly consistent: it reads one page
- * at a time, and may or may not show concurrent changes.
+ * at a time, and may or may not show concurrent changes. It resumes after a lost connection. A
+ * change through an iterator or its entries affects the stored key that was read, even if the codec
+ * would encode that key differently.
  *
  * @param <K> the type of the keys; with the prefix, an encoded key has at most 4,096 bytes
  * @param <V> the type of the values; an encoded value has at most 1 MiB
@@ -63,6 +66,10 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
   /**
    * Returns a view of the same entries whose writes set this TTL or lease. Every write replaces the
    * expiry of its entry; by default, entries never expire.
+   *
+   * <p>With {@link Expiry#keep}, writes leave the TTL or lease of an existing entry as it is, and
+   * new entries never expire. That needs feature level 5; on an older cluster such a write throws a
+   * {@link RefusedException}.
    */
   public KvMap<K, V> withExpiry(Expiry newExpiry) {
     return new KvMap<>(store, newExpiry);
@@ -71,6 +78,16 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
   /** Returns the remaining TTL of an entry; empty if it never expires or does not exist. */
   public Optional<Duration> expiresAfter(K key) {
     return store.read(key).expiresAfter();
+  }
+
+  /**
+   * Sets the TTL or lease of an entry in one round trip, without changing its value; see {@link
+   * KvClient#expire(byte[], Expiry)}.
+   *
+   * @return whether the entry exists
+   */
+  public boolean expire(K key, Expiry newExpiry) {
+    return store.expire(key, newExpiry);
   }
 
   /** Sets a value in one round trip. Unlike {@link #put}, it does not read the previous value. */
@@ -125,7 +142,9 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
 
   @Override
   public void putAll(Map<? extends K, ? extends V> entries) {
-    entries.forEach(this::set);
+    try (MapBatch batch = store.batch(expiry)) {
+      entries.forEach((key, value) -> batch.write(store.encodeKey(key), store.encodeValue(value)));
+    }
   }
 
   @Override
@@ -185,8 +204,18 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
   @Override
   public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
     requireNonNull(function, "function");
-    for (K key : keySet()) {
-      computeIfPresent(key, (same, old) -> requireNonNull(function.apply(key, old), "value"));
+    try (MapBatch batch = store.batch(expiry)) {
+      for (io.ratiskv.client.Entry stored : MapViews.stored(store, false)) {
+        byte[] name = stored.key();
+        K key = store.decodeKey(name);
+        Function<@Nullable V, V> replace =
+            old -> requireNonNull(function.apply(key, requireNonNull(old)), "value");
+        batch.writeIf(
+            stored.version(),
+            name,
+            store.encodeValue(replace.apply(store.decodeValue(stored))),
+            () -> store.updateStored(name, Objects::nonNull, replace, expiry).matched());
+      }
     }
   }
 
@@ -207,7 +236,7 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
 
   @Override
   public Set<Map.Entry<K, V>> entrySet() {
-    return new MapViews.Entries<>(this, store);
+    return new MapViews.Entries<>(this, store, expiry);
   }
 
   /** Writes a value, or deletes the entry if it is null, provided that the old value matches. */

@@ -20,14 +20,18 @@ public interface MapListener<K, V> {
   /**
    * Receives each change once, in the order in which the changes took effect.
    *
-   * @param previous null if the entry was created
+   * @param previous null if the entry was created, or if its previous value could not be decoded
    * @param current null if the entry was deleted or has expired
    */
   void changed(K key, @Nullable V previous, @Nullable V current);
 
   /**
-   * Is called instead of reporting an entry or a change that cannot be decoded. The default throws
-   * the exception, which ends the watch.
+   * Is called instead of reporting a key or a new value that cannot be decoded. When such a value
+   * is replaced or deleted, {@link #changed} is called as usual. The default throws the exception,
+   * which ends the watch.
+   *
+   * <p>If several stored keys decode to the same key, such as {@code 042} and {@code 42}, only one
+   * is reported, preferably the one that {@link KvMap#get} reads. The others count as undecodable.
    */
   default void undecodable(DecodingException failure) {
     throw failure;

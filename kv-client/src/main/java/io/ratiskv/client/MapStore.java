@@ -6,9 +6,7 @@ import static java.util.Objects.requireNonNull;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -57,11 +55,27 @@ final class MapStore<K, V> {
   }
 
   void write(K key, V value, Expiry expiry) {
-    var unused = put(kv, encodeKey(key), value, expiry);
+    writeStored(encodeKey(key), value, expiry);
+  }
+
+  void writeStored(byte[] name, V value, Expiry expiry) {
+    var unused = put(kv, name, value, expiry);
+  }
+
+  boolean expire(K key, Expiry expiry) {
+    return kv.expire(encodeKey(key), expiry);
+  }
+
+  MapBatch batch(Expiry expiry) {
+    return new MapBatch(kv, expiry);
   }
 
   boolean delete(K key) {
-    return kv.delete(encodeKey(key)).applied();
+    return deleteStored(encodeKey(key));
+  }
+
+  boolean deleteStored(byte[] name) {
+    return kv.delete(name).applied();
   }
 
   /**
@@ -75,7 +89,15 @@ final class MapStore<K, V> {
       Predicate<@Nullable V> condition,
       Function<@Nullable V, ? extends @Nullable V> function,
       Expiry expiry) {
-    byte[] name = encodeKey(key);
+    return updateStored(encodeKey(key), condition, function, expiry);
+  }
+
+  /** As {@link #update}, for a stored key, which the codec might encode differently. */
+  Update<V> updateStored(
+      byte[] name,
+      Predicate<@Nullable V> condition,
+      Function<@Nullable V, ? extends @Nullable V> function,
+      Expiry expiry) {
     return contention.retry(
         name,
         client -> {
@@ -95,7 +117,7 @@ final class MapStore<K, V> {
   }
 
   private PutResult put(KvClient client, byte[] name, V value, Expiry expiry, If... conditions) {
-    byte[] bytes = values.encode(requireNonNull(value, "value"));
+    byte[] bytes = encodeValue(value);
     return expiry.equals(Expiry.never())
         ? client.put(name, bytes, conditions)
         : client.put(name, bytes, expiry, conditions);
@@ -115,11 +137,14 @@ final class MapStore<K, V> {
     long unused = kv.deleteRange(range);
   }
 
-  /** Reads the entries after a key. No scan stays open, because iterators cannot be closed. */
+  /**
+   * Reads the entries after a key. No scan stays open, because iterators cannot be closed. A scan
+   * that breaks off yields a short page, and the next page resumes after it.
+   */
   Page page(byte[] after, boolean keysOnly) {
     Scan scan = Scan.of(range).after(after).limit(PAGE_ENTRIES);
+    List<Entry> entries = new ArrayList<>();
     try (Stream<Entry> stream = kv.scan(keysOnly ? scan.keysOnly() : scan)) {
-      List<Entry> entries = new ArrayList<>();
       Iterator<Entry> source = stream.iterator();
       int bytes = 0;
       while (bytes < PAGE_BYTES && source.hasNext()) {
@@ -128,14 +153,20 @@ final class MapStore<K, V> {
         bytes += entry.valueBytes().size();
       }
       return new Page(entries, bytes < PAGE_BYTES && entries.size() < PAGE_ENTRIES);
+    } catch (UnavailableException | DeadlineExceededException e) {
+      if (entries.isEmpty()) {
+        // Until its first entry, the scan itself has retried for the whole timeout.
+        throw e;
+      }
+      return new Page(entries, false);
     }
   }
 
   Watch watch(MapListener<K, V> listener) {
-    return kv.watchWithPrevious(range, new Decoder(listener));
+    return kv.watchWithPrevious(range, new MapWatch<>(this, listener));
   }
 
-  private byte[] encodeKey(K key) {
+  byte[] encodeKey(K key) {
     byte[] suffix = keys.encode(requireNonNull(key, "key"));
     byte[] name = Arrays.copyOf(prefix, prefix.length + suffix.length);
     System.arraycopy(suffix, 0, name, prefix.length, suffix.length);
@@ -147,57 +178,24 @@ final class MapStore<K, V> {
     return keys.decode(suffix, new String(name, UTF_8));
   }
 
+  /** Returns the failure for a stored key that decodes to the same key as another one. */
+  DecodingException duplicate(byte[] name) {
+    return new DecodingException(
+        new String(name, UTF_8),
+        "a distinct key of " + keys.typeName(),
+        name.length - prefix.length,
+        new IllegalArgumentException("another stored key decodes to the same key"));
+  }
+
+  byte[] encodeValue(V value) {
+    return values.encode(requireNonNull(value, "value"));
+  }
+
   V decodeValue(Entry entry) {
     return values.decode(entry.value(), entry.keyAsString());
   }
 
-  private @Nullable V decodeValue(byte[] name, GetResult result) {
+  @Nullable V decodeValue(byte[] name, GetResult result) {
     return result.found() ? values.decode(result.value(), new String(name, UTF_8)) : null;
-  }
-
-  private final class Decoder implements WatchListener {
-    private final MapListener<K, V> listener;
-
-    Decoder(MapListener<K, V> listener) {
-      this.listener = listener;
-    }
-
-    @Override
-    public void state(List<Entry> entries) {
-      Map<K, V> decoded = new LinkedHashMap<>();
-      for (Entry entry : entries) {
-        try {
-          decoded.put(decodeKey(entry.key()), decodeValue(entry));
-        } catch (DecodingException e) {
-          listener.undecodable(e);
-        }
-      }
-      listener.state(decoded);
-    }
-
-    @Override
-    public void changed(List<Change> changes) {
-      changes.forEach(this::report);
-    }
-
-    private void report(Change change) {
-      K key;
-      V previous;
-      V current;
-      try {
-        key = decodeKey(change.key());
-        previous = decodeValue(change.key(), change.previous());
-        current = change.deleted() ? null : decodeValue(change.entry());
-      } catch (DecodingException e) {
-        listener.undecodable(e);
-        return;
-      }
-      listener.changed(key, previous, current);
-    }
-
-    @Override
-    public void ended(KvException reason) {
-      listener.ended(reason);
-    }
   }
 }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.util.AbstractCollection;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.Map;
@@ -23,6 +24,11 @@ final class MapViews {
       Spliterator.CONCURRENT | Spliterator.NONNULL | Spliterator.ORDERED;
 
   private MapViews() {}
+
+  /** Returns the entries of a map as they are stored. */
+  static Iterable<Entry> stored(MapStore<?, ?> store, boolean keysOnly) {
+    return () -> new Pages<>(store, keysOnly, entry -> entry);
+  }
 
   private abstract static class SetView<K, V, T> extends AbstractSet<T> {
     final KvMap<K, V> map;
@@ -46,6 +52,27 @@ final class MapViews {
     @Override
     public void clear() {
       map.clear();
+    }
+
+    /** Adds the removal of an element to a batch. */
+    abstract void removeIn(MapBatch batch, Object element);
+
+    /** Iterates over the smaller collection, as {@link AbstractSet} does. */
+    @Override
+    public boolean removeAll(Collection<?> elements) {
+      if (elements.size() >= size()) {
+        return removeIf(elements::contains);
+      }
+      try (MapBatch batch = store.batch(Expiry.never())) {
+        elements.forEach(element -> removeIn(batch, element));
+        return batch.finish();
+      }
+    }
+
+    @Override
+    public boolean retainAll(Collection<?> elements) {
+      requireNonNull(elements, "elements");
+      return removeIf(element -> !elements.contains(element));
     }
 
     @Override
@@ -74,19 +101,38 @@ final class MapViews {
     public boolean remove(Object key) {
       return map.delete((K) key);
     }
+
+    @Override
+    @SuppressWarnings("unchecked") // The codec rejects a key of another type.
+    void removeIn(MapBatch batch, Object key) {
+      batch.write(store.encodeKey((K) key), null);
+    }
+
+    @Override
+    public boolean removeIf(Predicate<? super K> filter) {
+      requireNonNull(filter, "filter");
+      try (MapBatch batch = store.batch(Expiry.never())) {
+        for (Entry stored : stored(store, true)) {
+          if (filter.test(store.decodeKey(stored.key()))) {
+            batch.write(stored.key(), null);
+          }
+        }
+        return batch.finish();
+      }
+    }
   }
 
   static final class Entries<K, V> extends SetView<K, V, Map.Entry<K, V>> {
-    Entries(KvMap<K, V> map, MapStore<K, V> store) {
+    private final Expiry expiry;
+
+    Entries(KvMap<K, V> map, MapStore<K, V> store, Expiry expiry) {
       super(map, store);
+      this.expiry = expiry;
     }
 
     @Override
     public Iterator<Map.Entry<K, V>> iterator() {
-      return new Pages<>(
-          store,
-          false,
-          entry -> new WriteThrough<>(map, store.decodeKey(entry.key()), store.decodeValue(entry)));
+      return new Pages<>(store, false, entry -> new WriteThrough<>(store, entry, expiry));
     }
 
     @Override
@@ -104,22 +150,45 @@ final class MapViews {
           && map.remove(entry.getKey(), entry.getValue());
     }
 
+    @Override
+    @SuppressWarnings("unchecked") // The codec rejects a key of another type.
+    void removeIn(MapBatch batch, Object object) {
+      if (object instanceof Map.Entry<?, ?> entry
+          && entry.getKey() != null
+          && entry.getValue() != null) {
+        K key = (K) entry.getKey();
+        Object value = entry.getValue();
+        byte[] name = store.encodeKey(key);
+        GetResult found = store.read(key);
+        if (Objects.deepEquals(value, store.decodeValue(name, found))) {
+          batch.writeIf(found.version(), name, null, () -> map.remove(key, value));
+        }
+      }
+    }
+
     /** Keeps an entry whose value has changed since the filter saw it. */
     @Override
     public boolean removeIf(Predicate<? super Map.Entry<K, V>> filter) {
       requireNonNull(filter, "filter");
-      boolean removed = false;
-      for (Map.Entry<K, V> entry : this) {
-        if (filter.test(entry)) {
-          Predicate<@Nullable V> still =
-              value ->
-                  value != null
-                      && (Objects.deepEquals(value, entry.getValue())
-                          || filter.test(Map.entry(entry.getKey(), value)));
-          removed |= store.update(entry.getKey(), still, old -> null, Expiry.never()).matched();
+      try (MapBatch batch = store.batch(Expiry.never())) {
+        for (Entry stored : stored(store, false)) {
+          Map.Entry<K, V> entry = new WriteThrough<>(store, stored, expiry);
+          if (filter.test(entry)) {
+            byte[] name = stored.key();
+            Predicate<@Nullable V> still =
+                value ->
+                    value != null
+                        && (Objects.deepEquals(value, entry.getValue())
+                            || filter.test(Map.entry(entry.getKey(), value)));
+            batch.writeIf(
+                stored.version(),
+                name,
+                null,
+                () -> store.updateStored(name, still, old -> null, Expiry.never()).matched());
+          }
         }
+        return batch.finish();
       }
-      return removed;
     }
   }
 
@@ -159,6 +228,18 @@ final class MapViews {
     }
 
     @Override
+    public boolean removeAll(Collection<?> elements) {
+      requireNonNull(elements, "elements");
+      return removeIf(elements::contains);
+    }
+
+    @Override
+    public boolean retainAll(Collection<?> elements) {
+      requireNonNull(elements, "elements");
+      return removeIf(element -> !elements.contains(element));
+    }
+
+    @Override
     public Spliterator<V> spliterator() {
       return Spliterators.spliteratorUnknownSize(iterator(), TRAITS);
     }
@@ -166,23 +247,27 @@ final class MapViews {
 
   @SuppressWarnings("serial") // Serializable only by inheritance.
   private static final class WriteThrough<K, V> extends AbstractMap.SimpleEntry<K, V> {
-    private final KvMap<K, V> map;
+    private final MapStore<K, V> store;
+    private final byte[] name;
+    private final Expiry expiry;
 
-    WriteThrough(KvMap<K, V> map, K key, V value) {
-      super(key, value);
-      this.map = map;
+    WriteThrough(MapStore<K, V> store, Entry stored, Expiry expiry) {
+      super(store.decodeKey(stored.key()), store.decodeValue(stored));
+      this.store = store;
+      this.name = stored.key();
+      this.expiry = expiry;
     }
 
     @Override
     public V setValue(V value) {
-      map.set(getKey(), value);
+      store.writeStored(name, value, expiry);
       return super.setValue(value);
     }
   }
 
   /** Iterates page by page. Not thread-safe. */
-  private static final class Pages<K, T> implements Iterator<T> {
-    private final MapStore<K, ?> store;
+  private static final class Pages<T> implements Iterator<T> {
+    private final MapStore<?, ?> store;
     private final boolean keysOnly;
     private final Function<Entry, T> decoder;
     private Iterator<Entry> page = Collections.emptyIterator();
@@ -190,7 +275,7 @@ final class MapViews {
     private byte[] lastKey = new byte[0];
     private boolean canRemove;
 
-    Pages(MapStore<K, ?> store, boolean keysOnly, Function<Entry, T> decoder) {
+    Pages(MapStore<?, ?> store, boolean keysOnly, Function<Entry, T> decoder) {
       this.store = store;
       this.keysOnly = keysOnly;
       this.decoder = decoder;
@@ -222,7 +307,7 @@ final class MapViews {
       if (!canRemove) {
         throw new IllegalStateException("remove() must follow a call of next()");
       }
-      boolean unused = store.delete(store.decodeKey(lastKey));
+      boolean unused = store.deleteStored(lastKey);
       canRemove = false;
     }
   }

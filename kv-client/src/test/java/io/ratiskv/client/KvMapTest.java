@@ -6,10 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.protocol.Limits;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -131,5 +136,146 @@ class KvMapTest {
     assertThat(kv.get("mixed/a").valueAsString()).isEqualTo("text");
     map.set("a", 1L);
     assertThat(map.get("a")).isEqualTo(1);
+  }
+
+  @Test
+  void aViewCanKeepTheExpiryAndExpireChangesNothingElse() {
+    KvMap<String, Long> map = numbers(kv, "keep/");
+    KvMap<String, Long> keeping = map.withExpiry(Expiry.keep());
+    map.set("a", 1L);
+    assertThat(map.expire("a", Expiry.after(Duration.ofSeconds(60)))).isTrue();
+    assertThat(map.expire("b", Expiry.after(Duration.ofSeconds(60)))).isFalse();
+    CLUSTER.state().advance(Duration.ofSeconds(20));
+    keeping.putAll(Map.of("a", 2L, "b", 2L));
+    keeping.replaceAll((key, value) -> value + 1);
+    assertThat(keeping.merge("a", 1L, Long::sum)).isEqualTo(4);
+    assertThat(map.expiresAfter("a")).contains(Duration.ofSeconds(40));
+    assertThat(map.expiresAfter("b")).isEmpty();
+    map.merge("a", 1L, Long::sum);
+    assertThat(map.expiresAfter("a")).isEmpty();
+  }
+
+  @Test
+  void changesThroughViewsAffectTheStoredKeyThatWasRead() {
+    KvMap<Long, String> map = KvMap.of(kv, "padded/", Codec.longs(), Codec.strings());
+    map.set(42L, "paid");
+    kv.put("padded/042", "open");
+    map.entrySet().iterator().next().setValue("late");
+    map.replaceAll((key, value) -> value + "!");
+    assertThat(map.values()).containsExactly("late!", "paid!");
+    assertThat(map.values().removeIf("late!"::equals)).isTrue();
+    assertThat(map.values()).containsExactly("paid!");
+
+    kv.put("padded/042", "open");
+    Iterator<String> values = map.values().iterator();
+    assertThat(values.next()).isEqualTo("open");
+    values.remove();
+    kv.put("padded/007", "open");
+    assertThat(map.keySet().retainAll(Set.of(42L))).isTrue();
+    assertThat(map.values()).containsExactly("paid!");
+  }
+
+  @Test
+  void aContendedKeyDoesNotDelayAnotherKeyWithTheSameHash() {
+    KvMap<String, Long> map = numbers(kv, "hot/");
+    map.computeIfAbsent("Aa", key -> 0L);
+    AtomicInteger calls = new AtomicInteger();
+    map.compute(
+        "Aa",
+        (key, old) -> {
+          if (calls.incrementAndGet() == 1) {
+            map.set(key, 1L);
+            return 0L;
+          }
+          // This retry holds the queue of its key.
+          return Harness.result(
+              CompletableFuture.supplyAsync(
+                  () -> afterOneConflict(map, "BB"), task -> new Thread(task).start()));
+        });
+    assertThat(map).containsOnly(Map.entry("Aa", 2L), Map.entry("BB", 2L));
+  }
+
+  private static Long afterOneConflict(KvMap<String, Long> map, String key) {
+    return map.compute(
+        key,
+        (same, old) -> {
+          if (old == null) {
+            map.set(key, 1L);
+          }
+          return 2L;
+        });
+  }
+
+  @Test
+  void bulkMethodsBatchTheirWrites() {
+    Map<String, Long> entries =
+        IntStream.range(0, 600).boxed().collect(Collectors.toMap(i -> "k" + i, i -> (long) i));
+    Map<String, Long> some = new HashMap<>(entries);
+    some.values().removeIf(value -> value % 6 != 0);
+    List<Consumer<Map<String, Long>>> methods =
+        List.of(
+            map -> map.replaceAll((key, value) -> -value),
+            map -> map.keySet().removeAll(some.keySet()),
+            map -> map.keySet().removeAll(entries.keySet()),
+            map -> map.keySet().retainAll(some.keySet()),
+            map -> map.entrySet().removeAll(some.entrySet()),
+            map -> map.entrySet().retainAll(some.entrySet()),
+            map -> map.values().removeAll(some.values()),
+            map -> map.values().retainAll(some.values()));
+    AtomicInteger writes = new AtomicInteger();
+    CallListener counter =
+        (kind, end, nanos) -> writes.addAndGet(kind == CallListener.Kind.GET ? 0 : 1);
+    try (KvClient counted =
+        KvClient.builder()
+            .endpoints(CLUSTER.endpoints())
+            .callListener(counter)
+            .maxPendingOperations(1)
+            .build()) {
+      KvMap<String, Long> map = numbers(counted, "bulk/");
+      for (Consumer<Map<String, Long>> method : methods) {
+        Map<String, Long> expected = new HashMap<>(entries);
+        method.accept(expected);
+        writes.set(0);
+        map.putAll(entries);
+        method.accept(map);
+        assertThat(writes).hasValueBetween(4, 6);
+        assertThat(new HashMap<>(map)).isEqualTo(expected);
+      }
+    }
+  }
+
+  @Test
+  void bulkMethodsRetryTheEntriesThatChangedMeanwhile() {
+    KvMap<String, Long> map = numbers(kv, "racing/");
+    map.putAll(Map.of("a", 1L, "b", 2L, "c", 3L, "d", 4L));
+    map.replaceAll(
+        (key, value) -> {
+          if (key.equals("d")) {
+            map.set("b", 7L);
+            map.delete("c");
+          }
+          return 10 * value;
+        });
+    assertThat(map).containsOnly(Map.entry("a", 10L), Map.entry("b", 70L), Map.entry("d", 40L));
+    map.values()
+        .removeIf(
+            value -> {
+              if (value == 40) {
+                map.set("a", 5L);
+              }
+              return value >= 10;
+            });
+    assertThat(map).containsOnly(Map.entry("a", 5L));
+  }
+
+  @Test
+  void bulkMethodsSplitLargeValuesAndWriteWhatPrecedesAFailure() {
+    KvMap<Integer, byte[]> map = KvMap.of(kv, "split/", Codec.integers(), Codec.bytes());
+    byte[] largest = new byte[Limits.MAX_VALUE_BYTES];
+    map.putAll(Map.of(1, largest, 2, largest, 3, new byte[1]));
+    assertThatThrownBy(
+            () -> map.replaceAll((key, old) -> new byte[key == 3 ? largest.length + 1 : 2]))
+        .isInstanceOf(LimitExceededException.class);
+    assertThat(map.values().stream().map(value -> value.length)).containsExactly(2, 2, 1);
   }
 }
