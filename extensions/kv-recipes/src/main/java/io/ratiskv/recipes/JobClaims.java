@@ -13,7 +13,6 @@ import io.ratiskv.client.TransactionResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +53,7 @@ final class JobClaims {
   record Attempt(@Nullable Claim claim, String position, long version) {}
 
   /** An older library finishes a job without deleting its counter. */
-  private static final Expiry TRIES_TTL = Expiry.after(Duration.ofDays(7));
+  static final Expiry TRIES_TTL = Expiry.after(Duration.ofDays(7));
 
   private static final int MIN_INLINE_BYTES = 512;
   private static final int MAX_INLINE_BYTES = 48 << 10;
@@ -84,14 +83,13 @@ final class JobClaims {
   Attempt attempt() {
     while (true) {
       Lease lease = Lease.unopened(kv, ttl);
-      Claim claim = null;
-      try {
+      try (PendingClaim pending = new PendingClaim(kv, keys, lease)) {
         Transaction select =
             new Transaction()
                 .select(
                     keys.firstFree().withValueUpTo(inlineBytes),
                     mark(new Transaction().open(lease), "", lease));
-        TransactionResult result = Recipes.trySelecting(kv, select);
+        TransactionResult result = pending.send(null, () -> Recipes.trySelecting(kv, select));
         if (result == null) {
           return new Attempt(claimByScan(), "", 0);
         }
@@ -99,20 +97,25 @@ final class JobClaims {
         if (job == null) {
           return new Attempt(null, result.watchPosition(), result.version());
         }
+        pending.claimed(job.keyAsString(), result.version());
         byte[] payload = job.value().orElseGet(() -> read(job.keyAsString()));
         if (payload != null) {
           inlineBytes = Math.max(MIN_INLINE_BYTES, Math.min(2 * payload.length, MAX_INLINE_BYTES));
           // The select and the opening of the lease come before the increment.
           int tries = tries(result.number(2));
-          claim = new Claim(job.keyAsString(), payload, result.version(), tries, lease, true);
+          Claim claim = new Claim(job.keyAsString(), payload, result.version(), tries, lease, true);
+          pending.keep();
           return new Attempt(claim, "", 0);
-        }
-      } finally {
-        if (claim == null) {
-          Recipes.close(lease, Recipes.CLEANUP);
         }
       }
     }
+  }
+
+  /** Returns a guard that withdraws a claim unless it is kept. */
+  PendingClaim undelivered(Claim claim) {
+    PendingClaim pending = new PendingClaim(kv, keys, claim.lease());
+    pending.claimed(claim.key(), claim.token());
+    return pending;
   }
 
   private static Transaction mark(Transaction in, String job, Lease lease) {
@@ -137,29 +140,29 @@ final class JobClaims {
         // Concurrent workers all try the first job, and then different ones.
         Collections.shuffle(free.subList(1, free.size()));
       }
-      Lease lease = kv.lease(ttl);
-      Claim claim = null;
-      try {
-        for (Iterator<String> jobs = free.iterator(); claim == null && jobs.hasNext(); ) {
-          claim = claim(jobs.next(), lease);
+      try (PendingClaim pending = new PendingClaim(kv, keys, kv.lease(ttl))) {
+        for (String job : free) {
+          Claim claim = claim(job, pending);
+          if (claim != null) {
+            pending.keep();
+            return claim;
+          }
         }
-      } finally {
-        if (claim == null) {
-          Recipes.close(lease, Recipes.CLEANUP);
-        }
-      }
-      if (claim != null) {
-        return claim;
       }
     }
     return null;
   }
 
-  private @Nullable Claim claim(String job, Lease lease) {
+  private @Nullable Claim claim(String job, PendingClaim pending) {
+    Lease lease = pending.lease();
     Transaction ifFree =
         new Transaction().when(job, If.exists()).when(job + JobKeys.CLAIM, If.absent());
-    TransactionResult result = kv.commit(mark(ifFree, job, lease));
-    byte[] payload = result.applied() ? read(job) : null;
+    TransactionResult result = pending.send(job, () -> kv.commit(mark(ifFree, job, lease)));
+    if (!result.applied()) {
+      return null;
+    }
+    pending.claimed(job, result.version());
+    byte[] payload = read(job);
     return payload == null
         ? null
         : new Claim(job, payload, result.version(), tries(result.number(0)), lease, false);

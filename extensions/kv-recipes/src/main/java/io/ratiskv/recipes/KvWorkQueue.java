@@ -186,18 +186,17 @@ public final class KvWorkQueue {
       if (claim.tries() <= CRASHES_IN_PLACE && !retries.isExhausted(failed)) {
         return attempt;
       }
-      boolean isDelivered = false;
-      try {
-        var unused = kv.commit(claim.remove(retries.requeue(keys, claim.payload(), failed)));
-      } catch (LimitExceededException e) {
-        // The store is full. Delivering the job is the only way to make progress.
-        isDelivered = true;
-        return attempt;
-      } finally {
-        if (!isDelivered) {
-          Recipes.close(claim.lease(), Recipes.CLEANUP);
+      try (PendingClaim pending = claims.undelivered(claim)) {
+        try {
+          var unused = kv.commit(claim.remove(retries.requeue(keys, claim.payload(), failed)));
+        } catch (LimitExceededException e) {
+          // The store is full. Delivering the job is the only way to make progress.
+          pending.keep();
+          return attempt;
         }
+        pending.keep();
       }
+      Recipes.close(claim.lease(), Recipes.CLEANUP);
     }
   }
 
@@ -227,8 +226,9 @@ public final class KvWorkQueue {
     }
 
     /**
-     * Returns the number of this attempt, starting at 1. Every earlier claim counts, even if its
-     * worker crashed or was interrupted before it received the job.
+     * Returns the number of this attempt, starting at 1. Every earlier delivery counts, even if its
+     * worker crashed. A take that throws does not count, unless its client is closed or stays
+     * disconnected, which the cluster cannot tell from a crash.
      */
     public int attempt() {
       return queue.attempt(claim);

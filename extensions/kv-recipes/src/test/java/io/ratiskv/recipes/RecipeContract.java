@@ -6,12 +6,14 @@ import static io.ratiskv.recipes.Background.start;
 import static java.time.Duration.ZERO;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.Codec;
 import io.ratiskv.client.DecodingException;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvFuture;
 import io.ratiskv.client.Lease;
 import io.ratiskv.client.Transaction;
 import java.io.IOException;
@@ -328,6 +330,59 @@ abstract class RecipeContract {
     assertThat(queue.withDeadLetters(3, "crash/dead").tryTake(ZERO)).isEmpty();
     assertThat(drain(new KvWorkQueue(kv, "crash/dead", TTL))).containsExactly("bad");
     assertThat(kv.count(KeyRange.prefix("crash#"))).isZero();
+  }
+
+  @Test
+  void anInterruptedTakeIsNoAttemptAndKeepsTheEarlierOnes() throws Exception {
+    KvWorkQueue queue = new KvWorkQueue(kv, "stopped", TTL).withDeadLetters(2, "stopped/dead");
+    int jobs = 40;
+    for (int i = 0; i < jobs; i++) {
+      // A large job takes a second call, which can be interrupted too.
+      queue.add(i % 4 == 1 ? "x".repeat(70_000) : "small");
+    }
+    try (KvClient crashing = server.client().build()) {
+      KvWorkQueue same = new KvWorkQueue(crashing, "stopped", TTL);
+      for (int i = 0; i < jobs / 2; i++) {
+        assertThat(same.take().attempt()).isEqualTo(1);
+      }
+    }
+    BlockingQueue<KvWorkQueue.Job> taken = new LinkedBlockingQueue<>();
+    List<Integer> attempts = new ArrayList<>();
+    while (queue.size() > 0) {
+      Semaphore delivered = new Semaphore(0);
+      Background<Void> worker =
+          start(
+              () -> {
+                for (var job = queue.tryTake(ZERO); job.isPresent(); job = queue.tryTake(ZERO)) {
+                  taken.add(job.get());
+                  delivered.release();
+                }
+                delivered.release();
+                return null;
+              });
+      delivered.acquire();
+      eventuallyWithoutDelay(() -> worker.isDone() || worker.isIn(KvFuture.class));
+      worker.interrupt();
+      eventually(worker::isDone);
+      for (KvWorkQueue.Job job = taken.poll(); job != null; job = taken.poll()) {
+        attempts.add(job.attempt());
+        assertThat(job.finish()).isTrue();
+        job.close();
+      }
+    }
+    assertThat(attempts).hasSize(jobs);
+    assertThat(attempts.subList(0, jobs / 2)).containsOnly(2);
+    assertThat(attempts.subList(jobs / 2, jobs)).containsOnly(1);
+    assertThat(kv.count(KeyRange.prefix("stopped"))).isZero();
+  }
+
+  private static void eventuallyWithoutDelay(Callable<Boolean> condition) {
+    await()
+        .atMost(LONG)
+        .pollInSameThread()
+        .pollDelay(ZERO)
+        .pollInterval(Duration.ofMillis(1))
+        .until(condition);
   }
 
   /** Takes a job and ends the worker's lease, as its expiry would. */

@@ -1,0 +1,158 @@
+package io.ratiskv.recipes;
+
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.GetResult;
+import io.ratiskv.client.If;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvException;
+import io.ratiskv.client.Lease;
+import io.ratiskv.client.RequestId;
+import io.ratiskv.client.Resolution;
+import io.ratiskv.client.Scan;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A claim on a job that no worker has received yet. The claim itself counts the attempt, so that a
+ * crash is counted. Unless the claim is kept, closing this object takes that count back and then
+ * releases the job. Not thread-safe.
+ */
+final class PendingClaim implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PendingClaim.class);
+
+  /** For each call of a withdrawal; long enough for a failover. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  /** A selector examines 10,000 keys at most, so a job that it has claimed is among the first. */
+  private static final int MAX_SEARCHED_KEYS = 50_000;
+
+  private final KvClient kv;
+  private final JobKeys keys;
+  private final Lease lease;
+
+  /** Null while it is not known. */
+  private @Nullable String job;
+
+  /** The version of the claim; 0 while none is known. */
+  private long version;
+
+  /** A claim whose outcome is unknown. */
+  private @Nullable RequestId unresolved;
+
+  private boolean isKept;
+
+  PendingClaim(KvClient kv, JobKeys keys, Lease lease) {
+    this.kv = kv;
+    this.keys = keys;
+    this.lease = lease;
+  }
+
+  Lease lease() {
+    return lease;
+  }
+
+  /**
+   * Makes the call that may claim a job.
+   *
+   * @param candidate the job; null if the servers select it
+   */
+  <R extends @Nullable Object> R send(@Nullable String candidate, Supplier<R> call) {
+    job = candidate;
+    version = 0;
+    try {
+      return call.get();
+    } catch (KvException e) {
+      unresolved = e.requestId().orElse(null);
+      throw e;
+    }
+  }
+
+  void claimed(String claimedJob, long claimVersion) {
+    job = claimedJob;
+    version = claimVersion;
+  }
+
+  /** Passes the claim and its lease on to the caller. */
+  void keep() {
+    isKept = true;
+  }
+
+  /**
+   * Waits up to {@link Recipes#CLEANUP}, even on an interrupted thread. A withdrawal runs on a
+   * separate thread, so that it survives further interrupts and outlasts a failover.
+   */
+  @Override
+  public void close() {
+    if (isKept) {
+      return;
+    }
+    if (version == 0 && unresolved == null) {
+      Recipes.close(lease, Recipes.CLEANUP);
+      return;
+    }
+    var unused =
+        CompletableFuture.runAsync(this::withdraw, PendingClaim::startThread)
+            .completeOnTimeout(null, Recipes.CLEANUP.toMillis(), TimeUnit.MILLISECONDS)
+            .join();
+  }
+
+  private static void startThread(Runnable task) {
+    Thread thread = new Thread(task, "kv withdrawal of a job claim");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private void withdraw() {
+    KvClient patient = kv.withTimeout(TIMEOUT);
+    try {
+      if (unresolved != null && patient.resolve(unresolved) instanceof Resolution.Applied applied) {
+        version = applied.version();
+      }
+      String counter = version == 0 ? null : counter(patient);
+      if (counter != null) {
+        uncount(patient, counter);
+      }
+    } catch (KvException e) {
+      LOG.debug("Could not withdraw the claim of an undelivered job; it counts as a crash", e);
+    } finally {
+      Recipes.close(lease, Recipes.CLEANUP);
+    }
+  }
+
+  /** Returns the key that counts the claims of the job; null if no job was claimed. */
+  private @Nullable String counter(KvClient client) {
+    if (job != null) {
+      return job + JobKeys.TRIES;
+    }
+    try (Stream<Entry> first =
+        client.scan(Scan.of(keys.range()).keysOnly().limit(MAX_SEARCHED_KEYS))) {
+      return first
+          .filter(entry -> entry.version() == version)
+          .map(Entry::keyAsString)
+          .filter(key -> key.endsWith(JobKeys.TRIES))
+          .findFirst()
+          .orElse(null);
+    }
+  }
+
+  /** Never enlarges the value, so that it works in a full store. */
+  private void uncount(KvClient client, String counter) {
+    GetResult count = client.get(counter);
+    if (count.version() != version) {
+      return;
+    }
+    long earlier = Long.parseLong(count.valueAsString()) - 1;
+    if (earlier == 0) {
+      var unused = client.delete(counter, If.version(version));
+    } else {
+      var unused =
+          client.put(counter, Long.toString(earlier), JobClaims.TRIES_TTL, If.version(version));
+    }
+  }
+}
