@@ -121,7 +121,7 @@ record Command(
     if (command == null) {
       // Redisson takes "unknown command" for a server that lacks functions, and tries for ever.
       // Redis shows the arguments, too. They may be values, and clients log errors.
-      throw new CommandError(
+      throw CommandError.restriction(
           FUNCTIONS.contains(name)
               ? "ERR '" + name + "' is not supported; use EVAL"
               : "ERR unknown command '"
@@ -133,12 +133,16 @@ record Command(
       command = ALL.get(name + "|" + second);
     }
     if (command == null) {
-      throw new CommandError(
+      throw CommandError.restriction(
           "ERR unknown subcommand '%s'. Try %s HELP."
               .formatted(Call.shown(words.get(1)), name.toUpperCase(Locale.ROOT)));
     }
     if (command.arity < 0 ? words.size() < -command.arity : words.size() != command.arity) {
-      throw CommandError.wrongArguments(command.name);
+      CommandError error = CommandError.wrongArguments(command.name);
+      // Redis has more options for some of these, such as COMMAND LIST.
+      throw command.own == null
+          ? error
+          : CommandError.restriction(String.valueOf(error.getMessage()));
     }
     return command;
   }

@@ -9,8 +9,27 @@ final class CommandError extends RuntimeException {
 
   private static final long serialVersionUID = 1;
 
+  private final boolean isRestriction;
+
   CommandError(String message) {
+    this(message, false);
+  }
+
+  private CommandError(String message, boolean isRestriction) {
     super(message, null, false, false);
+    this.isRestriction = isRestriction;
+  }
+
+  /**
+   * Creates an error for a command that Redis might execute. A script cannot catch it, because the
+   * script would continue to a different result than on Redis.
+   */
+  static CommandError restriction(String message) {
+    return new CommandError(message, true);
+  }
+
+  boolean isRestriction() {
+    return isRestriction;
   }
 
   static void require(boolean condition, String message) {

@@ -158,9 +158,17 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     // Who doesn't take answers may be one who sends everything before the first answer is read.
     channel.config().setAutoRead(!isOver && (hasRoom || !channel.isWritable()));
     if (channel.isActive()) {
-      long unsentBytes = MAX_UNSENT_BYTES + 1 - channel.bytesBeforeUnwritable();
-      hold(waitingBytes + session.queuedBytes() + unsentBytes);
+      hold(waitingBytes + session.queuedBytes() + unsentBytes());
     }
+  }
+
+  /** A large reply counts up to half the port's limit, so that it is delivered if it is alone. */
+  private long unsentBytes() {
+    if (channel.isWritable()) {
+      return MAX_UNSENT_BYTES + 1 - channel.bytesBeforeUnwritable();
+    }
+    long bytes = channel.config().getWriteBufferLowWaterMark() + channel.bytesBeforeWritable();
+    return Math.max(MAX_UNSENT_BYTES + 1, Math.min(bytes, server.maxHeldBytes() / 2));
   }
 
   private boolean mayBegin(Call call) {

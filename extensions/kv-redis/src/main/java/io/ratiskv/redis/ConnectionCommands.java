@@ -27,6 +27,7 @@ final class ConnectionCommands {
   static void define() {
     Command.read("ping", -1, Positions.NONE, ConnectionCommands::ping);
     Command.read("echo", 2, Positions.NONE, (keys, call) -> Reply.bytes(call.word(1)));
+    Command.read("time", 1, Positions.NONE, ConnectionCommands::time);
     Command.own("select", 2, (it, call) -> it.session().select(call.number(1)));
     Command.own("auth", -2, ConnectionCommands::auth);
     Command.own("hello", -1, ConnectionCommands::hello);
@@ -64,6 +65,12 @@ final class ConnectionCommands {
       throw CommandError.wrongArguments("ping");
     }
     return call.size() == 1 ? Reply.simple("PONG") : Reply.bytes(call.word(1));
+  }
+
+  /** Returns seconds and microseconds, by the clock that expiry times refer to. */
+  private static Reply time(Keys keys, Call call) {
+    return Reply.texts(
+        List.of(Long.toString(keys.now() / 1000), Long.toString(keys.now() % 1000 * 1000)));
   }
 
   /** As a Redis without passwords: it takes any for the user 'default'. */

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,7 @@ final class Executor {
 
   private final AsyncKvClient kv;
   private final EventLoopGroup loop;
+  private final ReplyBudget budget;
 
   /** The round that comes last for each key. */
   private final Map<ByteBuffer, Round> last = new HashMap<>();
@@ -66,7 +68,19 @@ final class Executor {
     }
 
     Reply run(Keys keys) {
-      List<Reply> answers = calls.stream().map(call -> run(call, keys)).toList();
+      return run(keys, reply -> {});
+    }
+
+    /**
+     * @param check receives each reply, and can throw to stop the commands
+     */
+    Reply run(Keys keys, Consumer<Reply> check) {
+      List<Reply> answers = new ArrayList<>(calls.size());
+      for (Call call : calls) {
+        Reply answer = run(call, keys);
+        check.accept(answer);
+        answers.add(answer);
+      }
       return isMulti ? Reply.array(answers) : answers.get(0);
     }
 
@@ -93,7 +107,8 @@ final class Executor {
     }
   }
 
-  Executor(AsyncKvClient kv, EventLoopGroup loop) {
+  Executor(AsyncKvClient kv, EventLoopGroup loop, long maxReplyBytes) {
+    this.budget = new ReplyBudget(maxReplyBytes);
     this.kv = kv;
     this.loop = loop;
   }
@@ -110,7 +125,16 @@ final class Executor {
    */
   @Nullable CompletableFuture<Reply> executeNow(Work work) {
     if (!work.writes()) {
-      return read(List.copyOf(work.keys())).thenApply(keys -> keys.run(work));
+      return read(List.copyOf(work.keys()))
+          .thenApply(
+              keys -> {
+                ReplyBudget.Share share = budget.share();
+                try {
+                  return keys.run(work, share);
+                } finally {
+                  share.release();
+                }
+              });
     }
     if (!last.isEmpty() && work.keys().stream().anyMatch(last::containsKey)) {
       return null;
@@ -185,23 +209,16 @@ final class Executor {
   private CompletableFuture<Void> answer(
       List<Member> members, List<ByteBuffer> names, long startNanos) {
     long readNanos = System.nanoTime();
+    List<ReplyBudget.Share> shares = members.stream().map(member -> budget.share()).toList();
     return read(names)
+        .thenCompose(keys -> attempt(members, keys, shares))
+        .whenComplete((applied, failure) -> shares.forEach(ReplyBudget.Share::release))
         .thenCompose(
-            keys -> {
-              List<Reply> answers = members.stream().map(member -> keys.run(member.work)).toList();
-              return commit(keys)
-                  .thenCompose(
-                      applied -> {
-                        if (!applied) {
-                          return pause(startNanos, readNanos)
-                              .thenCompose(unused -> answer(members, names, startNanos));
-                        }
-                        for (int i = 0; i < members.size(); i++) {
-                          members.get(i).answer.complete(answers.get(i));
-                        }
-                        return completedFuture(null);
-                      });
-            })
+            applied ->
+                applied
+                    ? CompletableFuture.<Void>completedFuture(null)
+                    : pause(startNanos, readNanos)
+                        .thenCompose(unused -> answer(members, names, startNanos)))
         .exceptionallyCompose(
             failure -> {
               if (members.size() > 1 && isRefused(failure)) {
@@ -216,10 +233,37 @@ final class Executor {
             });
   }
 
+  /** Executes the commands on what was read, and answers them if their changes are committed. */
+  private CompletableFuture<Boolean> attempt(
+      List<Member> members, ReadKeys keys, List<ReplyBudget.Share> shares) {
+    List<Reply> answers = new ArrayList<>();
+    for (int i = 0; i < members.size(); i++) {
+      answers.add(keys.run(members.get(i).work, shares.get(i)));
+    }
+    return commit(keys)
+        .thenApply(
+            applied -> {
+              for (int i = 0; applied && i < members.size(); i++) {
+                // The reply passes to its connection, which may start further commands.
+                shares.get(i).release();
+                members.get(i).answer.complete(answers.get(i));
+              }
+              return applied;
+            });
+  }
+
+  /** Below feature level 5 the client rejects the first transaction without sending it. */
   private CompletableFuture<Boolean> commit(ReadKeys keys) {
-    return keys.areChanged()
-        ? kv.commit(keys.transaction()).thenApply(TransactionResult::applied)
-        : completedFuture(true);
+    if (!keys.areChanged()) {
+      return completedFuture(true);
+    }
+    return kv.commit(keys.transaction(true))
+        .exceptionallyCompose(
+            failure ->
+                hasCode(failure, RefusedException.Code.UNSUPPORTED)
+                    ? kv.commit(keys.transaction(false))
+                    : failedFuture(failure))
+        .thenApply(TransactionResult::applied);
   }
 
   /**

@@ -79,7 +79,9 @@ final class KeyCommands {
       } else {
         require(call.option(i).equals("DB"), CommandError.SYNTAX);
         i++;
-        require(call.number(i) == 0, CommandError.NO_DATABASE);
+        if (call.number(i) != 0) {
+          throw CommandError.restriction(CommandError.NO_DATABASE);
+        }
       }
     }
     byte[] from = call.word(1);

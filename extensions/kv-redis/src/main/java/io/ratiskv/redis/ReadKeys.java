@@ -2,6 +2,7 @@ package io.ratiskv.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.ratiskv.client.Expiry;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.If;
 import io.ratiskv.client.Transaction;
@@ -31,14 +32,34 @@ final class ReadKeys implements Keys {
     private final byte @Nullable [] value;
     private final long expiresAt;
 
+    private final boolean isLeased;
+
+    /** Whether the key is to keep the TTL or lease that it had when it was read. */
+    private final boolean keepsExpiry;
+
     /** What was read, if commands have changed it. */
     private final @Nullable State read;
 
-    State(long version, byte @Nullable [] value, long expiresAt, @Nullable State read) {
-      this.version = version;
+    State(GetResult key, long now) {
+      this.version = key.version();
+      this.value = key.found() ? key.value() : null;
+      this.expiresAt = key.expiresAfter().map(after -> now + after.toMillis()).orElse(NEVER);
+      this.isLeased = key.leased();
+      this.keepsExpiry = expiresAt != NEVER;
+      this.read = null;
+    }
+
+    State(State old, byte @Nullable [] value, long expiresAt, boolean keepsExpiry) {
+      this.version = old.version;
       this.value = value;
       this.expiresAt = expiresAt;
-      this.read = read;
+      this.isLeased = old.isLeased;
+      this.keepsExpiry = keepsExpiry;
+      this.read = old.original();
+    }
+
+    State original() {
+      return read == null ? this : read;
     }
 
     boolean isChanged() {
@@ -61,22 +82,30 @@ final class ReadKeys implements Keys {
   ReadKeys(List<ByteBuffer> names, List<GetResult> results, long now) {
     this.now = now;
     for (int i = 0; i < names.size(); i++) {
-      GetResult key = results.get(i);
-      byte[] value = key.found() ? key.value() : null;
-      long expiresAt = key.expiresAfter().map(after -> now + after.toMillis()).orElse(NEVER);
-      states.put(names.get(i), new State(key.version(), value, expiresAt, null));
+      states.put(names.get(i), new State(results.get(i), now));
     }
   }
 
-  /** Executes commands, unless a watched key has another version. */
-  Reply run(Work work) {
+  /**
+   * Executes commands, unless a watched key has another version. If their replies exceed the
+   * budget, none of them takes effect.
+   */
+  Reply run(Work work, ReplyBudget.Share budget) {
     for (Map.Entry<ByteBuffer, Long> watched : work.watched().entrySet()) {
       State state = state(Call.bytesOf(watched.getKey()));
       if (state.isChanged() || state.version != watched.getValue()) {
         return Reply.NIL_ARRAY;
       }
     }
-    return work.run(this);
+    if (!work.writes() && !work.isMulti()) {
+      // It waits for no commit, and its values are in memory already.
+      return work.run(this);
+    }
+    try {
+      return asOne(() -> work.run(this, budget::add));
+    } catch (CommandError e) {
+      return Reply.error(e);
+    }
   }
 
   private State state(byte[] key) {
@@ -87,10 +116,8 @@ final class ReadKeys implements Keys {
     return state;
   }
 
-  private void change(byte[] key, byte @Nullable [] value, long expiresAt) {
-    State old = state(key);
-    State read = old.read == null ? old : old.read;
-    states.put(ByteBuffer.wrap(key), new State(old.version, value, expiresAt, read));
+  private void change(byte[] key, byte @Nullable [] value, long expiresAt, boolean keepsExpiry) {
+    states.put(ByteBuffer.wrap(key), new State(state(key), value, expiresAt, keepsExpiry));
   }
 
   @Override
@@ -118,11 +145,11 @@ final class ReadKeys implements Keys {
     long bytes = value.length - state(key).writtenBytes();
     bytes += states.values().stream().mapToLong(State::writtenBytes).sum();
     if (bytes > MAX_WRITTEN_BYTES) {
-      throw new CommandError(
+      throw CommandError.restriction(
           "ERR the transaction or script writes %d bytes, limit %d; split it"
               .formatted(bytes, MAX_WRITTEN_BYTES));
     }
-    change(key, value, expiresAt(key));
+    change(key, value, expiresAt(key), state(key).keepsExpiry);
   }
 
   @Override
@@ -136,7 +163,10 @@ final class ReadKeys implements Keys {
     if (expiresAt <= now) {
       var unused = delete(key);
     } else {
-      change(key, get(key), expiresAt);
+      // A script can also keep a TTL by setting what PTTL returned.
+      State read = state(key).original();
+      boolean isSame = read.keepsExpiry && !read.isLeased && expiresAt == read.expiresAt;
+      change(key, get(key), expiresAt, isSame);
     }
   }
 
@@ -144,7 +174,7 @@ final class ReadKeys implements Keys {
   public LongSupplier delete(byte[] key) {
     boolean exists = exists(key);
     if (exists) {
-      change(key, null, NEVER);
+      change(key, null, NEVER, false);
     }
     return () -> exists ? 1 : 0;
   }
@@ -190,18 +220,29 @@ final class ReadKeys implements Keys {
     return states.values().stream().anyMatch(State::isChanged);
   }
 
-  /** The changes, on the condition that all keys are as they were read. */
-  Transaction transaction() {
+  /**
+   * The changes, on the condition that all keys are as they were read.
+   *
+   * @param canKeep whether to use {@link Expiry#keep}. Otherwise a write sets the remaining TTL
+   *     again, which postpones the expiry by the time since the read
+   */
+  Transaction transaction(boolean canKeep) {
     Transaction transaction = new Transaction();
     states.forEach((key, state) -> transaction.when(Call.bytesOf(key), If.version(state.version)));
-    states.forEach((key, state) -> add(transaction, Call.bytesOf(key), state));
+    states.forEach((key, state) -> add(transaction, Call.bytesOf(key), state, canKeep));
     return transaction;
   }
 
-  private void add(Transaction transaction, byte[] key, State state) {
+  private void add(Transaction transaction, byte[] key, State state, boolean canKeep) {
     byte[] value = state.value;
     if (state.isChanged() && value == null) {
       transaction.delete(key);
+    } else if (value != null && state.isChanged() && state.keepsExpiry && canKeep) {
+      if (state.isWritten()) {
+        transaction.put(key, value, Expiry.keep());
+      } else {
+        transaction.append(key, NOTHING);
+      }
     } else if (value != null && state.isWritten()) {
       transaction.put(key, value);
       if (state.expiresAt != NEVER) {

@@ -14,8 +14,10 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.FastThreadLocalThread;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvClientBuilder;
+import io.ratiskv.redis.lua.Lua;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Comparator;
@@ -46,8 +48,7 @@ public final class RedisServer implements AutoCloseable {
    * none of them has to be passed from thread to thread.
    */
   private final MultiThreadIoEventLoopGroup loop =
-      new MultiThreadIoEventLoopGroup(
-          1, new DefaultThreadFactory("kv-redis", true), NioIoHandler.newFactory());
+      new MultiThreadIoEventLoopGroup(1, new Threads(), NioIoHandler.newFactory());
 
   private final ChannelGroup connections = new DefaultChannelGroup(loop.next());
   private final LongAdder commands = new LongAdder();
@@ -66,13 +67,14 @@ public final class RedisServer implements AutoCloseable {
   /**
    * As {@link #start}.
    *
-   * @param maxHeldBytes what commands and answers that wait for clients may take in memory
+   * @param maxHeldBytes what commands and answers that wait for clients may take in memory, and
+   *     again replies that wait for their commit
    */
   RedisServer(KvClientBuilder client, InetSocketAddress address, long maxHeldBytes)
       throws IOException {
     this.maxHeldBytes = maxHeldBytes;
     kv = client.callbackExecutor(loop).buildAsync();
-    executor = new Executor(kv, loop);
+    executor = new Executor(kv, loop, maxHeldBytes);
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loop)
@@ -165,6 +167,10 @@ public final class RedisServer implements AutoCloseable {
         .collect(Collectors.joining());
   }
 
+  long maxHeldBytes() {
+    return maxHeldBytes;
+  }
+
   /** A connection holds more in memory, or less. If it is too much, the largest one is ended. */
   void hold(long moreBytes) {
     heldBytes += moreBytes;
@@ -200,5 +206,17 @@ public final class RedisServer implements AutoCloseable {
     connections.close().awaitUninterruptibly();
     kv.close();
     loop.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS).awaitUninterruptibly();
+  }
+
+  /** Creates threads whose stack suffices for any script, whatever the JVM's default is. */
+  private static final class Threads extends DefaultThreadFactory {
+    Threads() {
+      super("kv-redis", true);
+    }
+
+    @Override
+    protected Thread newThread(Runnable task, String name) {
+      return new FastThreadLocalThread(threadGroup, task, name, Lua.STACK_BYTES);
+    }
   }
 }

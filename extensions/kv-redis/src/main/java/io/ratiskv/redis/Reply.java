@@ -31,9 +31,30 @@ interface Reply {
   /** Writes the answer in the version of the protocol that the client has asked for. */
   void write(ByteBuf out, Session to);
 
+  /** What a reply takes in memory besides its content, about. */
+  int OVERHEAD_BYTES = 96;
+
+  /** Returns the bytes that it holds until it is written, about. */
+  default long size() {
+    return OVERHEAD_BYTES;
+  }
+
+  /** A reply with content of any length. */
+  record Sized(long contentBytes, Reply writer) implements Reply {
+    @Override
+    public void write(ByteBuf out, Session to) {
+      writer.write(out, to);
+    }
+
+    @Override
+    public long size() {
+      return OVERHEAD_BYTES + contentBytes;
+    }
+  }
+
   /** A short text without line ends. */
   static Reply simple(String text) {
-    return (out, to) -> ByteBufUtil.writeAscii(out, "+" + text + "\r\n");
+    return new Sized(text.length(), (out, to) -> ByteBufUtil.writeAscii(out, "+" + text + "\r\n"));
   }
 
   static Reply number(long number) {
@@ -54,10 +75,12 @@ interface Reply {
     if (bytes == null) {
       return NIL;
     }
-    return (out, to) -> {
-      header(out, '$', bytes.length);
-      out.writeBytes(bytes).writeByte('\r').writeByte('\n');
-    };
+    return new Sized(
+        bytes.length,
+        (out, to) -> {
+          header(out, '$', bytes.length);
+          out.writeBytes(bytes).writeByte('\r').writeByte('\n');
+        });
   }
 
   static Reply texts(Collection<String> texts) {
@@ -65,10 +88,12 @@ interface Reply {
   }
 
   static Reply array(List<Reply> elements) {
-    return (out, to) -> {
-      header(out, '*', elements.size());
-      elements.forEach(element -> element.write(out, to));
-    };
+    return new Sized(
+        elements.stream().mapToLong(Reply::size).sum(),
+        (out, to) -> {
+          header(out, '*', elements.size());
+          elements.forEach(element -> element.write(out, to));
+        });
   }
 
   /** Keys and values in turns. In version 2 a plain array. */
@@ -82,7 +107,8 @@ interface Reply {
   /** A failure. The message begins with a code, such as ERR. */
   static Reply error(String message) {
     String line = message.replaceAll("[\r\n]+", " ");
-    return (out, to) -> ByteBufUtil.writeUtf8(out, "-" + line + "\r\n");
+    return new Sized(
+        2L * line.length(), (out, to) -> ByteBufUtil.writeUtf8(out, "-" + line + "\r\n"));
   }
 
   /** Says of a write whether it may have taken effect; see {@link KvException}. */

@@ -20,6 +20,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /** A compiled Redis script, and the {@code redis} table through which it calls commands. */
 record Script(LuaScript code, boolean mayWrite) {
@@ -32,6 +33,11 @@ record Script(LuaScript code, boolean mayWrite) {
   private static final int COMMAND_STEPS = 100;
 
   private static final List<String> LOG_LEVELS = List.of("DEBUG", "VERBOSE", "NOTICE", "WARNING");
+
+  /** Redis rejects these in a script too, and so the subcommands of CLIENT and SCRIPT but HELP. */
+  private static final Pattern NOT_IN_SCRIPTS =
+      Pattern.compile(
+          "auth|discard|eval|evalsha|exec|hello|multi|quit|reset|unwatch|watch|(client|script)\\|(?!help).*");
 
   /** Only the first has an effect here. */
   private static final List<String> FLAGS =
@@ -144,9 +150,14 @@ record Script(LuaScript code, boolean mayWrite) {
     return List.of();
   }
 
+  /** Redis hashes any value but a string or a number as the empty string. */
   private static String sha1Hex(Arguments in, Lua lua) {
-    lua.takeForBytes(in.string(1).length());
-    return sha1(ScriptValues.bytes(in.string(1)));
+    if (in.size() != 1) {
+      throw LuaError.of("wrong number of arguments");
+    }
+    String text = in.get(1) instanceof String || in.get(1) instanceof Double ? in.string(1) : "";
+    lua.takeForBytes(text.length());
+    return sha1(ScriptValues.bytes(text));
   }
 
   private static LuaTable reply(Arguments in, String field, Lua lua) {
@@ -176,22 +187,28 @@ record Script(LuaScript code, boolean mayWrite) {
       Call call = new Call(Command.find(words), words, 0);
       Body body = call.command().body();
       if (body == null || call.command().keys().equals(Positions.COUNTED)) {
-        throw new CommandError("ERR This Redis command is not allowed from script");
+        String error = "ERR This Redis command is not allowed from script";
+        throw NOT_IN_SCRIPTS.matcher(call.command().name()).matches()
+            ? new CommandError(error)
+            : CommandError.restriction(error);
       }
       require(
           mayWrite || !call.command().writes(),
           "ERR Write commands are not allowed from read-only scripts.");
       for (ByteBuffer key : call.keys()) {
         if (!declared.contains(key)) {
-          throw new CommandError(
+          throw CommandError.restriction(
               "ERR the script accesses the undeclared key '%s'; pass it in KEYS"
                   .formatted(Call.shown(Call.bytesOf(key))));
         }
       }
       return ScriptValues.of(body.run(keys, call), lua);
     } catch (CommandError e) {
-      return ScriptValues.field(
-          ERROR, ScriptValues.string(String.valueOf(e.getMessage()).getBytes(UTF_8)));
+      String error = ScriptValues.string(String.valueOf(e.getMessage()).getBytes(UTF_8));
+      if (e.isRestriction()) {
+        throw LuaError.fatal(error);
+      }
+      return ScriptValues.field(ERROR, error);
     }
   }
 }

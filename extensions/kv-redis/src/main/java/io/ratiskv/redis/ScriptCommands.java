@@ -5,22 +5,18 @@ import static io.ratiskv.redis.CommandError.require;
 import io.ratiskv.redis.Command.Body;
 import io.ratiskv.redis.Command.Positions;
 import java.util.Locale;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** EVAL, EVALSHA and SCRIPT, with the cache of compiled scripts. */
+/** EVAL, EVALSHA and SCRIPT. */
 final class ScriptCommands {
-  private static final int MAX_SCRIPTS = 500;
-
-  /** By their SHA-1, for all ports of the process: a script is the same for everybody. */
-  private static final Map<String, Script> SCRIPTS = new ConcurrentHashMap<>();
+  /** For all ports of the process: a script is the same for everybody. */
+  private static final ScriptCache SCRIPTS = new ScriptCache(Runtime.getRuntime().maxMemory() / 32);
 
   private ScriptCommands() {}
 
   static void define() {
-    Command.write("eval", -3, Positions.COUNTED, execute(call -> load(call.word(1))));
+    Command.write("eval", -3, Positions.COUNTED, execute(call -> SCRIPTS.load(call.word(1))));
     Command.write("evalsha", -3, Positions.COUNTED, execute(ScriptCommands::find));
     Command.own("script", -2, ConnectionCommands::help);
     Command.own("script|help", 2, ConnectionCommands::help);
@@ -29,17 +25,8 @@ final class ScriptCommands {
     Command.own("script|flush", -2, (connection, call) -> flush(call));
   }
 
-  private static Script load(byte[] text) {
-    String name = Script.sha1(text);
-    if (SCRIPTS.size() >= MAX_SCRIPTS && !SCRIPTS.containsKey(name)) {
-      // As if the server had restarted: clients send them again.
-      SCRIPTS.clear();
-    }
-    return SCRIPTS.computeIfAbsent(name, unused -> Script.compile(text));
-  }
-
   private static Script find(Call call) {
-    Script script = SCRIPTS.get(call.text(1).toLowerCase(Locale.ROOT));
+    Script script = SCRIPTS.find(call.text(1).toLowerCase(Locale.ROOT));
     if (script == null) {
       throw new CommandError("NOSCRIPT No matching script. Please use EVAL.");
     }
@@ -47,14 +34,14 @@ final class ScriptCommands {
   }
 
   private static Reply add(byte[] text) {
-    var unused = load(text);
+    var unused = SCRIPTS.load(text);
     return Reply.text(Script.sha1(text));
   }
 
   private static Reply exist(Call call) {
     return Reply.array(
         IntStream.range(2, call.size())
-            .mapToObj(i -> SCRIPTS.containsKey(call.text(i).toLowerCase(Locale.ROOT)))
+            .mapToObj(i -> SCRIPTS.contains(call.text(i).toLowerCase(Locale.ROOT)))
             .map(exists -> exists ? Reply.ONE : Reply.ZERO)
             .toList());
   }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.ratiskv.redis.lua.CommandNumbers;
 import io.ratiskv.redis.lua.Lua;
 import io.ratiskv.redis.lua.LuaNumbers;
 import io.ratiskv.redis.lua.LuaTable;
@@ -89,7 +90,7 @@ final class ScriptValues {
   static List<byte[]> words(List<Object> values, Lua lua) {
     List<byte[]> words = new ArrayList<>();
     for (Object value : values) {
-      Object word = value instanceof Double number ? LuaNumbers.toExactText(number) : value;
+      Object word = value instanceof Double number ? CommandNumbers.toText(number) : value;
       if (!(word instanceof String string)) {
         throw new CommandError("ERR Lua redis lib command arguments must be strings or integers");
       }

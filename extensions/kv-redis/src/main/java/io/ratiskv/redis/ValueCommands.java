@@ -92,8 +92,10 @@ final class ValueCommands {
     if (options.contains("GET")) {
       answer = Reply.bytes(keys.get(key));
     }
-    if (sets) {
-      keys.put(key, call.word(2), keepsExpiry ? keys.expiresAt(key) : expiresAt);
+    if (sets && keepsExpiry) {
+      keys.update(key, call.word(2));
+    } else if (sets) {
+      keys.put(key, call.word(2), expiresAt);
     }
     return answer;
   }
@@ -154,9 +156,10 @@ final class ValueCommands {
     if (part.length == 0) {
       return Reply.number(old.length);
     }
-    require(
-        offset <= CommandReader.MAX_BYTES,
-        "ERR string exceeds maximum allowed size (proto-max-bulk-len), which is 1 MiB here");
+    if (offset > CommandReader.MAX_BYTES) {
+      throw CommandError.restriction(
+          "ERR string exceeds maximum allowed size (proto-max-bulk-len), which is 1 MiB here");
+    }
     byte[] all = Arrays.copyOf(old, Math.max(old.length, (int) offset + part.length));
     System.arraycopy(part, 0, all, (int) offset, part.length);
     keys.update(call.word(1), all);

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.StringJoiner;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -134,6 +135,24 @@ class LuaDifferentialTest extends RedisPort {
       }
     }
     all.assertAll();
+  }
+
+  @Test
+  void aConstructorWithHolesHasTheLengthThatItHasOnRedis() {
+    Random random = new Random(SEED);
+    StringJoiner script =
+        new StringJoiner(",", "local function f(...) return ... end return {", "}");
+    for (int i = 0; i < 150; i++) {
+      StringJoiner table = new StringJoiner(",", "#{", i % 3 == 0 ? ",f(1,nil,1)}" : "}");
+      for (int size = 1 + random.nextInt(70); size > 0; size--) {
+        table.add(random.nextInt(5) == 0 ? "nil" : "1");
+      }
+      script.add(table.toString());
+    }
+    assertThat(run(ours, script.toString()))
+        .as("seed %d", SEED)
+        .isInstanceOf(List.class)
+        .isEqualTo(run(redis, script.toString()));
   }
 
   private static String expression(Random random, int depth) {

@@ -1,6 +1,20 @@
 package io.ratiskv.redis;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.client.Expiry;
+import io.ratiskv.client.Lease;
+import io.ratiskv.testkit.TestCluster;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.Transaction;
+import redis.clients.jedis.params.SetParams;
 
 /** What scripts answer, as redis-cli shows it. */
 class ScriptCommandsTest extends RedisPort {
@@ -182,5 +196,138 @@ class ScriptCommandsTest extends RedisPort {
         > GET a
         "2"
         """);
+  }
+
+  private static Jedis connect(RedisServer port) {
+    return new Jedis(port.address().getHostString(), port.address().getPort(), 60_000);
+  }
+
+  @Test
+  void pcallDoesNotCatchAnErrorThatRedisWouldNotRaise() {
+    check(
+        """
+        > EVAL "redis.call('SET', KEYS[1], 1) return redis.pcall('GET', 'b') and 1" 1 a
+        (error) ERR the script accesses the undeclared key 'b'; pass it in KEYS
+        > EVAL "pcall(redis.call, 'INCRBYFLOAT', KEYS[1], 2) return 1" 1 a
+        (error) ERR unknown command 'INCRBYFLOAT', with args beginning with:\s
+        > EVAL "for i = 1, 9 do redis.pcall('SETRANGE', KEYS[i], 2000000, 'x') end" 9 a b c d e f g h i
+        (error) ERR the transaction or script writes 18000009 bytes, limit 16777216; split it
+        > EXISTS a
+        (integer) 0
+        """);
+  }
+
+  @Test
+  void numbersArePassedToCommandsAsByRedis72() {
+    String numbers =
+        "-0.0, 1766630000 * 1e9, 2^62, 2^63, 1e19, 1e23, 1e300, 1e-6, 1e-7, 0.00012345, 0.1 + 0.2,"
+            + " -12345.1234567, 1766630000.123456, 5e-324";
+    try (Jedis redis = connect(server)) {
+      assertThat(
+              redis.eval(
+                  "local r = {%s} for i = 1, #r do r[i] = redis.call('ECHO', r[i]) end return r"
+                      .formatted(numbers)))
+          .hasToString(
+              "[0, 1766630000000000000, 4611686018427387904, 9223372036854776000, 1e+19,"
+                  + " 99999999999999990000000, 1e+300, 0.000001, 1e-7, 1.2345e-4,"
+                  + " 0.30000000000000004, -1.23451234567e+4, 1766630000.123456, 5e-324]");
+    }
+  }
+
+  @Test
+  void timeIsTheClockOfThePort() {
+    try (Jedis redis = connect(server)) {
+      long before = System.currentTimeMillis();
+      Object millis = redis.eval("local t = redis.call('TIME') return t[1] * 1000 + t[2] / 1000");
+      assertThat((Long) millis).isBetween(before, System.currentTimeMillis());
+      assertThat(redis.time()).hasSize(2);
+    }
+  }
+
+  @Test
+  void writesThatKeepATtlDoNotPostponeTheExpiry() {
+    List<String> scripts =
+        List.of(
+            "redis.call('INCR', KEYS[1])",
+            "redis.call('SET', KEYS[1], 1, 'KEEPTTL')",
+            "redis.call('SET', KEYS[1], 1, 'PX', redis.call('PTTL', KEYS[1]))",
+            "redis.call('PEXPIRE', KEYS[1], redis.call('PTTL', KEYS[1]))");
+    kv.put("a", "0", Expiry.after(Duration.ofHours(1)));
+    try (Jedis redis = connect(server)) {
+      for (String script : scripts) {
+        long before = redis.pttl("a");
+        long start = System.nanoTime();
+        for (int i = 0; i < 15; i++) {
+          redis.eval(script, 1, "a");
+        }
+        long elapsed = Duration.ofNanos(System.nanoTime() - start).toMillis();
+        assertThat(redis.pttl("a")).as(script).isBetween(1L, before - elapsed * 9 / 10 + 2);
+      }
+    }
+  }
+
+  @Test
+  void writesThatKeepATtlKeepALeaseAndOthersEndIt() {
+    try (Jedis redis = connect(server);
+        Lease lease = kv.lease(Duration.ofHours(1))) {
+      kv.put("a", "0", lease);
+      redis.set("a", "1", SetParams.setParams().keepTtl());
+      redis.setrange("a", 1, "0");
+      assertThat(redis.eval("return redis.call('INCR', KEYS[1])", 1, "a")).isEqualTo(11L);
+      assertThat(kv.get("a").leased()).isTrue();
+      redis.eval("redis.call('DEL', KEYS[1]) redis.call('INCR', KEYS[1])", 1, "a");
+      assertThat(redis.pttl("a")).isEqualTo(-1);
+    }
+  }
+
+  @Test
+  void nestingEndsAtFixedLimitsAndNeverOverflowsTheStack() {
+    String recursion = "local function g(x) return x end local function f() %s end f()";
+    try (Jedis redis = connect(server)) {
+      assertThat(redis.eval("return " + "(".repeat(198) + 1 + ")".repeat(198))).isEqualTo(1L);
+      assertThat(
+              redis.eval(
+                  "if false then " + "elseif false then ".repeat(1_500) + "else return 1 end"))
+          .isEqualTo(1L);
+      for (String opening :
+          List.of(
+              "return " + "(".repeat(199), "return " + "{".repeat(9_000), "do ".repeat(9_000))) {
+        assertThatThrownBy(() -> redis.eval(opening + 1))
+            .hasMessageContaining("at most 200 levels");
+      }
+      for (String body :
+          List.of(
+              "return 1" + "+1".repeat(15_000),
+              "g" + "(g)".repeat(10_500),
+              "g(".repeat(150) + "f()" + ")".repeat(150),
+              "g" + "{".repeat(150) + "f()" + "}".repeat(150),
+              "for i = 1, 2 do ".repeat(150) + "f() " + "end ".repeat(150))) {
+        assertThatThrownBy(() -> redis.eval(recursion.formatted(body)))
+            .hasMessageContaining("more than 10000 nested blocks and expressions");
+      }
+    }
+  }
+
+  @Test
+  void aTransactionWhoseRepliesExceedTheLimitChangesNothing(TestCluster cluster)
+      throws IOException {
+    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    String megabyte = "local s = 'x' for i = 1, 20 do s = s .. s end ";
+    try (RedisServer small = new RedisServer(cluster.client(), anyPort, 4 << 20);
+        Jedis redis = connect(small)) {
+      for (String result : List.of("return s", "return {{s}}", "return {ok = s}", "error(s)")) {
+        Transaction multi = redis.multi();
+        multi.incr("a");
+        for (int i = 0; i < 5; i++) {
+          multi.eval(megabyte + result);
+        }
+        assertThatThrownBy(multi::exec).hasMessageContainingAll("limit 4194304", "[NOT_APPLIED]");
+      }
+      // Neither rejected nor delivered replies stay counted.
+      for (long i = 1; i <= 5; i++) {
+        assertThat(redis.eval(megabyte + "return {redis.call('INCR', KEYS[1]), s}", 1, "a"))
+            .isEqualTo(List.of(i, "x".repeat(1 << 20)));
+      }
+    }
   }
 }

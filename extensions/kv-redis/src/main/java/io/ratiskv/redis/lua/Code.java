@@ -35,6 +35,36 @@ final class Code {
       this.varargs = varargs;
     }
 
+    /** Evaluates a part of an expression, within the limit on nesting. */
+    Object value(Expression part) {
+      lua.enter();
+      try {
+        return part.value(this);
+      } finally {
+        lua.leave();
+      }
+    }
+
+    private List<Object> values(Multiple part) {
+      lua.enter();
+      try {
+        return part.values(this);
+      } finally {
+        lua.leave();
+      }
+    }
+
+    /**
+     * Evaluates an operand that is used after other expressions have run. Lua does not copy a local
+     * variable of the running function, so the operation sees what they assign to it.
+     */
+    Cell operand(Expression part) {
+      Expression inner = part instanceof Parenthesized outer ? outer.inner() : part;
+      return inner instanceof Local local && local.isOwn()
+          ? slots[local.slot()]
+          : new Cell(value(part));
+    }
+
     /** Creates the variables from a slot on. */
     void declare(int first, int count, List<Object> values) {
       for (int i = 0; i < count; i++) {
@@ -80,7 +110,7 @@ final class Code {
   record Parenthesized(Expression inner) implements Expression {
     @Override
     public Object value(Frame frame) {
-      return inner.value(frame);
+      return frame.value(inner);
     }
   }
 
@@ -97,10 +127,10 @@ final class Code {
   record Index(Expression container, Expression key, int line) implements Expression {
     @Override
     public Object value(Frame frame) {
-      Object table = container.value(frame);
-      Object name = key.value(frame);
+      Cell table = frame.operand(container);
+      Object name = frame.value(key);
       frame.lua.at(line);
-      return Operators.index(frame.lua, table, name);
+      return Operators.index(frame.lua, table.value, name);
     }
   }
 
@@ -118,7 +148,7 @@ final class Code {
 
     /** Adds the arguments to a list, and returns the function. */
     Object prepare(Frame frame, List<Object> values) {
-      Object function = target.value(frame);
+      Object function = frame.value(target);
       if (method != null) {
         values.add(function);
         frame.lua.at(line);
@@ -179,6 +209,9 @@ final class Code {
   /** A field of a table constructor; the key is null for an element of its list. */
   record Field(@Nullable Expression key, Expression value) {}
 
+  /** Lua stores the list elements of a constructor in groups of this size. */
+  private static final int ELEMENTS_PER_STORE = 50;
+
   private Code() {}
 
   static List<Object> evaluate(Frame frame, List<Expression> expressions) {
@@ -191,11 +224,11 @@ final class Code {
 
   private static void add(Frame frame, Expression expression, boolean isLast, List<Object> to) {
     if (isLast && expression instanceof Multiple multiple) {
-      List<Object> values = multiple.values(frame);
+      List<Object> values = frame.values(multiple);
       frame.lua.take(values.size() / 2);
       to.addAll(values);
     } else {
-      to.add(expression.value(frame));
+      to.add(frame.value(expression));
     }
   }
 
@@ -203,17 +236,39 @@ final class Code {
     frame.lua.take(1 + fields.size());
     LuaTable table = new LuaTable();
     List<Object> list = new ArrayList<>();
+    int stored = 0;
+    int reserved = 0;
     for (int i = 0; i < fields.size(); i++) {
+      if (list.size() - stored == ELEMENTS_PER_STORE) {
+        table.setList(list, stored);
+        stored = list.size();
+      }
       Field field = fields.get(i);
+      boolean isLast = i == fields.size() - 1;
       if (field.key() == null) {
-        add(frame, field.value(), i == fields.size() - 1, list);
+        add(frame, field.value(), isLast, list);
+        reserved += isLast && field.value() instanceof Multiple ? 0 : 1;
       } else {
-        Object key = field.key().value(frame);
-        Operators.assign(frame.lua, table, key, field.value().value(frame));
+        Cell key = frame.operand(field.key());
+        Object value = frame.value(field.value());
+        Operators.assign(frame.lua, table, key.value, value);
       }
     }
-    table.setList(list);
-    return table;
+    table.setList(list, stored);
+    return table.withCapacity(Math.max(list.size(), roundedSize(reserved)));
+  }
+
+  /** Lua's compiler rounds the size of a constructor's list up to four significant bits. */
+  private static int roundedSize(int size) {
+    int unit = Math.max(1, Integer.highestOneBit(size) / 8);
+    return (size + unit - 1) / unit * unit;
+  }
+
+  /** Returns the table {@code arg} of a function with variable arguments. */
+  static LuaTable argTable(Frame frame) {
+    int count = frame.varargs.size();
+    frame.lua.take(1L + count);
+    return LuaTable.of(frame.varargs).set("n", (double) count).withCapacity(count);
   }
 
   static Expression constant(Object value) {

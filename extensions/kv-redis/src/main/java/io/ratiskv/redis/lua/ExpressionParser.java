@@ -1,6 +1,7 @@
 package io.ratiskv.redis.lua;
 
 import io.ratiskv.redis.lua.Code.Call;
+import io.ratiskv.redis.lua.Code.Cell;
 import io.ratiskv.redis.lua.Code.Expression;
 import io.ratiskv.redis.lua.Code.Field;
 import io.ratiskv.redis.lua.Code.Index;
@@ -48,12 +49,14 @@ final class ExpressionParser {
   }
 
   private Expression above(int limit) {
+    in.enter();
     Expression left = in.isAt("not") || in.isAt("-") || in.isAt("#") ? unary() : simple();
     while (precedence(in.peek().kind()) > limit) {
       String symbol = in.take().kind();
       boolean isRightAssociative = symbol.equals("..") || symbol.equals("^");
       left = binary(symbol, left, above(precedence(symbol) - (isRightAssociative ? 1 : 0)));
     }
+    in.leave();
     return left;
   }
 
@@ -62,7 +65,7 @@ final class ExpressionParser {
     Expression operand = above(UNARY);
     int line = in.lastLine();
     return frame -> {
-      Object value = operand.value(frame);
+      Object value = frame.value(operand);
       frame.lua.at(line);
       return Operators.unary(frame.lua, symbol, value);
     };
@@ -72,19 +75,19 @@ final class ExpressionParser {
     if (symbol.equals("and") || symbol.equals("or")) {
       boolean continuesIf = symbol.equals("and");
       return frame -> {
-        Object first = left.value(frame);
-        return Lua.isTrue(first) == continuesIf ? right.value(frame) : first;
+        Object first = frame.value(left);
+        return Lua.isTrue(first) == continuesIf ? frame.value(right) : first;
       };
     }
     Operators.Binary operator = Operators.binary(symbol);
     int line = in.lastLine();
-    // Lua reads a local operand from its register, after the other operand has been evaluated.
-    boolean readsLate = left instanceof Local local && local.isOwn() && !symbol.equals("..");
+    // Only a concatenation copies its operands.
+    boolean copies = symbol.equals("..");
     return frame -> {
-      Object first = left.value(frame);
-      Object second = right.value(frame);
+      Cell first = copies ? new Cell(frame.value(left)) : frame.operand(left);
+      Object second = frame.value(right);
       frame.lua.at(line);
-      return operator.apply(frame.lua, readsLate ? left.value(frame) : first, second);
+      return operator.apply(frame.lua, first.value, second);
     };
   }
 
@@ -100,6 +103,7 @@ final class ExpressionParser {
     } else if (in.isAt("{")) {
       return table();
     } else if (scope.hasVarargs && in.accept("...")) {
+      scope.usesVarargs = true;
       return new Code.Varargs();
     }
     return suffixed();
@@ -133,7 +137,7 @@ final class ExpressionParser {
     }
     Expression inner = expression();
     in.expect(")");
-    return new Code.Parenthesized(inner);
+    return inner instanceof Code.Parenthesized ? inner : new Code.Parenthesized(inner);
   }
 
   Expression variable() {

@@ -32,6 +32,9 @@ final class Lexer {
   private static final Pattern REST_OF_LINE = Pattern.compile("[^\n]*+");
   private static final Pattern DECIMAL_ESCAPE = Pattern.compile("\\d{1,3}");
 
+  /** As in Redis. */
+  private static final int MAX_LEVELS = 200;
+
   private final String source;
   private final Matcher matcher;
   private int position;
@@ -41,6 +44,9 @@ final class Lexer {
 
   /** The line of the last token that was consumed. */
   private int lastLine = 1;
+
+  /** The blocks and expressions that the parsers have begun and not finished. */
+  private int levels;
 
   Lexer(String source) {
     this.source = source.replaceAll("\r\n|\n\r|\r", "\n");
@@ -91,6 +97,19 @@ final class Lexer {
 
   String name() {
     return (String) expect(NAME).value();
+  }
+
+  /** Begins a block or an expression. */
+  void enter() {
+    levels++;
+    if (levels > MAX_LEVELS) {
+      throw malformed(
+          "blocks and expressions must be nested at most " + MAX_LEVELS + " levels deep");
+    }
+  }
+
+  void leave() {
+    levels--;
   }
 
   /** Returns a syntax error at the next token. */

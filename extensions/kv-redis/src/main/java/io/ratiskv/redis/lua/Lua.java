@@ -16,10 +16,19 @@ public final class Lua {
   /** Lua's {@code nil}. */
   public static final Object NIL = new Object();
 
+  /**
+   * The stack that a thread needs for scripts at the nesting limits. An overflow must not be relied
+   * on: if it interrupts the initialization of a class, the JVM never loads that class.
+   */
+  public static final long STACK_BYTES = 16 << 20;
+
   private static final int MAX_STEPS = 500_000;
   private static final int MAX_SECONDS = 5;
   private static final int BYTES_PER_STEP = 64;
   private static final int MAX_DEPTH = 400;
+
+  /** Blocks and expressions that are in progress, in all running functions together. */
+  private static final int MAX_NESTING = 10_000;
 
   /** A function that is running. */
   private static final class Activation {
@@ -35,6 +44,7 @@ public final class Lua {
   private final LuaTable strings = StringLibrary.create();
   private final LuaTable globals = BaseLibrary.create().set("string", strings);
   private long steps;
+  private int nesting;
 
   public LuaTable globals() {
     return globals;
@@ -95,6 +105,19 @@ public final class Lua {
     } finally {
       stack.remove(stack.size() - 1);
     }
+  }
+
+  /** Enters a block or an expression. Unless this throws, {@link #leave} must follow. */
+  void enter() {
+    if (nesting == MAX_NESTING) {
+      throw LuaError.fatal(
+          where(0) + "stack overflow: more than " + MAX_NESTING + " nested blocks and expressions");
+    }
+    nesting++;
+  }
+
+  void leave() {
+    nesting--;
   }
 
   /** Records the line that the current function executes. */

@@ -23,7 +23,6 @@ public final class LuaNumbers {
 
   private static final BigInteger MAX_UNSIGNED = BigInteger.TWO.pow(64).subtract(BigInteger.ONE);
   private static final int STRING_DIGITS = 14;
-  private static final int ALL_DIGITS = 17;
 
   private LuaNumbers() {}
 
@@ -67,27 +66,16 @@ public final class LuaNumbers {
 
   /** Formats as {@code tostring} does: {@code %.14g}. */
   static String toText(double number) {
-    return format(number, STRING_DIGITS);
-  }
-
-  /** Formats the argument of a Redis command, without loss. */
-  public static String toExactText(double number) {
-    return format(number, ALL_DIGITS);
-  }
-
-  private static String format(double number, int digits) {
     String sign = Double.doubleToRawLongBits(number) < 0 ? "-" : "";
     if (!Double.isFinite(number) || number == 0) {
       return sign + (number == 0 ? "0" : Double.isNaN(number) ? "nan" : "inf");
     }
-    // Since release 7.2, Redis passes a fraction to a command in its shortest form.
-    boolean isShortest = digits == ALL_DIGITS && number != Math.rint(number);
     BigDecimal rounded =
-        (isShortest ? BigDecimal.valueOf(number) : new BigDecimal(number))
-            .round(new MathContext(digits, RoundingMode.HALF_EVEN))
+        new BigDecimal(number)
+            .round(new MathContext(STRING_DIGITS, RoundingMode.HALF_EVEN))
             .stripTrailingZeros();
     int exponent = rounded.precision() - rounded.scale() - 1;
-    return exponent >= -4 && exponent < digits
+    return exponent >= -4 && exponent < STRING_DIGITS
         ? rounded.toPlainString()
         : String.format(
             Locale.ROOT,

@@ -14,11 +14,7 @@ public final class LuaScript {
    * @throws LuaError with a message, if the source is not valid Lua 5.1
    */
   public static LuaScript compile(String source) {
-    try {
-      return new LuaScript(StatementParser.chunk(new Lexer(source)));
-    } catch (StackOverflowError e) {
-      throw LuaError.of("the script is nested too deeply");
-    }
+    return new LuaScript(StatementParser.chunk(new Lexer(source)));
   }
 
   LuaFunction main() {

@@ -27,15 +27,15 @@ public final class LuaTable {
   /** How many positive integers have values. */
   private int positives;
 
-  /** The size of the constructor's list, until a key is added afterwards; then 0. */
-  private int constructed;
+  /** The size of the array that Redis has for this table; 0 if it is unknown. */
+  private int capacity;
 
   @Nullable LuaTable metatable;
 
   /** Creates a table with these values at the keys from 1 on. */
   public static LuaTable of(List<?> values) {
     LuaTable table = new LuaTable();
-    table.setList(values);
+    table.setList(values, 0);
     return table;
   }
 
@@ -43,12 +43,23 @@ public final class LuaTable {
     metatable = table;
   }
 
-  /** Stores the list part of a constructor. */
-  void setList(List<?> values) {
-    for (int i = 0; i < values.size(); i++) {
+  /** Stores the list part of a constructor, from an index of the list on. */
+  void setList(List<?> values, int from) {
+    for (int i = from; i < values.size(); i++) {
       set(i + 1.0, values.get(i));
     }
-    constructed = values.size();
+  }
+
+  LuaTable withCapacity(int size) {
+    capacity = size;
+    return this;
+  }
+
+  /** Notes an assignment. A new key outside the array can make Redis resize the array. */
+  void assigning(Object key) {
+    if (capacity > 0 && (index(key) == 0 || index(key) > capacity) && get(key) == NIL) {
+      capacity = 0;
+    }
   }
 
   public Object get(Object key) {
@@ -62,6 +73,7 @@ public final class LuaTable {
 
   /** Sets a value, or removes it if it is nil. The key must be neither nil nor NaN. */
   public LuaTable set(Object key, Object value) {
+    assigning(key);
     int index = index(key);
     Object old = get(key);
     Integer position = positions.get(normal(key));
@@ -70,10 +82,8 @@ public final class LuaTable {
     } else if (position != null && index != array.size() + 1) {
       pairs.set(position + 1, value);
     } else if (index == array.size() + 1) {
-      constructed = 0;
       append(value);
     } else {
-      constructed = 0;
       positions.put(normal(key), pairs.size());
       pairs.addAll(List.of(normal(key), value));
     }
@@ -97,19 +107,31 @@ public final class LuaTable {
   }
 
   /**
-   * Returns the length; -1 if the table has holes that make it depend on Redis's memory layout. It
-   * does not for an unchanged constructor whose list ends with a value, such as {@code {...}}.
+   * Returns the length; -1 if the table has holes and Redis's memory layout is unknown. The layout
+   * is known for a table from a constructor, such as {@code {...}}, until it gets a new key.
    */
   int length() {
     if (positives == border) {
       return border;
     }
-    return constructed > 0
-            && constructed == array.size()
-            && get((double) constructed) != NIL
-            && get(constructed + 1.0) == NIL
-        ? constructed
-        : -1;
+    if (capacity == 0) {
+      return -1;
+    }
+    if (get((double) capacity) != NIL) {
+      return get(capacity + 1.0) == NIL ? capacity : -1;
+    }
+    // Lua bisects the array, so it finds any one of the borders.
+    int present = 0;
+    int absent = capacity;
+    while (absent - present > 1) {
+      int middle = (present + absent) / 2;
+      if (get((double) middle) == NIL) {
+        absent = middle;
+      } else {
+        present = middle;
+      }
+    }
+    return present;
   }
 
   /** Returns the key and value after a key; nil at the end; null if the key is not in the table. */

@@ -164,6 +164,8 @@ final class Operators {
         table.set(key, value);
         return;
       }
+      // Lua creates the key before it looks for the handler.
+      table.assigning(key);
       if (handler instanceof LuaFunction) {
         var unused = lua.call(handler, List.of(table, key, value));
         return;

@@ -11,6 +11,9 @@ final class Scope {
 
   boolean hasVarargs;
 
+  /** Whether the body of this function has the expression {@code ...}. */
+  boolean usesVarargs;
+
   /** How many loops of this function enclose the current statement. */
   int loops;
 

@@ -12,7 +12,6 @@ import io.ratiskv.redis.lua.Code.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 
 /** Compiles the statements of one function, by recursive descent. */
 final class StatementParser {
@@ -56,9 +55,21 @@ final class StatementParser {
     }
     in.expect(")");
     scope.declare(parameters);
-    Statement body = new StatementParser(in, scope).block();
+    StatementParser parser = new StatementParser(in, scope);
+    Statement body = scope.hasVarargs ? parser.blockWithArg() : parser.block();
     in.expect("end");
     return new Definition(scope.captured(), parameters.size(), scope.slots(), body);
+  }
+
+  /** The local {@code arg} holds the variable arguments, or nil if the body uses {@code ...}. */
+  private Statement blockWithArg() {
+    int slot = scope.declare(List.of("arg"));
+    Statement block = block();
+    boolean isNil = scope.usesVarargs;
+    return frame -> {
+      frame.declare(slot, 1, isNil ? List.of() : List.of(Code.argTable(frame)));
+      return block.run(frame);
+    };
   }
 
   private Statement block() {
@@ -69,6 +80,7 @@ final class StatementParser {
   }
 
   private Statement statements() {
+    in.enter();
     List<Statement> statements = new ArrayList<>();
     for (boolean isLast = false;
         !isLast && !BLOCK_ENDS.contains(in.peek().kind());
@@ -76,15 +88,21 @@ final class StatementParser {
       isLast = in.isAt("return") || in.isAt("break");
       statements.add(statement());
     }
+    in.leave();
     return frame -> {
-      for (Statement statement : statements) {
-        frame.lua.take(1);
-        Flow flow = statement.run(frame);
-        if (flow != Flow.NEXT) {
-          return flow;
+      frame.lua.enter();
+      try {
+        for (Statement statement : statements) {
+          frame.lua.take(1);
+          Flow flow = statement.run(frame);
+          if (flow != Flow.NEXT) {
+            return flow;
+          }
         }
+        return Flow.NEXT;
+      } finally {
+        frame.lua.leave();
       }
-      return Flow.NEXT;
     };
   }
 
@@ -114,17 +132,23 @@ final class StatementParser {
   }
 
   private Statement conditional() {
-    Expression condition = expressions.expression();
-    in.expect("then");
-    Statement then = block();
-    Statement otherwise = in.accept("elseif") ? conditional() : elseBlock();
-    return frame -> (Lua.isTrue(condition.value(frame)) ? then : otherwise).run(frame);
-  }
-
-  private Statement elseBlock() {
-    Statement block = in.accept("else") ? block() : frame -> Flow.NEXT;
+    List<Expression> conditions = new ArrayList<>();
+    List<Statement> blocks = new ArrayList<>();
+    do {
+      conditions.add(expressions.expression());
+      in.expect("then");
+      blocks.add(block());
+    } while (in.accept("elseif"));
+    Statement otherwise = in.accept("else") ? block() : frame -> Flow.NEXT;
     in.expect("end");
-    return block;
+    return frame -> {
+      for (int i = 0; i < conditions.size(); i++) {
+        if (Lua.isTrue(conditions.get(i).value(frame))) {
+          return blocks.get(i).run(frame);
+        }
+      }
+      return otherwise.run(frame);
+    };
   }
 
   /** Compiles {@code do … end}, in which these variables take the next slots. */
@@ -248,7 +272,7 @@ final class StatementParser {
       target = expressions.field(target);
       implicit = List.of("self");
     }
-    return assignment(List.of(target), List.of(function(in, scope, implicit)));
+    return new Assignment(List.of(target), List.of(function(in, scope, implicit)));
   }
 
   private Statement localFunction() {
@@ -305,34 +329,6 @@ final class StatementParser {
       throw in.error("syntax error");
     }
     in.expect("=");
-    return assignment(targets, expressions.list());
-  }
-
-  /** Evaluates the targets and the values from left to right, and assigns from right to left. */
-  private static Statement assignment(List<Expression> targets, List<Expression> sources) {
-    return frame -> {
-      frame.lua.take(targets.size() - 1L);
-      List<Consumer<Object>> setters = new ArrayList<>();
-      for (Expression target : targets) {
-        setters.add(setter(frame, target));
-      }
-      List<Object> values = Code.evaluate(frame, sources);
-      for (int i = setters.size() - 1; i >= 0; i--) {
-        setters.get(i).accept(Lua.nth(values, i));
-      }
-      return Flow.NEXT;
-    };
-  }
-
-  private static Consumer<Object> setter(Frame frame, Expression target) {
-    if (target instanceof Index index) {
-      Object table = index.container().value(frame);
-      Object key = index.key().value(frame);
-      return value -> {
-        frame.lua.at(index.line());
-        Operators.assign(frame.lua, table, key, value);
-      };
-    }
-    return value -> frame.slots[((Local) target).slot()].value = value;
+    return new Assignment(targets, expressions.list());
   }
 }

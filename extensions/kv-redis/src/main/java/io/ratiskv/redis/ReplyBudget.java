@@ -1,0 +1,48 @@
+package io.ratiskv.redis;
+
+/**
+ * Bounds the replies of scripts and transactions that wait for their commit, for all clients of a
+ * port together. Used by the event loop alone.
+ */
+final class ReplyBudget {
+  /** A reply up to this size is never rejected, so other clients cannot make a command fail. */
+  private static final long SMALL_BYTES = 16 << 10;
+
+  private final long maxBytes;
+  private long heldBytes;
+
+  ReplyBudget(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  Share share() {
+    return new Share();
+  }
+
+  /** What the replies of one command or one EXEC hold. */
+  final class Share {
+    private long bytes;
+
+    /**
+     * Counts a reply until {@link #release}.
+     *
+     * @throws CommandError if the budget is exceeded
+     */
+    void add(Reply reply) {
+      bytes += reply.size();
+      heldBytes += reply.size();
+      if (heldBytes > maxBytes && bytes > SMALL_BYTES) {
+        String error =
+            "ERR pending replies take %d bytes, limit %d for all clients; return less data or retry [NOT_APPLIED]"
+                .formatted(heldBytes, maxBytes);
+        release();
+        throw new CommandError(error);
+      }
+    }
+
+    void release() {
+      heldBytes -= bytes;
+      bytes = 0;
+    }
+  }
+}
