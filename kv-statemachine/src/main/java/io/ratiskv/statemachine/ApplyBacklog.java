@@ -1,69 +1,73 @@
 package io.ratiskv.statemachine;
 
+import static io.ratiskv.statemachine.PendingTruncations.field;
+
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.statemachine.TransactionContext;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data of the entries that a follower has appended but not applied.
+ * The entries that a follower has appended but not applied.
  *
- * <p>Ratis 3.3.0 keeps a transaction on the heap for each of them, and never frees those that an
- * installed snapshot makes obsolete. So the transactions only refer to their data, which this class
- * counts and releases. Thread-safe.
+ * <p>Ratis 3.3.0 keeps each of them on the heap, beside its transaction, and never frees those that
+ * an installed snapshot makes obsolete. This class counts them, and frees the obsolete ones.
+ * Thread-safe.
  */
 public final class ApplyBacklog {
   /** Counted for each entry besides its data, so that a bound on bytes also bounds their number. */
   public static final int ENTRY_BYTES = 4 << 10;
 
-  private final TreeMap<Long, Data> entries = new TreeMap<>();
+  /** What each entry counts as, by its index. */
+  private final TreeMap<Long, Long> weights = new TreeMap<>();
+
   private long bytes;
 
-  private static final class Data {
-    private final long weight;
-    private volatile @Nullable ByteString content;
+  /** Ratis's concurrent map of the transactions; null before {@link #attach}. */
+  private volatile @Nullable Map<TermIndex, ?> transactions;
 
-    Data(ByteString content) {
-      this.weight = (long) ENTRY_BYTES + content.size();
-      this.content = content;
+  /**
+   * Finds the transactions of the server that owns this backlog.
+   *
+   * @throws IllegalStateException if they are not accessible
+   */
+  @SuppressWarnings("unchecked") // The declared type of Ratis's field.
+  public void attach(RaftServer.Division server) {
+    try {
+      Object manager = field(server, "transactionManager").get(server);
+      transactions = (Map<TermIndex, ?>) field(manager, "contexts").get(manager);
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      throw new IllegalStateException(
+          "cannot access the transactions of Ratis. The server needs Ratis 3.3.0: " + e, e);
     }
   }
 
-  /** Builds the transaction of an entry that this server has not submitted itself. */
-  TransactionContext add(LogEntryProto entry, TransactionContext.Builder transaction) {
-    Data data = new Data(entry.getStateMachineLogEntry().getLogData());
-    synchronized (this) {
-      Data truncated = entries.put(entry.getIndex(), data);
-      bytes += data.weight - (truncated == null ? 0 : truncated.weight);
-    }
-    LogEntryProto.Builder header = entry.toBuilder();
-    header.getStateMachineLogEntryBuilder().clearLogData();
-    return transaction.setLogEntry(header.build()).build().setStateMachineContext(data);
+  /** Counts an entry that this server has not submitted itself. */
+  synchronized void add(LogEntryProto entry) {
+    long weight = (long) ENTRY_BYTES + entry.getStateMachineLogEntry().getLogData().size();
+    Long truncated = weights.put(entry.getIndex(), weight);
+    bytes += weight - (truncated == null ? 0 : truncated);
   }
 
-  /** Returns the data of any transaction that has not been released. */
-  static ByteString dataOf(TransactionContext transaction) {
-    if (!(transaction.getStateMachineContext() instanceof Data data)) {
-      return transaction.getLogEntry().getStateMachineLogEntry().getLogData();
+  /** Frees the entries up to the index of a loaded snapshot. */
+  void skip(long snapshotIndex) {
+    Map<TermIndex, ?> all = transactions;
+    if (all != null) {
+      all.keySet().removeIf(entry -> entry.getIndex() <= snapshotIndex);
     }
-    ByteString content = data.content;
-    if (content == null) {
-      throw new IllegalStateException("its data was released before it was applied");
-    }
-    return content;
+    release(snapshotIndex);
   }
 
-  /** Frees the entries up to an index, which the state now includes. */
+  /** Stops counting the entries up to an index, which the state now includes. */
   synchronized void release(long appliedIndex) {
-    Map.Entry<Long, Data> first = entries.firstEntry();
+    Map.Entry<Long, Long> first = weights.firstEntry();
     while (first != null && first.getKey() <= appliedIndex) {
-      entries.remove(first.getKey());
-      first.getValue().content = null;
-      bytes -= first.getValue().weight;
-      first = entries.firstEntry();
+      weights.remove(first.getKey());
+      bytes -= first.getValue();
+      first = weights.firstEntry();
     }
     notifyAll();
   }

@@ -215,7 +215,7 @@ public final class KvStateMachine extends BaseStateMachine {
       applying.unlock();
     }
     reported = loaded.index();
-    backlog.release(loaded.index());
+    backlog.skip(loaded.index());
   }
 
   /**
@@ -277,8 +277,8 @@ public final class KvStateMachine extends BaseStateMachine {
 
   @Override
   public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
-    return backlog.add(
-        entry, TransactionContext.newBuilder().setStateMachine(this).setServerRole(role));
+    backlog.add(entry);
+    return super.startTransaction(entry, role);
   }
 
   /**
@@ -301,7 +301,7 @@ public final class KvStateMachine extends BaseStateMachine {
     try {
       beginWithoutSnapshot();
       appliedNanos = System.nanoTime();
-      byte[] bytes = ApplyBacklog.dataOf(transaction).toByteArray();
+      byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
       // Only an entry that this server submitted has a listener.
       EntryListener listener =
           transaction.getStateMachineContext() instanceof EntryMessage message

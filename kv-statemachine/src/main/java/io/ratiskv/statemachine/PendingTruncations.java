@@ -55,7 +55,7 @@ public class PendingTruncations implements StateMachine.DataApi {
     }
   }
 
-  private static Field field(Object owner, String name) throws NoSuchFieldException {
+  static Field field(Object owner, String name) throws NoSuchFieldException {
     Field field = owner.getClass().getDeclaredField(name);
     field.setAccessible(true);
     return field;

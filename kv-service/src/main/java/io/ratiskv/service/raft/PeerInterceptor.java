@@ -1,5 +1,6 @@
 package io.ratiskv.service.raft;
 
+import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.PendingTruncations;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -329,13 +330,20 @@ final class PeerInterceptor implements ServerInterceptor {
     if (division == null || !division.getInfo().isAlive()) {
       return null;
     }
-    correctFlushIndex(division);
+    attach(division);
     return division;
   }
 
-  /** Throws {@link IllegalStateException} if the log is not open yet, or cannot be corrected. */
-  static void correctFlushIndex(RaftServer.Division division) {
+  /**
+   * Installs the workarounds that need private fields of Ratis.
+   *
+   * @throws IllegalStateException if the log is not open yet, or a field is not accessible
+   */
+  static void attach(RaftServer.Division division) {
     ((PendingTruncations) division.getStateMachine().data()).attach(division.getRaftLog());
+    if (division.getStateMachine() instanceof KvStateMachine machine) {
+      machine.backlog().attach(division);
+    }
   }
 
   /** Returns null if the request is not for this cluster, or its id is not a plain file name. */

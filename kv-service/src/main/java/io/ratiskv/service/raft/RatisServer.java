@@ -123,7 +123,7 @@ public final class RatisServer implements Closeable {
       RaftServer.Division division = server.getDivision(group);
       started = division;
       // Fails now rather than at the first message of a leader.
-      PeerInterceptor.correctFlushIndex(division);
+      PeerInterceptor.attach(division);
     } catch (IOException | RuntimeException e) {
       // Ratis wraps the state machine's exceptions.
       for (Throwable cause = e; cause != null; cause = cause.getCause()) {

@@ -6,19 +6,24 @@ import static org.awaitility.Awaitility.await;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.statemachine.ApplyBacklog;
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
@@ -127,6 +132,51 @@ class BackpressureTest {
     assertThat(result()).isEqualTo(AppendResult.NOT_LEADER);
   }
 
+  @Test
+  void theEntriesThatAnInstalledSnapshotSkipsLeaveTheHeap() throws Exception {
+    var stream = open();
+    stream.onNext(entries(0, 3).build());
+    // Ratis remembers the last request of a stream.
+    stream.onNext(entries(3, 1).build());
+    assertThat(result()).isEqualTo(AppendResult.SUCCESS);
+    assertThat(result()).isEqualTo(AppendResult.SUCCESS);
+    WeakReference<LogEntryProto> skipped = new WeakReference<>(follower.getRaftLog().get(1));
+
+    installSnapshot(9);
+
+    await().until(() -> follower.getInfo().getLastAppliedIndex() == 9);
+    assertThat(machine.backlog().bytes()).isZero();
+    await()
+        .until(
+            () -> {
+              System.gc();
+              return skipped.get() == null;
+            });
+  }
+
+  private void installSnapshot(long index) throws Exception {
+    ByteString.Output file = ByteString.newOutput();
+    KvState.empty().view(1, index).writeTo(file);
+    byte[] digest = MessageDigest.getInstance("MD5").digest(file.toByteString().toByteArray());
+    InstallSnapshotRequestProto.Builder request =
+        InstallSnapshotRequestProto.newBuilder()
+            .setServerRequest(entries(0, 0).getServerRequest())
+            .setLeaderTerm(1);
+    request
+        .getSnapshotChunkBuilder()
+        .setRequestId("only")
+        .setTermIndex(TermIndex.valueOf(1, index).toProto())
+        .setDone(true)
+        .addFileChunksBuilder()
+        .setFilename("sm/" + SnapshotFile.name(1, index))
+        .setData(file.toByteString())
+        .setFileDigest(ByteString.copyFrom(digest))
+        .setDone(true);
+    RaftServerProtocolServiceGrpc.newStub(channel)
+        .installSnapshot(observer(reply -> {}))
+        .onNext(request.build());
+  }
+
   private Object result() throws InterruptedException {
     return results.poll(20, TimeUnit.SECONDS);
   }
@@ -134,24 +184,31 @@ class BackpressureTest {
   private StreamObserver<AppendEntriesRequestProto> open() {
     return RaftServerProtocolServiceGrpc.newStub(channel)
         .appendEntries(
-            new StreamObserver<>() {
-              @Override
-              public void onNext(AppendEntriesReplyProto reply) {
-                if (reply.getIsHearbeat()) {
-                  heartbeatReplies.incrementAndGet();
-                } else {
-                  results.add(reply.getResult());
-                }
-              }
+            observer(
+                reply -> {
+                  if (reply.getIsHearbeat()) {
+                    heartbeatReplies.incrementAndGet();
+                  } else {
+                    results.add(reply.getResult());
+                  }
+                }));
+  }
 
-              @Override
-              public void onError(Throwable failure) {
-                results.add(failure);
-              }
+  private <T> StreamObserver<T> observer(Consumer<T> replies) {
+    return new StreamObserver<>() {
+      @Override
+      public void onNext(T reply) {
+        replies.accept(reply);
+      }
 
-              @Override
-              public void onCompleted() {}
-            });
+      @Override
+      public void onError(Throwable failure) {
+        results.add(failure);
+      }
+
+      @Override
+      public void onCompleted() {}
+    };
   }
 
   private AppendEntriesRequestProto.Builder entries(int first, int count) {
