@@ -80,9 +80,23 @@ class ArchitectureTest {
               "java..",
               "javax.net.ssl..",
               LIBRARIES,
-              "org.slf4j..",
+              "io.ratiskv.internal",
               "org.jspecify..")
           .because("users import it, and take over all that it needs");
+
+  @ArchTest
+  static final ArchRule theClientAndTheRecipesLogOnlyThroughClientLog =
+      noClasses()
+          .that()
+          .resideInAnyPackage(
+              "io.ratiskv.client..",
+              "io.ratiskv.json..",
+              "io.ratiskv.protocol..",
+              "io.ratiskv.recipes..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("org.slf4j..")
+          .because("on the module path, SLF4J may be invisible");
 
   @ArchTest
   static final ArchRule theClientShowsNoTransport =

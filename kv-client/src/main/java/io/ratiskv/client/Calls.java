@@ -16,6 +16,7 @@ import io.ratiskv.client.internal.engine.PendingResolve;
 import io.ratiskv.client.internal.engine.PendingWrite;
 import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.client.internal.stream.StreamCall;
+import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.SelectorCost;
 import io.ratiskv.protocol.v1.Operation;
@@ -28,8 +29,6 @@ import java.util.function.Function;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Makes the user's calls: checks the arguments, encodes the operation, submits it to the {@link
@@ -45,7 +44,7 @@ final class Calls {
     R of(BatchAnswer answer, int position);
   }
 
-  private static final Logger LOG = LoggerFactory.getLogger(Calls.class);
+  private static final ClientLog LOG = ClientLog.of(Calls.class);
 
   private final Engine engine;
   private final @Nullable CallListener listener;

@@ -3,14 +3,13 @@ package io.ratiskv.recipes;
 import io.ratiskv.client.ClientClosedException;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.KvInterruptedException;
+import io.ratiskv.internal.ClientLog;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Repeats a step on a dedicated thread until it or the client is closed. It survives outages and
@@ -22,7 +21,7 @@ final class BackgroundTask {
     void run() throws InterruptedException;
   }
 
-  private static final Logger LOG = LoggerFactory.getLogger(BackgroundTask.class);
+  private static final ClientLog LOG = ClientLog.of(BackgroundTask.class);
   private static final long RETRY_SECONDS = 1;
   private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
 

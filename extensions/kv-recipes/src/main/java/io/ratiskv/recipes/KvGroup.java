@@ -12,6 +12,7 @@ import io.ratiskv.client.KvException;
 import io.ratiskv.client.Lease;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.UnavailableException;
+import io.ratiskv.internal.ClientLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +20,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Group membership: the live members of a group, each with data such as its address. A member that
@@ -31,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * work that must not be done twice; use a {@link KvLock} for that.
  */
 public final class KvGroup implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(KvGroup.class);
+  private static final ClientLog LOG = ClientLog.of(KvGroup.class);
 
   private final KvClient kv;
   private final String name;

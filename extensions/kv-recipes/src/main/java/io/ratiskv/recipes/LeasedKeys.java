@@ -4,12 +4,11 @@ import io.ratiskv.client.Entry;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
+import io.ratiskv.internal.ClientLog;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tells the members of a group from application keys under the same prefix: only members are
@@ -18,7 +17,7 @@ import org.slf4j.LoggerFactory;
 final class LeasedKeys {
   private record Known(long version, boolean isLeased) {}
 
-  private static final Logger LOG = LoggerFactory.getLogger(LeasedKeys.class);
+  private static final ClientLog LOG = ClientLog.of(LeasedKeys.class);
   private static final int KEYS_PER_READ = 64;
 
   /** A partitioned process should get its last view, not wait for the client's whole timeout. */

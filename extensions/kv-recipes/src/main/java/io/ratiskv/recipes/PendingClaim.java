@@ -15,8 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import io.ratiskv.internal.ClientLog;
 
 /**
  * A claim on a job that no worker has received yet. The claim itself counts the attempt, so that a
@@ -24,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * releases the job. Not thread-safe.
  */
 final class PendingClaim implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(PendingClaim.class);
+  private static final ClientLog LOG = ClientLog.of(PendingClaim.class);
 
   /** For each call of a withdrawal; long enough for a failover. */
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

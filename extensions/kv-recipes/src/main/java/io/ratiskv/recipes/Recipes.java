@@ -14,6 +14,7 @@ import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
 import io.ratiskv.client.UnavailableException;
+import io.ratiskv.internal.ClientLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
@@ -21,8 +22,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** What all recipes share: how they name their keys, wait for changes and close their leases. */
 final class Recipes {
@@ -31,7 +30,7 @@ final class Recipes {
   /** How long a failed or interrupted call waits until its keys are deleted. */
   static final Duration CLEANUP = Duration.ofSeconds(2);
 
-  private static final Logger LOG = LoggerFactory.getLogger(Recipes.class);
+  private static final ClientLog LOG = ClientLog.of(Recipes.class);
   private static final Duration MIN_TTL = Duration.ofSeconds(1);
 
   /** Time alone can end a wait, for example by the loss of a lease. */

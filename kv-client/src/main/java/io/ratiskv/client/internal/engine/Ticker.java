@@ -1,6 +1,7 @@
 package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.client.internal.net.NetworkThreads;
+import io.ratiskv.internal.ClientLog;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -9,14 +10,12 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The client's one thread. It looks after deadlines, pauses and silent servers, and after leases.
  */
 final class Ticker {
-  private static final Logger LOG = LoggerFactory.getLogger(Ticker.class);
+  private static final ClientLog LOG = ClientLog.of(Ticker.class);
   private static final long FOREVER_NANOS = Long.MAX_VALUE / 2;
   private static final long AFTER_FAILURE_NANOS = 100_000_000;
 

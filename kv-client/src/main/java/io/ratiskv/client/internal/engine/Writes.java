@@ -6,6 +6,7 @@ import io.ratiskv.client.internal.Refusals;
 import io.ratiskv.client.internal.leader.Backoff;
 import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.leader.Tuning;
+import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.CloseSession;
@@ -20,15 +21,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends the writes: gathers waiting ones into numbered batches of a session, and sends each batch
  * again until it is answered. Guarded by the engine's lock.
  */
 final class Writes {
-  private static final Logger LOG = LoggerFactory.getLogger(Writes.class);
+  private static final ClientLog LOG = ClientLog.of(Writes.class);
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /** Numbers the batches, so that the servers recognize one that is sent again. */

@@ -4,14 +4,13 @@ import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.Transport;
+import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Hello;
 import io.ratiskv.protocol.v1.Welcome;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether a server belongs to the client's cluster, by the name and the epoch in its {@link
@@ -26,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * yet.
  */
 final class ClusterGuard {
-  private static final Logger LOG = LoggerFactory.getLogger(ClusterGuard.class);
+  private static final ClientLog LOG = ClientLog.of(ClusterGuard.class);
   private static final int PROTOCOL_VERSION = 1;
 
   /** A survey is discarded after so many timeouts, which leave time to reconnect. */

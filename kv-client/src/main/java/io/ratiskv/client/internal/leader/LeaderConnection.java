@@ -5,6 +5,7 @@ import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.client.internal.Refusals;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.Transport;
+import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Leader;
@@ -15,8 +16,6 @@ import io.ratiskv.protocol.v1.Welcome;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Finds the leader and keeps the client's one connection to it. Scans and watches have others, and
@@ -24,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * engine's lock, but for what they ask.
  */
 public final class LeaderConnection {
-  private static final Logger LOG = LoggerFactory.getLogger(LeaderConnection.class);
+  private static final ClientLog LOG = ClientLog.of(LeaderConnection.class);
 
   private static final Failure OTHERS_ANSWERED =
       new Failure(
