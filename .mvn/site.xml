@@ -41,6 +41,7 @@
       <item name="Networking" href="docs/networking.html"/>
       <item name="Containers and Kubernetes" href="docs/kubernetes.html"/>
       <item name="Import and export" href="docs/import-export.html"/>
+      <item name="Migration from Redis and Hazelcast" href="docs/migration.html"/>
       <item name="Monitoring" href="docs/monitoring.html"/>
       <item name="Security" href="docs/security.html"/>
       <item name="Performance" href="docs/performance.html"/>
