@@ -89,6 +89,16 @@ public final class If {
     return new If(Condition.Kind.AT_MOST, number, ByteString.EMPTY);
   }
 
+  /**
+   * Requires that the key is absent or not attached to a {@link Lease}.
+   *
+   * <p>Needs feature level 5. Until all servers support it, a write with this condition fails with
+   * a {@link RefusedException} and changes nothing.
+   */
+  public static If notLeased() {
+    return new If(Condition.Kind.NOT_LEASED, 0, ByteString.EMPTY);
+  }
+
   Condition of(ByteString key) {
     return condition.toBuilder().setKey(key).build();
   }

@@ -38,6 +38,9 @@ public final class FeatureLevel {
   /** Replicas enforce the data limit and the work limits while they apply an entry. */
   public static final int ENFORCED_LIMITS = 5;
 
+  /** The condition that a key has no lease. */
+  public static final int LEASE_CONDITION = 5;
+
   /** The highest that this version knows. */
   public static final int NEWEST = KEEP_EXPIRY;
 
@@ -67,6 +70,7 @@ public final class FeatureLevel {
 
   public static int of(Condition.Kind kind) {
     return switch (kind) {
+      case NOT_LEASED -> LEASE_CONDITION;
       case SELECTS_NONE -> SELECTORS;
       case AT_LEAST, AT_MOST -> NUMBER_CONDITIONS;
       case VERSION_IS, VERSION_IS_NOT, VALUE_IS, LENGTH_IS, KIND_UNSPECIFIED, UNRECOGNIZED -> BASIC;

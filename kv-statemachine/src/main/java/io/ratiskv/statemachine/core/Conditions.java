@@ -20,6 +20,7 @@ final class Conditions {
               && value.toByteString().equals(condition.getValue());
       case LENGTH_IS -> (value == null ? 0 : value.length()) == wanted;
       case SELECTS_NONE -> value == null;
+      case NOT_LEASED -> value == null || !value.isLeased();
       case AT_LEAST -> number(value).stream().anyMatch(number -> number >= wanted);
       case AT_MOST -> number(value).stream().anyMatch(number -> number <= wanted);
       case KIND_UNSPECIFIED, UNRECOGNIZED ->

@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operation.Kind;
 import io.ratiskv.protocol.v1.OperationRefusal;
@@ -42,6 +43,20 @@ class LeaseTest {
     assertThat(state.version()).isEqualTo(version + 1);
     assertThat(refusal(alice, renew(LEASE, 5)).getCode()).isEqualTo(Code.LEASE_ENDED);
     assertThat(refusal(alice, attach("b", LEASE)).getCode()).isEqualTo(Code.LEASE_ENDED);
+  }
+
+  @Test
+  void theLeaseConditionFailsOnlyForALeasedKey() {
+    Condition notLeased =
+        Transactions.versionIs("a", 0).toBuilder().setKind(Condition.Kind.NOT_LEASED).build();
+    Operation guarded =
+        Transactions.transaction(List.of(notLeased), List.of(put("a", "new")), List.of());
+    assertThat(bob.number(guarded)).as("absent").isEqualTo(1);
+    alice.send(Leases.expire("a", 100));
+    assertThat(bob.number(guarded)).as("with a TTL").isEqualTo(1);
+    alice.send(open(LEASE, 100), put("a", "held"), attach("a", LEASE));
+    assertThat(bob.number(guarded)).isZero();
+    assertThat(replica.value("a")).isEqualTo("held");
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.ratiskv.client.If;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Outcome;
+import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
 import java.time.Duration;
@@ -23,9 +24,9 @@ import java.util.concurrent.ExecutionException;
  * Writes rows, except over leased keys. Of several rows with one key, the last wins. Holds a few
  * megabytes of rows, and writes them as concurrent transactions.
  *
- * <p>Each put is conditional, so a key that gets a lease meanwhile is not replaced either. A key is
- * first assumed to be absent. If its transaction fails, the key is read, and is then skipped or
- * written on condition of its version.
+ * <p>Each put is conditional, so a key that gets a lease meanwhile is not replaced either. If a
+ * transaction fails, its keys are read, and those without a lease are written again. Below feature
+ * level 5 the condition is the key's version, which is first assumed to be 0.
  *
  * <p>The methods throw the {@link KvException} of a failed call, or a {@link CommandException}. For
  * one thread.
@@ -44,9 +45,9 @@ final class RowWriter {
 
   /**
    * @param rows how many rows of the file it stands for
-   * @param guard holds only if the key has no lease
+   * @param version at which the key has no lease
    */
-  private record Put(Row row, long rows, If guard) {
+  private record Put(Row row, long rows, long version) {
     long bytes() {
       return 3L * row.key().length + row.value().length;
     }
@@ -58,6 +59,7 @@ final class RowWriter {
   private long pendingBytes;
   private long skipped;
   private boolean mayHaveWritten;
+  private boolean hasLeaseCondition = true;
 
   /**
    * @param progress counts the rows that are acknowledged or skipped
@@ -69,7 +71,7 @@ final class RowWriter {
 
   void add(Row row) {
     Put earlier = pending.get(row.key());
-    Put put = new Put(row, earlier == null ? 1 : earlier.rows + 1, If.absent());
+    Put put = new Put(row, earlier == null ? 1 : earlier.rows + 1, 0);
     pending.put(row.key(), put);
     pendingBytes += put.bytes();
     if (pending.size() == MAX_BATCHES * BATCH_ROWS || pendingBytes >= MAX_BATCHES * BATCH_BYTES) {
@@ -130,6 +132,7 @@ final class RowWriter {
     List<CompletableFuture<TransactionResult>> results = new ArrayList<>();
     batches.forEach(batch -> results.add(kv.async().commit(transaction(batch))));
     List<Put> conflicts = new ArrayList<>();
+    boolean usesLeaseCondition = hasLeaseCondition;
     KvException failure = null;
     for (int i = 0; i < batches.size(); i++) {
       try {
@@ -140,8 +143,13 @@ final class RowWriter {
           conflicts.addAll(batches.get(i));
         }
       } catch (KvException e) {
-        mayHaveWritten |= e.outcome() != Outcome.NOT_APPLIED;
-        failure = failure == null ? e : failure;
+        if (usesLeaseCondition && isUnsupported(e)) {
+          hasLeaseCondition = false;
+          conflicts.addAll(batches.get(i));
+        } else {
+          mayHaveWritten |= e.outcome() != Outcome.NOT_APPLIED;
+          failure = failure == null ? e : failure;
+        }
       }
     }
     if (failure != null) {
@@ -150,11 +158,17 @@ final class RowWriter {
     return conflicts;
   }
 
-  private static Transaction transaction(List<Put> puts) {
+  private static boolean isUnsupported(KvException failure) {
+    return failure instanceof RefusedException refused
+        && refused.code() == RefusedException.Code.UNSUPPORTED;
+  }
+
+  private Transaction transaction(List<Put> puts) {
     Transaction transaction = new Transaction();
     for (Put put : puts) {
       Row row = put.row;
-      transaction.when(row.key(), put.guard).put(row.key(), row.value());
+      If guard = hasLeaseCondition ? If.notLeased() : If.version(put.version);
+      transaction.when(row.key(), guard).put(row.key(), row.value());
       if (row.ttlMillis() != 0) {
         transaction.expire(row.key(), Expiry.after(Duration.ofMillis(row.ttlMillis())));
       }
@@ -175,7 +189,7 @@ final class RowWriter {
           skipped += put.rows;
           progress.add(put.rows);
         } else {
-          unleased.add(new Put(put.row, put.rows, If.version(found.get(i).version())));
+          unleased.add(new Put(put.row, put.rows, found.get(i).version()));
         }
       }
     }
