@@ -9,13 +9,13 @@ import io.ratiskv.client.Lease;
 import io.ratiskv.client.RequestId;
 import io.ratiskv.client.Resolution;
 import io.ratiskv.client.Scan;
+import io.ratiskv.internal.ClientLog;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import io.ratiskv.internal.ClientLog;
 
 /**
  * A claim on a job that no worker has received yet. The claim itself counts the attempt, so that a
