@@ -17,7 +17,6 @@ import io.ratiskv.service.security.Credentials;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -146,27 +145,37 @@ public final class PeerAdminClient {
 
   /** Null if no server answers as the leader; adds why, by endpoint. */
   private @Nullable Leader leader(ServerConfig config, Map<String, String> failures) {
-    Set<String> endpoints = new LinkedHashSet<>();
+    // With the epoch that the server there must have; 0 for any. An address that a server names may
+    // lead to another cluster from here.
+    Map<String, Long> endpoints = new LinkedHashMap<>();
     config.members().stream()
         .filter(member -> !member.id().equals(config.id()))
-        .forEach(member -> endpoints.add(member.client().toString()));
-    for (String endpoint : Set.copyOf(endpoints)) {
+        .forEach(member -> endpoints.put(member.client().toString(), 0L));
+    for (String endpoint : Set.copyOf(endpoints.keySet())) {
       try {
-        endpoints.add(status(endpoint).getLeaderEndpoint());
+        ServerStatus status = status(endpoint);
+        endpoints.putIfAbsent(status.getLeaderEndpoint(), status.getEpoch());
       } catch (StatusRuntimeException e) {
         // It is asked once more, for the members.
       }
     }
     // Of a server that knows no leader.
     endpoints.remove("");
-    for (String endpoint : endpoints) {
+    for (Map.Entry<String, Long> candidate : endpoints.entrySet()) {
+      String endpoint = candidate.getKey();
+      long epoch = candidate.getValue();
       try {
         String cluster = bootstrapState(endpoint).getCluster();
-        if (cluster.equals(config.cluster())) {
-          return new Leader(endpoint, members(endpoint));
+        if (!cluster.equals(config.cluster())) {
+          failures.put(
+              endpoint, "it belongs to the cluster " + cluster + ", not to " + config.cluster());
+          continue;
         }
-        failures.put(
-            endpoint, "it belongs to the cluster " + cluster + ", not to " + config.cluster());
+        MemberList members = members(endpoint);
+        if (epoch == 0 || epoch == members.getEpoch()) {
+          return new Leader(endpoint, members);
+        }
+        failures.put(endpoint, "it belongs to another cluster with the same name");
       } catch (StatusRuntimeException e) {
         failures.put(endpoint, NoAnswer.reason(e));
       }

@@ -9,8 +9,10 @@ import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.GetBootstrapStateRequest;
+import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.ListMembersRequest;
 import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
@@ -111,6 +113,42 @@ class OtherClustersTest {
     assertThatThrownBy(() -> Rejoin.asked(config, security, Duration.ZERO).makeRoom("n4"))
         .hasMessageContaining("no leader");
     assertThat(folder).isEmptyDirectory();
+  }
+
+  @Test
+  void aServerDoesNotFollowARedirectToAnotherClusterWithTheSameName() throws IOException {
+    ServerStatus redirect =
+        ServerStatus.newBuilder()
+            .setEpoch(EPOCH + 1)
+            .setLeaderEndpoint("127.0.0.1:" + leader.getPort())
+            .build();
+    Server follower =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(
+                new AdminGrpc.AdminImplBase() {
+                  @Override
+                  public void getStatus(
+                      GetStatusRequest request, StreamObserver<ServerStatus> out) {
+                    out.onNext(redirect);
+                    out.onCompleted();
+                  }
+                })
+            .build()
+            .start();
+    try {
+      Member n3 = Member.of("n3", "127.0.0.1:" + follower.getPort(), "127.0.0.1:3");
+      ServerConfig redirected =
+          ServerConfig.builder("prod", "n2", List.of(config.self(), n3), folder).build();
+      PeerAdminClient peers = new PeerAdminClient(null);
+
+      members = list(EPOCH + 1, "n1", "n2", "n3");
+      await().until(() -> peers.awaitLeader(redirected, Duration.ZERO, status -> {}).isPresent());
+
+      members = list(EPOCH, "n1", "n2", "n3");
+      assertThat(peers.awaitLeader(redirected, Duration.ZERO, status -> {})).isEmpty();
+    } finally {
+      follower.shutdownNow();
+    }
   }
 
   @Test
