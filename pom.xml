@@ -894,6 +894,8 @@
         <it.test>SoakIT</it.test>
         <!-- Other modules have integration tests too. -->
         <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
+        <!-- A new seed for each run. -->
+        <test.full>true</test.full>
         <test.timeout.mode>disabled</test.timeout.mode>
         <test.timeout.seconds>0</test.timeout.seconds>
       </properties>
