@@ -7,6 +7,7 @@ import io.ratiskv.cli.x509.Authority;
 import io.ratiskv.cli.x509.Certified;
 import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Role;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -91,6 +92,7 @@ class CertificateTest {
   }
 
   /** Python 3.13 does so by default. */
+  @Slow
   @ParameterizedTest
   @ValueSource(strings = {"peer-n1.crt", "client-billing.crt"})
   void theCertificatesWithstandAStrictCheck(String file) throws Exception {
