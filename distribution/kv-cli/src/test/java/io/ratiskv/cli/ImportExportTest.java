@@ -211,6 +211,19 @@ class ImportExportTest {
   }
 
   @Test
+  void aValueColumnBeforeAColumnThatIsNoKeyStaysTheKeyWithAWarning() {
+    Run run = kv("value,label\nde,Germany\n".getBytes(UTF_8), "import", "--header", "-");
+    assertThat(contents()).isEqualTo("de=Germany");
+    assertThat(run.err()).contains("warning: line 1: the keys are taken from the first column");
+  }
+
+  @Test
+  void aQuoteInsideAnUnquotedCellDoesNotHideALaterByteOrderMark() {
+    importText("a,3.5\" disk\n\uFEFFb,\"\"\"\n\uFEFF2\"\n\uFEFFc,3\n");
+    assertThat(contents()).isEqualTo("a=3.5\" disk b=\"\n\uFEFF2 c=3");
+  }
+
+  @Test
   void aByteOrderMarkInsideAQuotedCellIsKept() {
     importText("a,\"1\n\uFEFF2\"\n");
     assertThat(contents()).isEqualTo("a=1\n\uFEFF2");
