@@ -142,6 +142,21 @@ class JacksonCodecsTest {
   }
 
   @Test
+  void aValueWhoseReadablePropertiesWouldBeLostIsRejected() {
+    NotedLine line = new NotedLine();
+    line.quantity = 12;
+    for (Codec<Item> codec : both(new TypeReference<Item>() {})) {
+      assertThatThrownBy(() -> codec.encode(line))
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageContaining("FAIL_ON_UNKNOWN_PROPERTIES");
+    }
+    for (Codec<List<Item>> codec : both(new TypeReference<List<Item>>() {})) {
+      assertThatThrownBy(() -> codec.encode(List.of(line)))
+          .hasMessageContaining("FAIL_ON_UNKNOWN_PROPERTIES");
+    }
+  }
+
+  @Test
   void aValueThatWasStoredWithOnlyTheDeclaredPropertiesIsReadable() {
     for (Codec<Item> codec : both(new TypeReference<Item>() {})) {
       assertThat(codec.decode("{\"name\":\"plums\"}".getBytes(UTF_8)).getName()).isEqualTo("plums");
