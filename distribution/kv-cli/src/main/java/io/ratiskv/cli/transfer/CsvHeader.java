@@ -14,10 +14,12 @@ final class CsvHeader {
   private static final int MAX_NAME_CHARS = 40;
   private static final Pattern VALUE_NAME =
       Pattern.compile("(.*[ _-])?(values?|val|werte?|valeurs?|valor|valore|waarde|значение|值)");
-  private static final Pattern OTHER_NAME =
+  private static final Pattern KEY_NAME =
       Pattern.compile(
-          "(.*[ _-])?(keys?|names?|id|setting|property|parameter|variable|option|field|data|text"
-              + "|content|description|schlüssel|clé|nom|clave|nombre|ключ|键)");
+          "(.*[ _-])?(keys?|names?|id|setting|property|parameter|variable|option|field"
+              + "|schlüssel|clé|nom|clave|nombre|ключ|键)");
+  private static final Pattern OTHER_NAME =
+      Pattern.compile("(.*[ _-])?(data|text|content|description)");
   private static final Pattern NUMBER = Pattern.compile("\\s*[-+]?[0-9][0-9.,]*\\s*");
 
   /** From this many rows on, a first row that differs from all others is suspicious. */
@@ -54,7 +56,13 @@ final class CsvHeader {
     if (++rows == 1 && (isKeyAndValue || isDeclared != null)) {
       header = names;
       boolean isValueFirst = isValueName(names.get(0)) && !isValueName(names.get(1));
-      keyColumn = isValueFirst || names.get(1).equals("key") ? 1 : 0;
+      keyColumn = (isValueFirst && isKeyName(names.get(1))) || names.get(1).equals("key") ? 1 : 0;
+      if (isValueFirst && keyColumn == 0) {
+        warnings.note(
+            line,
+            "the keys are taken from the first column, although the header calls it a value. Name"
+                + " the second column 'key' if it has the keys");
+      }
       return false;
     }
     if (isKeyAndValue && isDeclared == null) {
@@ -115,8 +123,13 @@ final class CsvHeader {
     return name.length() <= MAX_NAME_CHARS && VALUE_NAME.matcher(name).matches();
   }
 
+  private static boolean isKeyName(String name) {
+    return name.length() <= MAX_NAME_CHARS && KEY_NAME.matcher(name).matches();
+  }
+
   private static boolean isName(String name) {
     return isValueName(name)
+        || isKeyName(name)
         || (name.length() <= MAX_NAME_CHARS && OTHER_NAME.matcher(name).matches());
   }
 

@@ -123,7 +123,7 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
 
   private CsvReader<CsvRecord> open() throws IOException {
     Matcher declaration = CsvDelimiter.DECLARATION.matcher(file.start());
-    Reader text = file.open(true);
+    Reader text = file.open(delimiter);
     // The line break stays, so the line becomes a blank row.
     long unused = text.skip(declaration.lookingAt() ? declaration.end() : 0);
     return CsvReader.builder()

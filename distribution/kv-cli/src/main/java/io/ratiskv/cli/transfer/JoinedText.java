@@ -2,6 +2,7 @@ package io.ratiskv.cli.transfer;
 
 import java.io.IOException;
 import java.io.Reader;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Drops the byte order mark at the start of every line, where it remains when files are joined. For
@@ -11,16 +12,19 @@ final class JoinedText extends Reader {
   static final char BOM = '\uFEFF';
 
   private final Reader text;
-  private final boolean isCsv;
+  private final @Nullable Character delimiter;
   private boolean isLineStart = true;
   private boolean isQuoted;
 
+  /** Elsewhere in an unquoted cell, a quote is an ordinary character. */
+  private boolean canOpenQuote = true;
+
   /**
-   * @param isCsv whether a line break between quotes belongs to a cell, which is not changed
+   * @param delimiter that of CSV, whose quoted cells are not changed; null for other text
    */
-  JoinedText(Reader text, boolean isCsv) {
+  JoinedText(Reader text, @Nullable Character delimiter) {
     this.text = text;
-    this.isCsv = isCsv;
+    this.delimiter = delimiter;
   }
 
   @Override
@@ -35,8 +39,10 @@ final class JoinedText extends Reader {
         char next = into[i];
         if (next != BOM || !isLineStart) {
           into[end++] = next;
-          isQuoted ^= isCsv && next == '"';
+          boolean isQuote = delimiter != null && next == '"' && (isQuoted || canOpenQuote);
+          isQuoted ^= isQuote;
           isLineStart = !isQuoted && (next == '\n' || next == '\r');
+          canOpenQuote = isQuote || isLineStart || (delimiter != null && next == delimiter);
         }
       }
     }

@@ -59,7 +59,7 @@ final class JsonRows {
 
   /** Passes each entry to the consumer, in the order of the file. */
   static void read(TextFile file, Consumer<Row> rows, Warnings warnings) throws IOException {
-    try (JsonParser parser = JSON.createParser(file.open(false))) {
+    try (JsonParser parser = JSON.createParser(file.open(null))) {
       JsonRows reader = new JsonRows(parser, rows, warnings);
       try {
         while (parser.nextToken() != null) {

@@ -115,13 +115,13 @@ record TextFile(Path path, Charset charset) {
   }
 
   /** Opens the text without its byte order marks; see {@link JoinedText}. */
-  Reader open(boolean isCsv) throws IOException {
-    return new JoinedText(Files.newBufferedReader(path, charset), isCsv);
+  Reader open(@Nullable Character delimiter) throws IOException {
+    return new JoinedText(Files.newBufferedReader(path, charset), delimiter);
   }
 
   /** Returns the first characters, at most a few thousand. */
   String start() throws IOException {
-    try (Reader reader = open(false)) {
+    try (Reader reader = open(null)) {
       CharBuffer start = CharBuffer.allocate(4_096);
       int unused = reader.read(start);
       return start.flip().toString();
