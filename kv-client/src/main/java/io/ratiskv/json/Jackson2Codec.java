@@ -23,7 +23,7 @@ public final class Jackson2Codec<T> implements Codec<T> {
   private final ObjectWriter declaredWriter;
   private final ObjectWriter writer;
   private final JsonForms<T> forms =
-      new JsonForms<>(this::asDeclared, this::asActual, this::decode);
+      new JsonForms<>(this::asDeclared, this::asActual, this::decode, this::decodeLeniently);
 
   private Jackson2Codec(ObjectMapper mapper, JavaType type) {
     this.type = type;
@@ -92,8 +92,16 @@ public final class Jackson2Codec<T> implements Codec<T> {
 
   @Override
   public T decode(byte[] bytes) {
+    return read(reader, bytes);
+  }
+
+  private T decodeLeniently(byte[] bytes) {
+    return read(reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES), bytes);
+  }
+
+  private T read(ObjectReader with, byte[] bytes) {
     try {
-      return requireNonNull(reader.readValue(bytes), "the JSON value is null");
+      return requireNonNull(with.readValue(bytes), "the JSON value is null");
     } catch (IOException e) {
       throw new IllegalArgumentException("Cannot read JSON as " + typeName(), e);
     }

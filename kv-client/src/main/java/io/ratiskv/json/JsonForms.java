@@ -10,10 +10,20 @@ import org.jspecify.annotations.Nullable;
  * and the actual class can lack a type ID or have properties that the reader rejects.
  *
  * <p>The functions throw {@link IllegalArgumentException} if they fail.
+ *
+ * @param lenientReader ignores unknown properties
  */
 record JsonForms<T>(
-    Function<T, byte[]> asDeclared, Function<T, byte[]> asActual, Function<byte[], T> reader) {
-  /** Returns the declared form, unless it loses something and the actual form is readable. */
+    Function<T, byte[]> asDeclared,
+    Function<T, byte[]> asActual,
+    Function<byte[], T> reader,
+    Function<byte[], T> lenientReader) {
+  /**
+   * Returns the declared form, unless it loses something and the actual form is readable.
+   *
+   * @throws IllegalArgumentException if only the declared form is readable, and it loses a property
+   *     of the class that it is read as
+   */
   byte[] write(T value) {
     byte[] declared = attempt(asDeclared, value);
     if (declared == null) {
@@ -23,8 +33,22 @@ record JsonForms<T>(
     if (actual == null || Arrays.equals(actual, declared)) {
       return declared;
     }
-    boolean isLossless = Arrays.equals(actual, attempt(reader.andThen(asActual), declared));
-    return isLossless || attempt(reader, actual) == null ? declared : actual;
+    byte[] restored = attempt(reader.andThen(asActual), declared);
+    if (Arrays.equals(actual, restored)) {
+      return declared;
+    }
+    if (attempt(reader, actual) != null) {
+      return actual;
+    }
+    byte[] known = attempt(lenientReader.andThen(asActual), actual);
+    if (known != null && restored != null && !Arrays.equals(known, restored)) {
+      throw new IllegalArgumentException(
+          "Cannot write this "
+              + value.getClass().getName()
+              + " as JSON without loss: the mapper rejects some of its properties when it reads"
+              + " them. Mark those with @JsonIgnore, or disable FAIL_ON_UNKNOWN_PROPERTIES");
+    }
+    return declared;
   }
 
   private static <A, R> @Nullable R attempt(Function<A, R> function, A argument) {
