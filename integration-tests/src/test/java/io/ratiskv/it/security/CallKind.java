@@ -141,10 +141,10 @@ enum CallKind {
           .isGreaterThan(MatrixCluster.FILLER_BYTES);
     }
   },
-  SNAPSHOT(Needs.LOCAL_STATE, "TakeSnapshot") {
+  SNAPSHOT(Needs.ANY_STATE, "TakeSnapshot") {
     @Override
     void make(Caller c) {
-      assertThat(c.admin().snapshot(c.endpoint())).isPositive();
+      assertThat(c.admin().snapshot(c.endpoint())).isNotNegative();
     }
   },
   CHANGE_PARAMETERS(Needs.LEADER, "ChangeParameters") {
@@ -199,6 +199,8 @@ enum CallKind {
   enum Needs {
     LEADER,
     LOCAL_STATE,
+    /** Also a state that lacks entries of the server's log. */
+    ANY_STATE,
     /** The call is open to every role, and has no data. */
     NOTHING
   }

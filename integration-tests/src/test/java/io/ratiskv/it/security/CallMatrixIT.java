@@ -54,12 +54,12 @@ class CallMatrixIT {
   enum State {
     SERVING(null, Needs.values()),
     JOINING(null, Needs.NOTHING),
-    RESTARTING(null, Needs.NOTHING),
-    PARTITIONED(null, Needs.NOTHING, Needs.LOCAL_STATE),
+    RESTARTING(null, Needs.NOTHING, Needs.ANY_STATE),
+    PARTITIONED(null, Needs.NOTHING, Needs.ANY_STATE, Needs.LOCAL_STATE),
     RESET(null, Needs.values()),
     FOLLOWING_0_3_0(Release.V0_3_0, Needs.values()),
     /** That leader would ignore the caller of a relayed call. */
-    FOLLOWING_0_2_0(Release.V0_2_0, Needs.NOTHING, Needs.LOCAL_STATE),
+    FOLLOWING_0_2_0(Release.V0_2_0, Needs.NOTHING, Needs.ANY_STATE, Needs.LOCAL_STATE),
     JOINING_0_2_0(Release.V0_2_0, Needs.NOTHING);
 
     final @Nullable Release leader;

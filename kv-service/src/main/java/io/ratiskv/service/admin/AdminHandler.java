@@ -22,6 +22,7 @@ import io.ratiskv.protocol.v1.TakeSnapshotRequest;
 import io.ratiskv.protocol.v1.TransferLeadershipReply;
 import io.ratiskv.protocol.v1.TransferLeadershipRequest;
 import io.ratiskv.service.commit.Background;
+import io.ratiskv.service.commit.Lifecycle;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.raft.AdminFailures;
 import io.ratiskv.service.raft.LeadershipTransfer;
@@ -83,12 +84,21 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
             snapshot().thenApply(index -> TakeSnapshotReply.newBuilder().setIndex(index).build()));
   }
 
-  /** Takes a snapshot of the local state, unless this server may not serve that state. */
+  /** A snapshot for compaction needs real state, however old. */
   private CompletableFuture<Long> snapshot() {
+    if (status.raft().lifecycle() == Lifecycle.EMPTY) {
+      throw AdminFailures.notNow(Lifecycle.EMPTY.reason());
+    }
+    return snapshots.take();
+  }
+
+  /** A backup leaves the server, so it needs state that the server may serve. */
+  private CompletableFuture<Long> snapshotForBackup() {
     Refusal.Builder refusal = parameters.committer().notServing();
-    return refusal == null
-        ? snapshots.take()
-        : CompletableFuture.failedFuture(AdminFailures.notNow(refusal.getMessage()));
+    if (refusal != null) {
+      throw AdminFailures.notNow(refusal.getMessage());
+    }
+    return snapshots.take();
   }
 
   @Override
@@ -120,7 +130,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
     backups.send(
         () ->
             (request.getStale() ? CompletableFuture.completedFuture(request) : parameters.current())
-                .thenComposeAsync(current -> snapshot(), Background.THREADS)
+                .thenComposeAsync(current -> snapshotForBackup(), Background.THREADS)
                 .thenApply(index -> status.raft().snapshotFile().orElseThrow()),
         (ServerCallStreamObserver<BackupPart>) out);
   }
