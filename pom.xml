@@ -65,14 +65,16 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 
     <!-- Tests. Surefire and Failsafe both read these properties; see also the profile "full". -->
-    <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djdk.tls.server.enableSessionTicketExtension=false ${test.jdk.flags} ${test.module.flags} @{test.coverage.agent}</argLine>
+    <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Djdk.tls.server.enableSessionTicketExtension=false ${test.jdk.flags} ${test.module.flags} @{test.coverage.agent}</argLine>
     <excludedGroups>slow,on-request</excludedGroups>
-    <!-- The number of a module's test classes that run concurrently. Most of them wait more than they compute. -->
-    <forkCount>2</forkCount>
+    <forkCount>${test.forks}</forkCount>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- When Error Prone checks the tests, which takes over a minute. It always checks the main code. -->
     <test.checks.phase>none</test.checks.phase>
     <test.coverage.agent/>
+    <!-- How many of a module's test classes run concurrently, in each level. Waits overlap, but each JVM costs seconds. -->
+    <test.forks>1</test.forks>
+    <test.forks.full>2</test.forks.full>
     <test.full>false</test.full>
     <test.jdk.flags/>
     <test.module.flags/>
@@ -713,6 +715,7 @@
       <id>full</id>
       <properties>
         <excludedGroups>on-request</excludedGroups>
+        <forkCount>${test.forks.full}</forkCount>
         <test.checks.phase>test-compile</test.checks.phase>
         <test.full>true</test.full>
       </properties>

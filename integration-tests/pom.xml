@@ -19,6 +19,7 @@
     <!-- There is no main code here, so there is nothing to install or deploy. -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
+    <test.forks>4</test.forks>
   </properties>
 
   <dependencies>
@@ -183,6 +184,14 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <skipIfEmpty>true</skipIfEmpty>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- Unlike the integration tests, these only compute. -->
+          <forkCount>2</forkCount>
         </configuration>
       </plugin>
       <plugin>

@@ -17,7 +17,8 @@
 
   <properties>
     <module.name>io.ratiskv.service</module.name>
-    <forkCount>3</forkCount>
+    <test.forks>2</test.forks>
+    <test.forks.full>3</test.forks.full>
   </properties>
 
   <dependencies>

@@ -18,7 +18,8 @@
 
   <properties>
     <module.name>io.ratiskv.cli</module.name>
-    <forkCount>3</forkCount>
+    <test.forks>2</test.forks>
+    <test.forks.full>3</test.forks.full>
   </properties>
 
   <dependencies>

@@ -18,7 +18,7 @@
 
   <properties>
     <module.name>io.ratiskv.testkit</module.name>
-    <forkCount>4</forkCount>
+    <test.forks.full>4</test.forks.full>
   </properties>
 
   <dependencies>

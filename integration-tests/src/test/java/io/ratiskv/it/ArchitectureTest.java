@@ -201,9 +201,11 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideOutsideOfPackages("io.ratiskv.cli..", "io.ratiskv.testkit..")
-          // It silences gRPC, which uses Java's own log.
+          // These silence gRPC, which uses Java's own log.
           .and()
           .doNotHaveSimpleName("NetworkThreads")
+          .and()
+          .doNotHaveSimpleName("CancelledStreams")
           .should(ACCESS_STANDARD_STREAMS)
           .orShould(dependOnClassesThat(resideInAPackage("java.util.logging..")))
           .because("libraries log through SLF4J");

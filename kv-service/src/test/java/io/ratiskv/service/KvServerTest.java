@@ -66,6 +66,7 @@ class KvServerTest {
   }
 
   /** At a first start, minutes can pass between the check of the ports and their use. */
+  @Slow
   @Test
   void aRaftPortThatWasTakenMeanwhileIsAnErrorAndNotTheEndOfTheProcess() {
     ServerConfig config =

@@ -13,6 +13,7 @@ import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.testing.Slow;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -49,6 +50,7 @@ import picocli.CommandLine.Model.PositionalParamSpec;
  * release's list has a line for each thing that they can use; an old name may become an alias. The
  * list of this version is written to {@code target/interfaces.txt}, for the next release.
  */
+@Slow
 class InterfacesTest {
   private static final List<Integer> PORTS = FreePorts.next(4);
   private static final Shell SHELL =

@@ -7,6 +7,7 @@ import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What becomes of a member whose server fails. */
+@Slow
 class SupervisorTest {
   private static final Duration AMPLE = Duration.ofSeconds(60);
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.Lease;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.TestCluster;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -17,6 +18,7 @@ import redis.clients.jedis.Transaction;
 import redis.clients.jedis.params.SetParams;
 
 /** What scripts answer, as redis-cli shows it. */
+@Slow
 class ScriptCommandsTest extends RedisPort {
   @Test
   void valuesOfLuaBecomeAnswersAndAnswersBecomeValues() {

@@ -1,8 +1,10 @@
 package io.ratiskv.redis;
 
+import io.ratiskv.testing.Slow;
 import org.junit.jupiter.api.Test;
 
 /** What MULTI, EXEC and WATCH answer, as redis-cli shows it. */
+@Slow
 class TransactionCommandsTest extends RedisPort {
   @Test
   void aTransactionIsExecutedAsAWhole() {

@@ -9,6 +9,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.embedded.KvMember;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -173,6 +174,7 @@ class KvAutoConfigurationTest {
         .run(context -> assertThat(context).doesNotHaveBean(HealthIndicator.class));
   }
 
+  @Slow
   @Test
   void anApplicationCanBeAMemberOfTheClusterItself(@TempDir Path data) throws IOException {
     String members;

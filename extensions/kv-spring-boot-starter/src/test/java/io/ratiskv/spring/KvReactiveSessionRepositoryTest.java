@@ -6,6 +6,7 @@ import static org.springframework.session.FindByIndexNameSessionRepository.PRINC
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class KvReactiveSessionRepositoryTest {
   private static final SessionFormat FORMAT =

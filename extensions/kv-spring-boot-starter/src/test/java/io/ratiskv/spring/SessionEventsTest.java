@@ -27,6 +27,7 @@ import org.springframework.session.events.SessionCreatedEvent;
 import org.springframework.session.events.SessionDeletedEvent;
 import org.springframework.session.events.SessionExpiredEvent;
 
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class SessionEventsTest {
   private static KvClient kv;

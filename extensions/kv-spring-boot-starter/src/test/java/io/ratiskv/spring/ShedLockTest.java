@@ -3,6 +3,7 @@ package io.ratiskv.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import java.time.Duration;
 import java.util.Optional;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class ShedLockTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);

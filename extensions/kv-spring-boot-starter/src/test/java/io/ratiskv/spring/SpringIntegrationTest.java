@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.util.List;
@@ -21,6 +22,7 @@ import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.integration.leader.event.OnRevokedEvent;
 import org.springframework.integration.support.locks.LockRegistry;
 
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class SpringIntegrationTest {
   private static KvClient kv;

@@ -3,6 +3,7 @@ package io.ratiskv.it.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.it.process.Release;
+import io.ratiskv.testing.Slow;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Programs that were written against a release still compile and run, as japicmp judges it. */
+@Slow
 class PublicApiTest {
   /** The libraries that users import, and {@code KvServer} with its configuration. */
   private static final Pattern PROMISED =

@@ -10,6 +10,7 @@ import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Role;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SecurityConfig;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Certificates and access rules are read at the start, and again when their files change. */
+@Slow
 class SecurityTest {
   private static final Principal BILLING = new Principal(Role.CLIENT, "billing");
 

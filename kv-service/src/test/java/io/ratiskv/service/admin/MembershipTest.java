@@ -117,6 +117,7 @@ class MembershipTest {
     assertThat(raft.nothingSubmitted()).isTrue();
   }
 
+  @Slow
   @Test
   void aMemberThatAnswersIsNotReplaced() throws Exception {
     CompletableFuture<MemberList> replacement = membership().add(member(4), "n3");

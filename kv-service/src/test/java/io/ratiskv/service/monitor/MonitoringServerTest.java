@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SecurityConfig;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -126,6 +127,7 @@ class MonitoringServerTest {
         .contains("Content-type: text/event-stream\r\n");
   }
 
+  @Slow
   @Test
   void whatIsNoRequestIsRefusedInASentence() throws IOException {
     assertThat(ask("\u0016\u0003\u0001 garbage")).startsWith("HTTP/1.1 400 ");
@@ -155,6 +157,7 @@ class MonitoringServerTest {
         .containsSubsequence("HTTP/1.1 200 OK", "5 3 bytes", "200 OK", "alive", "404 Not Found");
   }
 
+  @Slow
   @Test
   void aSlowRequestIsTakenWhileItGoesOnAndAnsweredWhenItStops() throws Exception {
     try (Socket socket = connect()) {
@@ -222,6 +225,7 @@ class MonitoringServerTest {
     assertThat(send(page.replace("/livez", "/kv/1"))).startsWith("HTTP/1.1 403 ");
   }
 
+  @Slow
   @Test
   void requestsForTheDataBeyondTheLimitAreRefusedAndProbesAreAnswered() throws IOException {
     List<Socket> sockets = new ArrayList<>();

@@ -270,6 +270,7 @@ class TornEntryTest {
   }
 
   /** A zero byte looks the same as a byte that was never written. */
+  @Slow
   @Test
   void anEntryWhoseLastByteIsZeroMayBeTornBeforeIt() throws IOException {
     while (segment.padded()[segment.end() - 1] != 0) {

@@ -22,6 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.testing.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
@@ -100,6 +101,7 @@ class EntryDecoderFuzzTest {
     twins.assertEqual();
   }
 
+  @Slow
   @Test
   void anEntryWithOneChangedByteIsDecodedOrRefused() throws Exception {
     Twins twins = new Twins();

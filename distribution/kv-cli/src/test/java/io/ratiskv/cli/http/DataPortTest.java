@@ -8,6 +8,7 @@ import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.monitor.MonitoringServer;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SecurityConfig;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.io.BufferedReader;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The data at two HTTP ports of a cluster. */
+@Slow
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(KvClusterExtension.class)
 class DataPortTest {

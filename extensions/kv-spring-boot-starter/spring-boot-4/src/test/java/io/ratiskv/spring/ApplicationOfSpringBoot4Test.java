@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.time.Duration;
@@ -53,6 +54,7 @@ class ApplicationOfSpringBoot4Test {
     }
   }
 
+  @Slow
   @Test
   void theLibrariesOfSpringBoot4ShareLocksAndCachesInTheCluster(TestCluster cluster)
       throws InterruptedException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import org.junit.jupiter.api.BeforeAll;
@@ -20,6 +21,7 @@ import org.springframework.web.server.WebSession;
 import org.springframework.web.server.session.DefaultWebSessionManager;
 
 /** Spring Boot's own cache manager and WebFlux session manager, together with the starter. */
+@Slow
 @ExtendWith(KvClusterExtension.class)
 class OtherProvidersTest {
   private static ReactiveWebApplicationContextRunner runner;
