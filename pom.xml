@@ -720,6 +720,29 @@
         <test.full>true</test.full>
       </properties>
     </profile>
+    <!-- A slow test that is selected by name runs without -Pfull. -->
+    <profile>
+      <id>selected-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>on-request</excludedGroups>
+      </properties>
+    </profile>
+    <profile>
+      <id>selected-integration-test</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>on-request</excludedGroups>
+      </properties>
+    </profile>
     <profile>
       <!-- Error Prone and NullAway. Inactive when this project is a module of another build: Error Prone needs
            .mvn/jvm.config, and Maven reads only the outermost one. -->

@@ -17,6 +17,7 @@
 
   <properties>
     <module.name>io.ratiskv.statemachine</module.name>
+    <test.forks>2</test.forks>
   </properties>
 
   <dependencies>

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.protocol.v1.BatchReply;
 import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Servers that miss purged log entries get a snapshot from the leader, and then take full part. */
+@Slow
 class SnapshotInstallIT {
   @RegisterExtension
   final KvCluster cluster =
