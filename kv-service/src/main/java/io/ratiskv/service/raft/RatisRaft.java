@@ -62,12 +62,12 @@ public final class RatisRaft implements Raft {
   /** Measured by {@link RaftHealth}. */
   volatile long roundTripNanos;
 
-  private final Replay replay;
+  private final LifecycleTracker lifecycle;
 
   /** For a division with a {@link KvStateMachine} that has just started. */
   public RatisRaft(RaftServer.Division division) {
     this.division = division;
-    this.replay = new Replay(lastIndex(), Timeouts.of(division).request(), System.nanoTime());
+    this.lifecycle = new LifecycleTracker(this);
   }
 
   /** This server's id. */
@@ -327,36 +327,7 @@ public final class RatisRaft implements Raft {
 
   @Override
   public Lifecycle lifecycle() {
-    KvStateMachine machine = machine();
-    if (machine.isLoading()) {
-      return Lifecycle.LOADING;
-    }
-    if (machine.isEmpty()) {
-      return Lifecycle.EMPTY;
-    }
-    return isReplaying(machine) ? Lifecycle.REPLAYING : Lifecycle.SERVING;
-  }
-
-  private boolean isReplaying(KvStateMachine machine) {
-    TermIndex applied = machine.getLastAppliedTermIndex();
-    if (isHere()) {
-      // Each term begins with an entry. Once that is applied, all earlier ones are.
-      return applied.getTerm() != term();
-    }
-    // Even a suspended replay must not present a cluster that has data as an empty one.
-    boolean hasOnlyLog = machine.state().version() == 0 && applied.getIndex() < lastIndex();
-    return hasOnlyLog
-        || (!replay.isDone() && replay.isRunning(position(applied.getIndex()), System.nanoTime()));
-  }
-
-  private Replay.Position position(long applied) {
-    return new Replay.Position(
-        applied,
-        division.getRaftLog().getLastCommittedIndex(),
-        lastIndex(),
-        division.getRaftConf().getLogEntryIndex(),
-        isMember(),
-        division.getInfo().getLeaderId() != null);
+    return lifecycle.now();
   }
 
   @Override
