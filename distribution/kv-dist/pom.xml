@@ -316,4 +316,20 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>full</id>
+      <dependencies>
+        <!-- Only orders the build. The manuals and the process tests each start many JVMs, and would starve each other. -->
+        <dependency>
+          <groupId>io.ratiskv</groupId>
+          <artifactId>integration-tests</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -1,6 +1,5 @@
 package io.ratiskv.it.process;
 
-import io.ratiskv.it.Eventually;
 import io.ratiskv.protocol.FeatureLevel;
 import java.io.File;
 import java.io.IOException;
@@ -116,7 +115,8 @@ final class KvProgram {
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .start();
-      process.waitFor(Eventually.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      // Generous, because on a busy machine every later start would otherwise cost twice as much.
+      process.waitFor(3, TimeUnit.MINUTES);
       process.destroyForcibly().waitFor();
       return Files.exists(file)
           ? List.of(
