@@ -74,6 +74,8 @@ class DisasterIT {
             "--servers",
             restored.members());
         restored.startAll();
+        // The start of a cluster takes long on a busy machine.
+        ServerProcess unused = restored.leader();
         try (KvClient client = restored.client().build()) {
           assertThat(client.get("before").valueAsString()).isEqualTo("the backup");
           assertThat(client.get("after").found()).isFalse();

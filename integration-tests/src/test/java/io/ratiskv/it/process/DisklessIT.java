@@ -38,6 +38,8 @@ class DisklessIT {
         server.stop();
         KvProcesses.delete(server.data());
         servers.start(server);
+        // Starting a JVM takes long on a busy machine, and is not part of the rejoin.
+        Eventually.until(server.id() + " responds", () -> server.status().isPresent());
         // As Kubernetes does, before it stops the next one.
         Eventually.until(
             server.id() + " is ready",
