@@ -3,8 +3,10 @@ package io.ratiskv.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.AppendResult;
+import io.ratiskv.client.Firewall;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.PutResult;
 import io.ratiskv.protocol.v1.BatchReply;
 import io.ratiskv.protocol.v1.Code;
@@ -12,6 +14,7 @@ import io.ratiskv.protocol.v1.ServerMessage;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -70,9 +73,12 @@ class PartitionIT {
     try (KvClient all = cluster.client()) {
       all.put("k", "before");
       String old = cluster.leader();
-      try (KvClient minority =
-          KvClient.builder().endpoints(cluster.endpoint(old)).timeout(Eventually.TIMEOUT).build()) {
-        // A client that knows the leader alone is cut off with it.
+      String only = cluster.endpoint(old);
+      AtomicBoolean isCutOff = new AtomicBoolean(true);
+      KvClientBuilder behindFirewall =
+          Firewall.around(KvClient.builder(), null, other -> isCutOff.get() && !other.equals(only));
+      try (KvClient minority = behindFirewall.endpoints(only).timeout(Eventually.TIMEOUT).build()) {
+        // A client that reaches only the leader is cut off with it.
         assertThat(minority.get("k").valueAsString()).isEqualTo("before");
         cluster.isolate(old);
         CompletableFuture<AppendResult> append = minority.async().append("minority", "x");
@@ -86,6 +92,7 @@ class PartitionIT {
         assertThat(get).isNotDone();
 
         // With the network whole, both calls end: nothing was lost, and the read is fresh.
+        isCutOff.set(false);
         cluster.heal();
         assertThat(append.join().length()).isEqualTo(1);
         assertThat(get.join().valueAsString()).isEqualTo("after");
