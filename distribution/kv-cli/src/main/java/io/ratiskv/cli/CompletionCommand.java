@@ -43,7 +43,7 @@ final class CompletionCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     CommandLine kv = spec.parent().commandLine();
-    // picocli's script for bash switches on zsh's support of such scripts.
+    // The bash script also serves zsh: picocli enables zsh's bash compatibility in it.
     shell.say(script == Script.fish ? fish(kv) : AutoComplete.bash("kv", kv));
     return ExitCode.DONE.number();
   }

@@ -59,11 +59,11 @@ final class InteractiveCommand extends DataCommand {
   private static final int KEYS = 100;
   private static final Duration COMPLETION = Duration.ofSeconds(1);
 
-  private boolean isOver;
+  private boolean isFinished;
 
   @Override
   protected int run(KvClient kv) throws IOException {
-    // The options of this command hold for those that it runs.
+    // Pass this command's options on to the commands that it runs, as environment variables.
     Map<String, String> environment = new HashMap<>(shell.environment());
     for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
       environment.put(Settings.variable(option), option.originalStringValues().get(0));
@@ -74,15 +74,17 @@ final class InteractiveCommand extends DataCommand {
             shell.out(),
             shell.err(),
             environment,
-            shell.readsFromPerson(),
-            shell.writesToPerson(),
+            shell.inputIsTerminal(),
+            shell.outputIsTerminal(),
             shell.kv());
-    return shell.readsFromPerson()
+    return shell.inputIsTerminal()
         ? readTerminal(inner)
         : run(inner, new InputStreamReader(shell.in(), UTF_8));
   }
 
-  /** The commands share the input of this one, so none may read a value from it. */
+  /**
+   * Standard input for commands run by {@code kv shell}. Reading fails, because it would consume the shell's own input lines.
+   */
   @SuppressWarnings("InputStreamSlowMultibyteRead") // Nothing is ever read.
   private static final class NoInput extends InputStream {
     @Override
@@ -98,22 +100,22 @@ final class InteractiveCommand extends DataCommand {
               .terminal(terminal)
               .parser(new TypedLine())
               .completer((unused, line, found) -> complete(line, found))
-              // Else a ! stands for an earlier line.
+              // Otherwise JLine would expand "!" to an earlier line.
               .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
               .variable(
                   LineReader.HISTORY_FILE, Path.of(System.getProperty("user.home"), ".kv_history"))
               .build();
       Thread thread = Thread.currentThread();
       terminal.handle(Terminal.Signal.INT, signal -> thread.interrupt());
-      while (!isOver) {
+      while (!isFinished) {
         try {
           run(inner, new StringReader(reader.readLine("kv> ")));
         } catch (UserInterruptException e) {
-          // A new line.
+          // Ctrl-C at the prompt discards the line and shows a new prompt.
         } catch (EndOfFileException e) {
-          isOver = true;
+          isFinished = true;
         } finally {
-          // Ctrl-C concerned the command, which has ended.
+          // Clear the interrupt from a Ctrl-C that was meant for the finished command.
           Thread.interrupted();
         }
       }
@@ -121,7 +123,9 @@ final class InteractiveCommand extends DataCommand {
     }
   }
 
-  /** Returns the exit code of the last command that failed. */
+  /**
+   * Runs each command in the input, and returns the exit code of the last one that failed.
+   */
   private int run(Shell inner, Reader input) {
     int exitCode = ExitCode.DONE.number();
     WordReader reader = new WordReader(input);
@@ -139,11 +143,11 @@ final class InteractiveCommand extends DataCommand {
           return exitCode;
         }
         if (END.contains(words.get(0))) {
-          isOver = true;
+          isFinished = true;
           return exitCode;
         }
         if (words.get(0).equals("kv")) {
-          words.remove(0); // As in the manuals, from where people copy.
+          words.remove(0); // Allows pasting commands from the manual.
         }
         int code = Kv.run(inner, clients, words.toArray(String[]::new));
         exitCode = code == ExitCode.DONE.number() ? exitCode : code;
@@ -154,7 +158,9 @@ final class InteractiveCommand extends DataCommand {
     }
   }
 
-  /** Completes commands and options, and else keys. */
+  /**
+   * Completes command and option names, or keys if the command has no subcommands.
+   */
   private void complete(ParsedLine line, List<Candidate> found) {
     CommandSpec command = spec.parent();
     for (String word : line.words().subList(0, line.wordIndex())) {
@@ -172,17 +178,18 @@ final class InteractiveCommand extends DataCommand {
       try (Stream<Entry> keys = kv.scan(Scan.of(range).keysOnly().limit(KEYS))) {
         keys.forEach(entry -> found.add(new Candidate(entry.keyAsString())));
       } catch (KvException e) {
-        // No completion, then; the command itself will say what is wrong.
+        // Offer no completions; running the command will report the error.
       }
     }
   }
 
   /**
-   * Reads a typed line for JLine as {@link WordReader} does. JLine asks whether the line is
-   * complete, and which word it can complete: the one up to the cursor.
+   * A JLine parser that splits words as {@link WordReader} does. JLine uses it to check whether a line is complete, and to find the word before the cursor for tab completion.
    */
   static final class TypedLine extends DefaultParser {
-    /** Stands for the cursor, which is in a word even after a blank. */
+    /**
+     * Marks the cursor position, so that a cursor after a space starts a new, empty word.
+     */
     private static final String CURSOR = "\0";
 
     @Override
@@ -190,7 +197,7 @@ final class InteractiveCommand extends DataCommand {
       boolean completes = context == ParseContext.COMPLETE;
       String typed = completes ? line.substring(0, cursor) : line;
       String problem = "";
-      // The cursor may be in a quote.
+      // The cursor may be inside an open quote, so also try closing either kind of quote.
       for (String end : completes ? List.of(CURSOR, CURSOR + "'", CURSOR + '"') : List.of("")) {
         try {
           return parse(typed, end);

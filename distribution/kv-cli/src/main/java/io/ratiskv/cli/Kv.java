@@ -87,14 +87,18 @@ import picocli.CommandLine.UnmatchedArgumentException;
       "  KV_JAVA_OPTS   additional JVM flags, such as -Xmx4g"
     })
 public final class Kv implements IExecutionExceptionHandler, IParameterExceptionHandler {
-  /** These describe all other commands. */
+  /**
+   * Commands that list or run other commands, and so need all of them registered.
+   */
   private static final Set<String> NEED_ALL = Set.of("completion", "config", "help", "shell");
 
   private final Shell shell;
   private final Settings settings;
   private final Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
 
-  /** For one run of a command. */
+  /**
+   * Creates the command tree for a single invocation.
+   */
   Kv(Shell shell, Clients clients) {
     this.shell = shell;
     settings = new Settings(shell.environment());
@@ -129,12 +133,14 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     commands.put("help", HelpCommand::new);
   }
 
-  /** Runs a command and ends the process. */
+  /**
+   * Runs a command and exits with its exit code.
+   */
   public static void main(String[] arguments) {
     if (Boolean.getBoolean("kv.quick")) {
       new Thread(Kv::loadClient, "kv-load").start();
     } else {
-      // gRPC logs with it, and reports the kind of its sockets at every start.
+      // Route java.util.logging to SLF4J. gRPC uses it, and logs its socket type at every start.
       Logger.getLogger("").setLevel(Level.WARNING);
       SLF4JBridgeHandler.removeHandlersForRootLogger();
       SLF4JBridgeHandler.install();
@@ -143,24 +149,32 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     System.exit(run(Shell.ofProcess(), arguments));
   }
 
-  /** gRPC takes as long to load as picocli: a second processor does it at the same time. */
+  /**
+   * Preloads the client's classes. Loading gRPC takes as long as loading picocli, so a second thread does it in parallel.
+   */
   private static void loadClient() {
     KvClient.builder().endpoints(Endpoints.DEFAULT.split(",")).build().close();
   }
 
-  /** Runs a command. Those of servers return when the calling thread is interrupted. */
+  /**
+   * Runs a command and returns its exit code. Server commands run until the thread is interrupted.
+   */
   static int run(Shell shell, String... arguments) {
     try (Clients clients = new Clients()) {
       return run(shell, clients, arguments);
     }
   }
 
-  /** As {@link #run(Shell, String...)}, with the client of an earlier command. */
+  /**
+   * Runs a command, reusing the client of an earlier command if its settings are the same.
+   */
   static int run(Shell shell, Clients clients, String... arguments) {
     return new Kv(shell, clients).run(withNestedHelp(arguments));
   }
 
-  /** Picocli's help command knows one level, so "help member add" becomes "member add --help". */
+  /**
+   * Rewrites "help member add" to "member add --help", because picocli's help command supports only one level of subcommands.
+   */
   private static String[] withNestedHelp(String... arguments) {
     boolean isNested =
         arguments.length > 2
@@ -175,7 +189,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
   private int run(String... arguments) {
     String first = arguments.length == 0 ? "" : arguments[0];
     Supplier<Object> called = NEED_ALL.contains(first) ? null : commands.get(first);
-    // To look at all commands takes picocli longer than most commands take.
+    // Register only the invoked command: introspecting all takes longer than most commands run.
     CommandLine kv = called == null ? withAllCommands() : with(List.of(called));
     kv.registerConverter(Path.class, new PathConverter())
         .setDefaultValueProvider(settings)
@@ -184,7 +198,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
         .setExecutionExceptionHandler(this)
         .setParameterExceptionHandler(this)
         .setExecutionStrategy(this::execute)
-        // A value may begin with an @.
+        // A value may start with @, which picocli would treat as an argument file.
         .setExpandAtFiles(false);
     int exitCode = kv.execute(settings.read(kv, arguments));
     try {
@@ -227,7 +241,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
   }
 
   private int execute(ParseResult parsed) {
-    // Help is shown whatever the settings are.
+    // Show help even if the settings are invalid.
     Integer helped = CommandLine.executeHelpRequest(parsed);
     if (helped != null) {
       return helped;
@@ -245,7 +259,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
   public int handleExecutionException(
       Exception failure, CommandLine command, ParseResult arguments) {
     shell.out().flush();
-    if (shell.debugs()) {
+    if (shell.isDebug()) {
       failure.printStackTrace(shell.err());
     }
     return report(failure).number();
@@ -273,14 +287,15 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
   public int handleParseException(ParameterException failure, String[] arguments) {
     CommandSpec command = failure.getCommandLine().getCommandSpec();
     String message = String.valueOf(failure.getMessage());
-    String unknown = failure.getArgSpec() == null ? failure.getValue() : null; // Of "kv help ls".
+    // For an unknown name after "kv help", picocli reports a value without an argument.
+    String unknown = failure.getArgSpec() == null ? failure.getValue() : null;
     if (failure instanceof UnmatchedArgumentException unmatched) {
       unknown = unmatched.getUnmatched().get(0);
       if (command.parent() == null && !unknown.startsWith("-")) {
         message = "unknown command '" + unknown + "'";
       }
     }
-    // A wrong value may be from a variable or from the file.
+    // An invalid value may come from an environment variable or the settings file; name its source.
     Optional<Settings.Found> found = settings.find(failure.getArgSpec());
     String origin = found.filter(it -> !it.isTyped()).map(it -> it.origin() + ": ").orElse("");
     shell.note("error: " + origin + message);
@@ -288,7 +303,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
       explain(unknown, command);
     }
     shell.note("Try '" + command.qualifiedName() + " --help'.");
-    if (shell.debugs()) {
+    if (shell.isDebug()) {
       failure.printStackTrace(shell.err());
     }
     return ExitCode.USAGE.number();

@@ -14,11 +14,9 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 import java.util.List;
 
 /**
- * Configures Logback, unless {@code -Dlogback.configurationFile} names a file. It isn't a file
- * itself, because reading one takes a tenth of the time of a short command.
- *
- * <p>Everything goes to standard error: standard output is for results. A system property, like
- * {@code -Dkv.log.level=DEBUG} in KV_JAVA_OPTS, takes precedence over what a command sets.
+ * Configures Logback, unless {@code -Dlogback.configurationFile} names a file. The configuration is code because parsing an XML file would take a tenth of a short command's run time.
+ * 
+ * <p>All logs go to standard error; standard output is for results. A system property, such as {@code -Dkv.log.level=DEBUG} in KV_JAVA_OPTS, overrides the level that a command sets.
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_TOP_PRIORITY)
 public final class LogConfiguration extends ContextAwareBase implements Configurator {
@@ -32,7 +30,7 @@ public final class LogConfiguration extends ContextAwareBase implements Configur
   }
 
   static void configure(LoggerContext context, String format) {
-    // Limits the lines of each of Ratis's classes, not ours.
+    // Rate-limits Ratis's loggers only.
     RatisLogThrottle throttle = new RatisLogThrottle();
     throttle.setContext(context);
     throttle.start();
@@ -48,19 +46,19 @@ public final class LogConfiguration extends ContextAwareBase implements Configur
     root.setLevel(Level.WARN);
     root.addAppender(appender);
 
-    // Commands of clients: WARN. ServerLog sets INFO.
+    // Client commands log at WARN; for servers, ServerLog sets the property to INFO.
     level(context, "io.ratiskv", "kv.log.level", Level.WARN);
     // At INFO, Ratis logs every vote and every file.
     String ratis = "kv.ratis.log.level";
     level(context, "org.apache.ratis", ratis, Level.WARN);
-    // Ratis logs a warning every five seconds for each server that is down; "kv status" shows it
-    // better.
+    // Ratis logs a warning every five seconds for each server that is down; "kv status" reports
+    // that more clearly.
     level(context, "org.apache.ratis.grpc.server.GrpcLogAppender", ratis, Level.ERROR);
     level(context, "org.apache.ratis.grpc.server.GrpcServerProtocolService", ratis, Level.ERROR);
-    // Logs the stack trace of a failed start, which the command reports in one line.
+    // This class logs the stack trace of a failed start, which the command reports in one line.
     level(context, "org.apache.ratis.util.LifeCycle", ratis, Level.OFF);
-    // gRPC warns at each attempt to find a server whose name is not known; we say it once. It also
-    // warns, with a stack trace, of each client that ends a scan early or sends half a message.
+    // gRPC warns on every failed attempt to resolve a server's name, which we report once. It also
+    // warns, with a stack trace, whenever a client cancels a scan or sends a truncated message.
     for (String noisy :
         List.of(
             "internal.ManagedChannelImpl", "netty.NettyServerHandler", "netty.NettyServerStream")) {
@@ -81,7 +79,7 @@ public final class LogConfiguration extends ContextAwareBase implements Configur
   }
 
   /**
-   * An object a line: timestamp in milliseconds of the epoch, level, logger, message, throwable.
+   * Returns an encoder that writes one JSON object per line, with the timestamp in epoch milliseconds, level, logger, message and throwable.
    */
   private static Encoder<ILoggingEvent> json(LoggerContext context) {
     JsonEncoder json = new JsonEncoder();

@@ -12,10 +12,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
 /**
- * Limits each of Ratis's classes to {@value #LINES} log lines a minute. It counts the lines that it
- * suppresses, and logs their number in the next minute. It doesn't limit classes whose level is
- * below WARN: somebody wants to see everything. Logback creates it, and calls it before it formats
- * a message.
+ * Limits each Ratis logger to {@value #LINES} lines per minute, and logs the number of suppressed lines in the next minute. Loggers with a level below WARN are not limited, because the user asked for detail. Logback instantiates this filter and calls it before formatting a message.
  */
 public final class RatisLogThrottle extends TurboFilter {
   static final int LINES = 20;
@@ -24,10 +21,12 @@ public final class RatisLogThrottle extends TurboFilter {
 
   private final LongSupplier nanoTime;
 
-  /** How many lines each class has logged since then. */
+  /**
+   * The number of lines per logger in the current one-minute window.
+   */
   private final Map<String, Integer> lines = new HashMap<>();
 
-  private long begun;
+  private long windowStart;
 
   public RatisLogThrottle() {
     this(System::nanoTime);
@@ -35,7 +34,7 @@ public final class RatisLogThrottle extends TurboFilter {
 
   RatisLogThrottle(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
-    this.begun = nanoTime.getAsLong();
+    this.windowStart = nanoTime.getAsLong();
   }
 
   @Override
@@ -46,26 +45,26 @@ public final class RatisLogThrottle extends TurboFilter {
       @Nullable String format,
       Object @Nullable [] params,
       @Nullable Throwable t) {
-    boolean isQuestion = format == null; // Whether the level is on.
-    return isQuestion
+    boolean isLevelCheck = format == null; // A call such as isWarnEnabled().
+    return isLevelCheck
             || !logger.getName().startsWith("org.apache.ratis.")
             || !level.isGreaterOrEqual(logger.getEffectiveLevel())
             || !logger.getEffectiveLevel().isGreaterOrEqual(Level.WARN)
-            || isHeard(logger.getName())
+            || isAllowed(logger.getName())
         ? FilterReply.NEUTRAL
         : FilterReply.DENY;
   }
 
-  private boolean isHeard(String name) {
+  private boolean isAllowed(String name) {
     Map<String, Integer> lastMinute = Map.of();
-    boolean isHeard;
+    boolean isAllowed;
     synchronized (this) {
-      if (nanoTime.getAsLong() - begun >= MINUTE_NANOS) {
-        begun = nanoTime.getAsLong();
+      if (nanoTime.getAsLong() - windowStart >= MINUTE_NANOS) {
+        windowStart = nanoTime.getAsLong();
         lastMinute = Map.copyOf(lines);
         lines.clear();
       }
-      isHeard = lines.merge(name, 1, Integer::sum) <= LINES;
+      isAllowed = lines.merge(name, 1, Integer::sum) <= LINES;
     }
     lastMinute.forEach(
         (noisy, count) -> {
@@ -74,6 +73,6 @@ public final class RatisLogThrottle extends TurboFilter {
                 .warn("{}: {} more lines were suppressed", noisy, count - LINES);
           }
         });
-    return isHeard;
+    return isAllowed;
   }
 }

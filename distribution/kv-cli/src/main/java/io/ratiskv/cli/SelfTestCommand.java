@@ -40,10 +40,10 @@ final class SelfTestCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    ServerLog.turnDown();
+    ServerLog.useErrorLevel();
     try {
-      Path folder = Path.of(System.getProperty("java.io.tmpdir"));
-      DevCluster cluster = DevCluster.temporary(folder, SERVERS, ServiceLimits.forEachOf(SERVERS));
+      Path directory = Path.of(System.getProperty("java.io.tmpdir"));
+      DevCluster cluster = DevCluster.temporary(directory, SERVERS, ServiceLimits.forEachOf(SERVERS));
       String endpoints = String.join(",", cluster.endpoints());
       try {
         Servers servers = LocalServers.start(shell, cluster.servers());
@@ -74,17 +74,19 @@ final class SelfTestCommand implements Callable<Integer> {
     }
   }
 
-  /** Runs a command, which has to succeed and, unless null, to print {@code answer}. */
-  private static void expect(String endpoints, @Nullable String answer, String... command) {
+  /**
+   * Runs a command and checks that it succeeds and prints {@code expected}, unless that is null.
+   */
+  private static void expect(String endpoints, @Nullable String expected, String... command) {
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
-    // At the first call there may be no leader yet.
+    // A long timeout, because the first call may have to wait for an election.
     Map<String, String> environment = Map.of("KV_ENDPOINTS", endpoints, "KV_TIMEOUT", "60s");
     Shell inner =
         new Shell(InputStream.nullInputStream(), out, out, environment, false, false, "kv");
     int code = Kv.run(inner, command);
     String text = printed.toString(StandardCharsets.UTF_8).strip();
-    if (code != ExitCode.DONE.number() || (answer != null && !answer.equals(text))) {
+    if (code != ExitCode.DONE.number() || (expected != null && !expected.equals(text))) {
       throw new CommandException(
           ExitCode.UNHEALTHY,
           "kv "

@@ -24,44 +24,44 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.opentest4j.TestAbortedException;
 
 class CertificateTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
-  private Run make(String... arguments) {
+  private Run issue(String... arguments) {
     String[] all = new String[arguments.length + 3];
     all[0] = "certificate";
     all[1] = "--folder";
-    all[2] = folder.resolve("tls").toString();
+    all[2] = directory.resolve("tls").toString();
     System.arraycopy(arguments, 0, all, 3, arguments.length);
     return Run.kv(all);
   }
 
   @Test
   void theCertificateCommandCreatesACaOnceAndThenUsesIt() throws Exception {
-    assertThat(make("peer", "n1", "kv1.example.com", "10.0.0.1").exitCode()).isZero();
-    Path authority = folder.resolve("tls/ca.crt");
+    assertThat(issue("peer", "n1", "kv1.example.com", "10.0.0.1").exitCode()).isZero();
+    Path authority = directory.resolve("tls/ca.crt");
     byte[] before = Files.readAllBytes(authority);
-    assertThat(make("client", "billing").out()).contains("client/billing for 90 days");
+    assertThat(issue("client", "billing").out()).contains("client/billing for 90 days");
     assertThat(authority).hasBinaryContent(before);
     assertThat(
             PosixFilePermissions.toString(
-                Files.getPosixFilePermissions(folder.resolve("tls/client-billing.key"))))
+                Files.getPosixFilePermissions(directory.resolve("tls/client-billing.key"))))
         .isEqualTo("rw-------");
-    Authority read = Authority.read(authority, folder.resolve("tls/ca.key"));
-    assertThat(Files.readString(folder.resolve("tls/peer-n1.crt"))).startsWith("-----BEGIN CERT");
+    Authority read = Authority.read(authority, directory.resolve("tls/ca.key"));
+    assertThat(Files.readString(directory.resolve("tls/peer-n1.crt"))).startsWith("-----BEGIN CERT");
     assertThat(read.own().certificate().getBasicConstraints()).isNotNegative();
   }
 
   @Test
   void onlyPeerCertificatesAreValidForServers() throws Exception {
-    make("peer", "n1");
-    make("client", "billing");
+    issue("peer", "n1");
+    issue("client", "billing");
     String client = "1.3.6.1.5.5.7.3.2";
     assertThat(uses("peer-n1.crt")).containsExactlyInAnyOrder("1.3.6.1.5.5.7.3.1", client);
     assertThat(uses("client-billing.crt")).containsExactly(client);
   }
 
   private List<String> uses(String file) throws Exception {
-    try (InputStream in = Files.newInputStream(folder.resolve("tls").resolve(file))) {
+    try (InputStream in = Files.newInputStream(directory.resolve("tls").resolve(file))) {
       return ((X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in))
           .getExtendedKeyUsage();
     }
@@ -70,10 +70,10 @@ class CertificateTest {
   @Test
   void aCertificateNamesItsPrincipal() throws Exception {
     Authority authority = Authority.create("test");
-    Certified made =
+    Certified issued =
         authority.certify(
             "n1", "ratiskv://peer/n1", List.of("localhost", "10.0.0.1", "::1"), Duration.ofDays(1));
-    X509Certificate certificate = made.certificate();
+    X509Certificate certificate = issued.certificate();
     certificate.verify(authority.own().certificate().getPublicKey());
     certificate.checkValidity();
     assertThat(certificate.getBasicConstraints()).isNegative();
@@ -86,21 +86,23 @@ class CertificateTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"ratiskv:client/billing", "ratiskv://client/billing"})
-  void theRoleMayStandWithAndWithoutSlashesBeforeIt(String uri) {
-    Certified made = Authority.create("test").certify("x", uri, List.of(), Duration.ofDays(1));
-    assertThat(Principal.of(made.certificate())).contains(new Principal(Role.CLIENT, "billing"));
+  void thePrincipalUriIsAcceptedWithAndWithoutSlashes(String uri) {
+    Certified issued = Authority.create("test").certify("x", uri, List.of(), Duration.ofDays(1));
+    assertThat(Principal.of(issued.certificate())).contains(new Principal(Role.CLIENT, "billing"));
   }
 
-  /** Python 3.13 does so by default. */
+  /**
+   * Python 3.13 verifies certificates strictly by default.
+   */
   @Slow
   @ParameterizedTest
   @ValueSource(strings = {"peer-n1.crt", "client-billing.crt"})
-  void theCertificatesWithstandAStrictCheck(String file) throws Exception {
-    make("peer", "n1");
-    make("client", "billing");
+  void theCertificatesPassStrictOpensslVerification(String file) throws Exception {
+    issue("peer", "n1");
+    issue("client", "billing");
     ProcessBuilder check =
         new ProcessBuilder("openssl", "verify", "-x509_strict", "-CAfile", "ca.crt", file)
-            .directory(folder.resolve("tls").toFile())
+            .directory(directory.resolve("tls").toFile())
             .redirectErrorStream(true);
     Process openssl;
     try {
@@ -126,15 +128,15 @@ class CertificateTest {
         "https://peer/n1"
       })
   void aCertificateWithoutAValidRoleHasNoPrincipal(String uri) {
-    Certified made =
+    Certified issued =
         Authority.create("test").certify("n1", uri, List.of("localhost"), Duration.ofDays(1));
-    assertThat(Principal.of(made.certificate())).isEmpty();
+    assertThat(Principal.of(issued.certificate())).isEmpty();
   }
 
   @Test
-  void theCertificateCommandRefusesUnknownRolesAndInvalidNames() {
-    assertThat(make("root", "x").err()).contains("peer, admin, client, read-only");
-    assertThat(make("client", "a/b").exitCode()).isEqualTo(2);
-    assertThat(make("client", "x", "--days", "0").exitCode()).isEqualTo(2);
+  void theCertificateCommandRejectsUnknownRolesAndInvalidNames() {
+    assertThat(issue("root", "x").err()).contains("peer, admin, client, read-only");
+    assertThat(issue("client", "a/b").exitCode()).isEqualTo(2);
+    assertThat(issue("client", "x", "--days", "0").exitCode()).isEqualTo(2);
   }
 }

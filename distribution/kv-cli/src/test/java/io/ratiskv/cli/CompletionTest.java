@@ -15,12 +15,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class CompletionTest {
   /**
-   * What bash offers for the last of the words, with the function that picocli's script defines.
+   * Prints bash's completions for the last word, using the function that picocli's script defines.
    */
   private static final String BASH =
       "source %s; COMP_WORDS=(%s); COMP_CWORD=%d; _complete_kv; echo ${COMPREPLY[@]}";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Slow
   @ParameterizedTest
@@ -28,13 +28,13 @@ class CompletionTest {
   void bashCompletesCommandsAndOptions(String line, String completed) throws Exception {
     Run run = Run.kv("completion", "bash");
     assertThat(run.exitCode()).isZero();
-    Path script = Files.write(folder.resolve("kv.bash"), run.bytes());
+    Path script = Files.write(directory.resolve("kv.bash"), run.bytes());
     int last = line.split(" ").length - 1;
     assertThat(bash(BASH.formatted(script, line, last)).split("\\s+")).contains(completed);
   }
 
   @Test
-  void theScriptForFishHasCommandsAndTheirOptions() {
+  void theFishScriptCompletesCommandsAndTheirOptions() {
     assertThat(Run.kv("completion", "fish").out())
         .contains("-a get -d 'Prints the values of keys.'\n")
         .containsPattern("'__fish_seen_subcommand_from get' -l json -d 'Print ");

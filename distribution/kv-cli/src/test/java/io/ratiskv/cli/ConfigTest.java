@@ -24,10 +24,10 @@ import picocli.CommandLine.Model.OptionSpec;
 class ConfigTest {
   private static final byte[] NO_INPUT = {};
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Path file(String... lines) throws IOException {
-    return Files.writeString(folder.resolve("kv.properties"), String.join("\n", lines));
+    return Files.writeString(directory.resolve("kv.properties"), String.join("\n", lines));
   }
 
   private static String row(Run run, String setting) {
@@ -76,7 +76,7 @@ class ConfigTest {
   }
 
   @Test
-  void anUnknownSettingInTheFileIsRefusedWithASuggestion() throws IOException {
+  void anUnknownSettingInTheFileIsRejectedWithASuggestion() throws IOException {
     String file = file("snapshot-log-byte = 1MiB").toString();
     for (String command : new String[] {"config", "status", "server"}) {
       Run run = Run.kv(command, "--config", file);
@@ -90,14 +90,16 @@ class ConfigTest {
   }
 
   @Test
-  void anUnknownVariableIsRefusedWithASuggestion() {
+  void anUnknownVariableIsRejectedWithASuggestion() {
     Run run = Run.kv(Map.of("KV_ENDPOINT", "a:1", "HOME", "/"), NO_INPUT, "get", "k");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err())
         .startsWith("error: KV_ENDPOINT: unknown setting 'endpoint'; did you mean 'endpoints'?\n");
   }
 
-  /** Of a service called kv-client, and of a linked container. */
+  /**
+   * The variables injected for services named kv and kv-client, and for a linked container.
+   */
   @ParameterizedTest
   @CsvSource({
     "KV_SERVICE_HOST, 10.0.0.1",
@@ -116,13 +118,13 @@ class ConfigTest {
   }
 
   @Test
-  void theVariablesThatALockSetsForItsCommandAreNoSettings() {
+  void theVariablesSetByKvLockAreNotTreatedAsSettings() {
     Map<String, String> lock = Map.of("KV_LOCK_KEY", "jobs/1", "KV_LOCK_TOKEN", "7");
     assertThat(Run.kv(lock, NO_INPUT, "config").err()).isEmpty();
   }
 
   @Test
-  void aMisspeltSettingThatLooksLikeAServiceOfKubernetesIsRefused() {
+  void aMisspelledSettingThatResemblesAKubernetesServiceVariableIsRejected() {
     Run run = Run.kv(Map.of("KV_HTTP_PORT", "8080"), NO_INPUT, "config");
     assertThat(run.err()).startsWith("error: KV_HTTP_PORT: unknown setting 'http-port'");
   }
@@ -137,16 +139,18 @@ class ConfigTest {
   }
 
   @Test
-  void aCommentBehindAValueIsRefused() {
+  void aTrailingCommentInAValueIsRejected() {
     Run run = Run.kv(Map.of("KV_DATA", "/data # the disk"), NO_INPUT, "config");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).startsWith("error: KV_DATA: the value of data is [/data # the disk]");
   }
 
-  /** All of them, so that a new setting can't be forgotten. */
+  /**
+   * Iterates over all path settings, so that a new one is covered automatically.
+   */
   @Slow
   @Test
-  void everySettingThatIsAPathRefusesWhatOnlyAShellReplaces() {
+  void everyPathSettingRejectsUnexpandedShellSyntax() {
     Map<String, OptionSpec> paths =
         Settings.of(new CommandLine(new ServerCommand(Shell.ofProcess())));
     paths.values().removeIf(option -> option.type() != Path.class);
@@ -160,9 +164,11 @@ class ConfigTest {
     }
   }
 
-  /** Pasted from a web page, or typed on a French keyboard. */
+  /**
+   * Such characters come from pasting from a web page, or from a French keyboard layout.
+   */
   @Test
-  void aBlankThatNobodySeesIsNoPartOfAValue() throws IOException {
+  void invisibleCharactersAroundAValueAreStripped() throws IOException {
     String file = file("\u200Bid\u00A0= n1", "data =\u00A0/srv/kv\u202F").toString();
     Map<String, String> variable = Map.of("KV_CONFIG", file + "\u200B", "KV_HTTP", "\uFEFF:1");
     Run run = Run.kv(variable, NO_INPUT, "config", "--cluster", "\u2007c", "--tls-key=\u00A0/k");
@@ -174,7 +180,7 @@ class ConfigTest {
   }
 
   @Test
-  void aBlankThatNobodySeesWithinAValueIsRefusedByName() throws IOException {
+  void anInvisibleCharacterInsideAValueIsRejectedWithItsCodePoint() throws IOException {
     String file = file("endpoints = a:1,\u00A0b:2").toString();
     Run run = Run.kv("get", "k", "--config", file);
     assertThat(run.exitCode()).isEqualTo(2);
@@ -185,9 +191,11 @@ class ConfigTest {
     assertThat(run.err()).startsWith("error: --endpoints: invisible character");
   }
 
-  /** Servers and clients may share a file, but not their folders. */
+  /**
+   * Servers and clients may share a settings file, but the server's paths do not exist on a client.
+   */
   @Test
-  void suchABlankInASettingOfAnotherCommandIsNoError() throws IOException {
+  void anInvisibleCharacterInAnUnusedSettingIsIgnored() throws IOException {
     String file = file("data = /srv/my\u00A0data", "endpoints = 127.0.0.1:1").toString();
     Run run = Run.kv("get", "k", "--config", file, "--timeout", "100ms");
     assertThat(run.exitCode()).isNotEqualTo(2);
@@ -195,16 +203,18 @@ class ConfigTest {
   }
 
   @Test
-  void aFileCannotNameAnother() throws IOException {
+  void aSettingsFileCannotIncludeAnotherFile() throws IOException {
     Run run = Run.kv("get", "k", "--config", file("config = other").toString());
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains("'config' cannot be set in the configuration file");
   }
 
-  /** A store that was made under such a name must be found again. */
+  /**
+   * A data directory that was created with such a name must remain usable.
+   */
   @Test
-  void aFolderWhoseNameHasSuchABlankIsUsed() throws IOException {
-    String data = Files.createDirectory(folder.resolve("kv\u00A0")).toString();
+  void anExistingDirectoryWithAnInvisibleCharacterInItsNameIsAccepted() throws IOException {
+    String data = Files.createDirectory(directory.resolve("kv\u00A0")).toString();
     assertThat(row(Run.kv("config", "--data", data), "data")).isEqualTo("data --data " + data);
     String file = file("data = " + data).toString();
     assertThat(row(Run.kv("config", "--config", file), "data"))
@@ -216,9 +226,11 @@ class ConfigTest {
     assertThat(Run.kv("config", "--config", file("\uFEFFid = n1").toString()).err()).isEmpty();
   }
 
-  /** As a secret that a container has as a variable; or the wrong file. */
+  /**
+   * This happens if a container gets the key itself as a variable, or --config names the key file.
+   */
   @Test
-  void noMessageShowsAPrivateKeyInPlaceOfItsFile() throws IOException {
+  void aPrivateKeyPassedInsteadOfAFileNameIsNeverPrinted() throws IOException {
     String key = "-----BEGIN PRIVATE KEY-----\nMIGH+secret\n-----END PRIVATE KEY-----\n";
     String file = file(key).toString();
     for (Run run :
@@ -241,7 +253,7 @@ class ConfigTest {
   }
 
   @Test
-  void aDuplicateSettingInTheFileIsRefused() throws IOException {
+  void aDuplicateSettingInTheFileIsRejected() throws IOException {
     Run run = Run.kv("config", "--config", file("id = a", "id = b").toString());
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains("duplicate setting 'id'");
@@ -249,16 +261,16 @@ class ConfigTest {
 
   @Test
   void aMissingConfigFileIsAnError() {
-    Run run = Run.kv("get", "k", "--config", folder.resolve("none").toString());
+    Run run = Run.kv("get", "k", "--config", directory.resolve("none").toString());
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).startsWith("error: --config: file not found");
   }
 
   @Test
   void aMissingTlsFileIsAnError() {
-    Run run = Run.kv("get", "k", "--tls-ca", folder.resolve("none").toString());
+    Run run = Run.kv("get", "k", "--tls-ca", directory.resolve("none").toString());
     assertThat(run.exitCode()).isEqualTo(2);
-    assertThat(run.err()).contains("TLS file " + folder.resolve("none") + " does not exist");
+    assertThat(run.err()).contains("TLS file " + directory.resolve("none") + " does not exist");
   }
 
   @Test
@@ -276,7 +288,7 @@ class ConfigTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"1MB", "1 MiB", "-1MiB", "-2", "", "MiB", "99999999999GiB"})
-  void aSizeWithAnotherUnitIsRefused(String text) {
+  void anInvalidSizeIsRejected(String text) {
     Run run = Run.kv("config", "--snapshot-log-bytes", text);
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains("--snapshot-log-bytes", "is not a size such as");

@@ -27,7 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Conditions, deletions, numbers, scans and transactions on the command line, with one server. */
+/**
+ * Tests conditions, deletes, increments, scans and transactions against a single server.
+ */
 class DataCommandsTest {
   private static final String VERSION = "\"version\":\\d+";
 
@@ -35,7 +37,7 @@ class DataCommandsTest {
   private static Map<String, String> environment;
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
+  static void start(@TempDir Path directory) {
     List<Integer> ports = FreePorts.next(2);
     Member member =
         new Member(
@@ -52,7 +54,7 @@ class DataCommandsTest {
             false,
             "kv");
     ServerConfig config =
-        ServerConfig.builder("test", "n1", List.of(member), folder.resolve("n1")).build();
+        ServerConfig.builder("test", "n1", List.of(member), directory.resolve("n1")).build();
     servers = LocalServers.start(shell, List.of(config));
     environment = Map.of(Endpoints.VARIABLE, member.client().toString());
     assertThat(kv("status", "--wait", "60s").exitCode()).isZero();
@@ -73,11 +75,11 @@ class DataCommandsTest {
     kv("put", "a", "1");
     kv("put", "b", "2");
     assertThat(kv("get", "b", "none", "a"))
-        .isEqualTo(new Answer(1, "b\t2\na\t1\n", "no such key: none\n"));
+        .isEqualTo(new Result(1, "b\t2\na\t1\n", "no such key: none\n"));
   }
 
   @Test
-  void writesTellWhatTheyLeftAsJson() {
+  void writesPrintTheirResultsAsJson() {
     assertThat(kv("put", "w/a", "five5", "--json").out())
         .matches("\\{\"key\":\"w/a\",\"version\":\\d+,\"length\":5}\n");
     assertThat(kv("append", "w/a", "6", "--json").out()).endsWith("\"length\":6}\n");
@@ -88,7 +90,7 @@ class DataCommandsTest {
   }
 
   @Test
-  void jsonHasTextAsItIsAndOtherBytesInBase64() {
+  void jsonOutputKeepsUtf8TextAndEncodesOtherBytesInBase64() {
     kv("put", "é", "say \"hi\"");
     Run.kv(environment, new byte[] {(byte) 0xff, 0}, "put", "f");
     assertThat(kv("get", "--json", "é").out())
@@ -101,26 +103,26 @@ class DataCommandsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"put", "append"})
-  void aWriteWhoseConditionFailsNamesThePresentVersion(String write) {
+  void aWriteWhoseConditionFailsReportsTheCurrentVersion(String write) {
     assertThat(kv(write, "k", "x", "--if-exists"))
-        .isEqualTo(new Answer(9, "", "not applied: no such key: k\n"));
-    assertThat(kv(write, "k", "x", "--if-absent")).isEqualTo(new Answer(0, "", ""));
+        .isEqualTo(new Result(9, "", "not applied: no such key: k\n"));
+    assertThat(kv(write, "k", "x", "--if-absent")).isEqualTo(new Result(0, "", ""));
     String version = version("k");
     assertThat(kv(write, "k", "y", "--if-absent"))
-        .isEqualTo(new Answer(9, "", "not applied: k has version " + version + "\n"));
+        .isEqualTo(new Result(9, "", "not applied: k has version " + version + "\n"));
     assertThat(kv("get", "k").out()).isEqualTo("x");
     assertThat(kv(write, "k", "y", "--if-version", version).exitCode()).isZero();
     assertThat(kv(write, "k", "z", "--if-version", version).exitCode()).isEqualTo(9);
   }
 
   @Test
-  void deleteTellsADeletedKeyFromAMissingOneAndFromAFailedCondition() {
+  void deleteDistinguishesSuccessAMissingKeyAndAFailedCondition() {
     kv("put", "k", "x");
     String version = version("k");
     assertThat(kv("delete", "k", "--if-version", "1"))
-        .isEqualTo(new Answer(9, "", "not applied: k has version " + version + "\n"));
-    assertThat(kv("delete", "k", "--if-version", version)).isEqualTo(new Answer(0, "", ""));
-    assertThat(kv("delete", "k")).isEqualTo(new Answer(1, "", "no such key: k\n"));
+        .isEqualTo(new Result(9, "", "not applied: k has version " + version + "\n"));
+    assertThat(kv("delete", "k", "--if-version", version)).isEqualTo(new Result(0, "", ""));
+    assertThat(kv("delete", "k")).isEqualTo(new Result(1, "", "no such key: k\n"));
   }
 
   @Test
@@ -128,15 +130,17 @@ class DataCommandsTest {
     for (String key : List.of("a/1", "a/2", "b", "c", "d")) {
       kv("put", key, "x");
     }
-    assertThat(kv("delete", "--prefix", "a/")).isEqualTo(new Answer(0, "2 keys deleted\n", ""));
+    assertThat(kv("delete", "--prefix", "a/")).isEqualTo(new Result(0, "2 keys deleted\n", ""));
     assertThat(kv("delete", "--from", "b", "--to", "c").out()).isEqualTo("1 key deleted\n");
     assertThat(kv("scan", "--keys").out()).isEqualTo("c\nd\n");
     assertThat(kv("delete", "--all").out()).isEqualTo("2 keys deleted\n");
   }
 
-  /** As {@code kv delete --prefix "$UNSET"} in a script. */
+  /**
+   * An empty prefix typically comes from {@code kv delete --prefix "$UNSET"} in a script.
+   */
   @Test
-  void deleteRefusesAnEmptyPrefix() {
+  void deleteRejectsAnEmptyPrefix() {
     kv("put", "k", "x");
     assertThat(kv("delete", "--prefix", "").exitCode()).isEqualTo(3);
     assertThat(kv("get", "k").out()).isEqualTo("x");
@@ -144,13 +148,13 @@ class DataCommandsTest {
 
   @Test
   void incrementPrintsTheNewNumber() {
-    assertThat(kv("increment", "n")).isEqualTo(new Answer(0, "1\n", ""));
+    assertThat(kv("increment", "n")).isEqualTo(new Result(0, "1\n", ""));
     assertThat(kv("increment", "n", "41").out()).isEqualTo("42\n");
     assertThat(kv("increment", "n", "-50").out()).isEqualTo("-8\n");
   }
 
   @Test
-  void aFailureShowsNothingOfAStoredValue() {
+  void errorMessagesDoNotRevealStoredValues() {
     kv("put", "n", "s3cret");
     for (String command :
         List.of(
@@ -160,9 +164,9 @@ class DataCommandsTest {
             "put n x --if-absent",
             "append n x --if-version 1",
             "delete n --if-version 1")) {
-      Answer answer = kv(command.split(" "));
-      assertThat(answer.exitCode()).as(command).isIn(3, 9);
-      assertThat(answer.out() + answer.err()).as(command).doesNotContain("s3c");
+      Result result = kv(command.split(" "));
+      assertThat(result.exitCode()).as(command).isIn(3, 9);
+      assertThat(result.out() + result.err()).as(command).doesNotContain("s3c");
     }
   }
 
@@ -171,97 +175,99 @@ class DataCommandsTest {
     for (String key : List.of("b", "a/2", "a/1", "c")) {
       kv("put", key, "<" + key + ">");
     }
-    assertThat(kv("scan")).isEqualTo(new Answer(0, "a/1\t<a/1>\na/2\t<a/2>\nb\t<b>\nc\t<c>\n", ""));
+    assertThat(kv("scan")).isEqualTo(new Result(0, "a/1\t<a/1>\na/2\t<a/2>\nb\t<b>\nc\t<c>\n", ""));
     assertThat(kv("scan", "a/", "--keys").out()).isEqualTo("a/1\na/2\n");
     assertThat(kv("scan", "--from", "a/2", "--to", "c", "--keys").out()).isEqualTo("a/2\nb\n");
     assertThat(kv("scan", "--descending", "--limit", "2", "--keys").out()).isEqualTo("c\nb\n");
     assertThat(kv("scan", "--count", "--from", "a/2").out()).isEqualTo("3\n");
-    assertThat(kv("scan", "none")).isEqualTo(new Answer(0, "", ""));
+    assertThat(kv("scan", "none")).isEqualTo(new Result(0, "", ""));
   }
 
   @Test
-  void txnExecutesTheOperationsThatItsConditionsChoose() {
+  void txnExecutesTheBranchThatItsConditionsSelect() {
     String[] sell =
         "txn when seat absent then put seat anna increment sold 1 else get seat get none"
             .split(" ");
-    assertThat(kv(sell)).isEqualTo(new Answer(0, "sold\t1\n", ""));
+    assertThat(kv(sell)).isEqualTo(new Result(0, "sold\t1\n", ""));
     assertThat(kv(sell))
-        .isEqualTo(new Answer(9, "seat\tanna\n", "no such key: none\na condition failed\n"));
+        .isEqualTo(new Result(9, "seat\tanna\n", "no such key: none\na condition failed\n"));
     assertThat(
             kv("txn", "when", "seat", "value", "anna", "when", "sold", "exists", "delete", "seat"))
-        .isEqualTo(new Answer(0, "", ""));
+        .isEqualTo(new Result(0, "", ""));
     assertThat(kv("scan").out()).isEqualTo("sold\t1\n");
   }
 
   @Test
-  void txnTakesFromTheStockOnlyWhileThereIsSome() {
+  void txnDecrementsACounterOnlyWhileItIsPositive() {
     kv("put", "stock", "1");
     String[] sell = "txn when stock at-least 1 when sold at-most 9 increment stock -1".split(" ");
-    assertThat(kv(sell)).isEqualTo(new Answer(0, "stock\t0\n", ""));
-    assertThat(kv(sell)).isEqualTo(new Answer(9, "", "a condition failed\n"));
+    assertThat(kv(sell)).isEqualTo(new Result(0, "stock\t0\n", ""));
+    assertThat(kv(sell)).isEqualTo(new Result(9, "", "a condition failed\n"));
   }
 
   @Test
-  void aKeyExpiresAfterTheTimeOfAPutOrAnExpire() {
+  void aKeyExpiresAfterTheTtlSetByPutOrExpire() {
     String left = "\"expiresAfterMillis\":";
-    assertThat(kv("put", "k", "v", "--ttl", "1h")).isEqualTo(new Answer(0, "", ""));
+    assertThat(kv("put", "k", "v", "--ttl", "1h")).isEqualTo(new Result(0, "", ""));
     assertThat(kv("get", "k", "--json").out()).containsPattern(left + "3[56]\\d{5}}");
-    assertThat(kv("expire", "k", "--never")).isEqualTo(new Answer(0, "", ""));
+    assertThat(kv("expire", "k", "--never")).isEqualTo(new Result(0, "", ""));
     assertThat(kv("get", "k", "--json").out()).contains("\"v\"").doesNotContain(left);
     assertThat(kv("txn", "put", "k", "w", "expire", "k", "2h").exitCode()).isZero();
     assertThat(kv("get", "k", "--json").out()).containsPattern(left + "7[12]\\d{5}}");
     assertThat(kv("expire", "k", "--ttl", "1ms").exitCode()).isZero();
     await().until(() -> kv("get", "k").exitCode() == 1);
-    assertThat(kv("expire", "k", "--ttl", "1s")).isEqualTo(new Answer(1, "", "no such key: k\n"));
+    assertThat(kv("expire", "k", "--ttl", "1s")).isEqualTo(new Result(1, "", "no such key: k\n"));
   }
 
   @Test
-  void lockRunsACommandThatKnowsTokenAndKey(@TempDir Path folder) throws IOException {
-    Path file = folder.resolve("printed");
+  void lockPassesTheFencingTokenAndKeyToItsCommand(@TempDir Path directory) throws IOException {
+    Path file = directory.resolve("printed");
     String script = "echo \"$KV_LOCK_TOKEN $KV_LOCK_KEY\" > " + file + "; exit 17";
-    assertThat(kv("lock", "jobs/a", "--", "sh", "-c", script)).isEqualTo(new Answer(17, "", ""));
+    assertThat(kv("lock", "jobs/a", "--", "sh", "-c", script)).isEqualTo(new Result(17, "", ""));
     assertThat(Files.readString(file)).matches("\\d+ jobs/a#[0-9a-f-]+\n");
-    assertThat(kv("scan")).isEqualTo(new Answer(0, "", ""));
+    assertThat(kv("scan")).isEqualTo(new Result(0, "", ""));
     assertThat(kv("lock", "jobs/a", "/no/such/command").exitCode()).isEqualTo(2);
   }
 
   @Test
   @SuppressWarnings("try") // The lock only has to be held.
-  void lockRunsNothingWhileSomebodyElseHasTheLock() throws InterruptedException {
+  void lockDoesNotRunItsCommandWhileAnotherClientHoldsTheLock() throws InterruptedException {
     try (KvClient other =
             KvClient.builder().endpoints(environment.get(Endpoints.VARIABLE)).build();
         KvLock.Held held = new KvLock(other, "jobs/a", Duration.ofMinutes(1)).acquire()) {
       assertThat(kv("lock", "jobs/a", "true"))
-          .isEqualTo(new Answer(9, "", "not run: another process holds the lock jobs/a\n"));
+          .isEqualTo(new Result(9, "", "not run: another process holds the lock jobs/a\n"));
     }
-    assertThat(kv("lock", "jobs/a", "--wait", "1m", "true")).isEqualTo(new Answer(0, "", ""));
+    assertThat(kv("lock", "jobs/a", "--wait", "1m", "true")).isEqualTo(new Result(0, "", ""));
   }
 
   @Slow
   @Test
   void benchMeasuresEachKindOfCall() {
-    Answer answer =
+    Result result =
         kv(
             "bench",
             "--mix=put,get,append,delete,increment,cas,scan",
             "--keys=100",
             "--warm=100ms",
             "--time=1s");
-    assertThat(answer.exitCode()).as(answer.err()).isZero();
-    assertThat(answer.out())
+    assertThat(result.exitCode()).as(result.err()).isZero();
+    assertThat(result.out())
         .contains("\nput ", "\nget ", "\nappend ", "\ndelete ", "\nincrement ", "\ncas ", "\nscan ")
         .contains("failed: none");
   }
 
-  /** As a script gets it. */
+  /**
+   * Returns the key's version, parsed from {@code kv get --json} as a script would.
+   */
   private static String version(String key) {
     return kv("get", "--json", key).out().replaceFirst(".*\"version\":(\\d+).*\n", "$1");
   }
 
-  private record Answer(int exitCode, String out, String err) {}
+  private record Result(int exitCode, String out, String err) {}
 
-  private static Answer kv(String... arguments) {
+  private static Result kv(String... arguments) {
     Run run = Run.kv(environment, new byte[0], arguments);
-    return new Answer(run.exitCode(), run.out(), run.err());
+    return new Result(run.exitCode(), run.out(), run.err());
   }
 }

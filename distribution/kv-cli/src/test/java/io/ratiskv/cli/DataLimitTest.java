@@ -32,7 +32,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a server does whose data has the size that its memory allows. */
+/**
+ * Tests a server whose data has reached the {@code max-data} limit.
+ */
 @Slow
 class DataLimitTest {
   private static final long LIMIT = 1_000_000;
@@ -42,7 +44,7 @@ class DataLimitTest {
   private static String endpoint;
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
+  static void start(@TempDir Path directory) {
     List<Integer> ports = FreePorts.next(2);
     Member member =
         new Member(
@@ -59,7 +61,7 @@ class DataLimitTest {
             false,
             "kv");
     ServerConfig config =
-        ServerConfig.builder("test", "n1", List.of(member), folder.resolve("n1"))
+        ServerConfig.builder("test", "n1", List.of(member), directory.resolve("n1"))
             .limits(ServiceLimits.DEFAULT.withDataBytes(LIMIT))
             .build();
     servers = LocalServers.start(shell, List.of(config));
@@ -82,7 +84,7 @@ class DataLimitTest {
   }
 
   @Test
-  void whatMakesTheDataTooLargeIsRefusedAndEverythingElseGoesOn() {
+  void onlyWritesThatWouldExceedTheDataLimitAreRejected() {
     try (KvClient kv = KvClient.builder().endpoints(endpoint).build()) {
       assertThatThrownBy(() -> kv.put("d", LARGE))
           .isInstanceOfSatisfying(
@@ -107,7 +109,7 @@ class DataLimitTest {
   }
 
   @Test
-  void aDeleteThatTravelsWithRefusedWritesIsExecuted() {
+  void aDeleteBatchedWithRejectedWritesIsStillApplied() {
     try (AsyncKvClient kv = KvClient.builder().endpoints(endpoint).buildAsync()) {
       List<KvFuture<PutResult>> puts = new ArrayList<>();
       List<KvFuture<DeleteResult>> deletes = new ArrayList<>();
@@ -125,7 +127,7 @@ class DataLimitTest {
   }
 
   @Test
-  void theStatusSaysThatTheDataHasAlmostTheSizeAllowed() {
+  void statusWarnsWhenTheDataIsNearItsLimit() {
     Map<String, String> environment = Map.of(Endpoints.VARIABLE, endpoint);
     assertThat(Run.kv(environment, new byte[0], "status").out())
         .contains("n1 is almost full: 900303 of 1000000 bytes");

@@ -14,9 +14,13 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The files for containers, which no test can run. */
+/**
+ * Checks the Kubernetes and Compose files statically, because tests cannot run containers.
+ */
 class DeploymentFilesTest {
-  /** A variable, or a line of a settings file. */
+  /**
+   * Matches a {@code KV_} environment variable, or a line of a settings file.
+   */
   private static final Pattern SETTING = Pattern.compile("\\bKV_([A-Z_]+)|(?m)^ +([a-z-]+) = ");
 
   private static final List<String> OF_THE_LAUNCHER = List.of("config", "java-opts");
@@ -28,7 +32,7 @@ class DeploymentFilesTest {
         "kv-dist/compose.yaml",
         "../docs/kubernetes.md"
       })
-  void everySettingInAFileForContainersExists(String file) throws IOException {
+  void everySettingNamedInADeploymentFileExists(String file) throws IOException {
     Set<String> named =
         SETTING
             .matcher(Files.readString(Path.of("..", file)))

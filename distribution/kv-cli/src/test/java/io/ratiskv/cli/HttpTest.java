@@ -29,7 +29,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the servers of a cluster, in this JVM, show by HTTP. */
+/**
+ * Tests the HTTP monitoring endpoints of a three-server cluster in this JVM.
+ */
 @Slow
 class HttpTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -44,7 +46,7 @@ class HttpTest {
   private final List<KvServer> servers = new ArrayList<>();
   private final HttpClient http = HttpClient.newHttpClient();
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @AfterEach
   void stop() throws IOException {
@@ -54,7 +56,7 @@ class HttpTest {
   }
 
   @Test
-  void serversShowTheirStateByHttpFromTheirStartToTheLossOfTheMajority() throws Exception {
+  void serversReportTheirStateOverHttpFromStartupToQuorumLoss() throws Exception {
     CompletableFuture<KvServer> first = CompletableFuture.supplyAsync(() -> start(0));
     await().atMost(TIMEOUT).until(() -> status(0, "/livez") == 200);
     assertThat(get(0, "/readyz").statusCode()).as("waits for the others").isEqualTo(503);
@@ -71,12 +73,12 @@ class HttpTest {
       int server = i;
       await().atMost(TIMEOUT).until(() -> status(server, "/readyz") == 200);
     }
-    useIt();
-    showsWhatWasDone();
-    showsTheWholeCluster();
-    theDashboardAndTheAlertsAskForWhatThereIs();
+    writeAndRead();
+    assertMetricsCountTheRequests();
+    assertStatusPageShowsTheCluster();
+    assertDashboardAndAlertsUseExistingMetrics();
 
-    // n0 alone is left.
+    // Stop two servers, so that n0 loses its quorum.
     servers.remove(2).close();
     servers.remove(0).close();
     await()
@@ -91,7 +93,7 @@ class HttpTest {
     assertThat(get(0, "/metrics").body()).contains("ratiskv_ready 0.0\n");
   }
 
-  private void useIt() {
+  private void writeAndRead() {
     try (KvClient kv =
         KvClient.builder()
             .endpoints(members.stream().map(m -> m.client().toString()).toArray(String[]::new))
@@ -104,9 +106,9 @@ class HttpTest {
     }
   }
 
-  private void showsWhatWasDone() throws Exception {
-    await().atMost(TIMEOUT).untilAsserted(this::showsALeaderAndAFollower);
-    // Of the server that led then; another may lead by now.
+  private void assertMetricsCountTheRequests() throws Exception {
+    await().atMost(TIMEOUT).untilAsserted(this::assertLeaderAndFollowerMetrics);
+    // Check all servers: leadership may have moved since the requests were served.
     assertThat(IntStream.range(0, 3).mapToObj(i -> body(i, "/metrics")))
         .anySatisfy(
             metrics ->
@@ -117,7 +119,7 @@ class HttpTest {
                         "ratiskv_read_keys_total 1.0\n"));
   }
 
-  private void showsALeaderAndAFollower() {
+  private void assertLeaderAndFollowerMetrics() {
     int leader =
         IntStream.range(0, 3)
             .filter(i -> body(i, "/status").contains("\"role\":\"leader\""))
@@ -134,7 +136,7 @@ class HttpTest {
             "ratiskv_pending_requests 0.0\n",
             "ratiskv_certificate_expires_timestamp_seconds{port=\"clients\"} +Inf\n",
             "ratiskv_keys 10.0\n")
-        // What the disk took, as Ratis measures it.
+        // Ratis's own metric for log sync time.
         .containsPattern("ratis_log_worker_sync_seconds_count [1-9]")
         .containsPattern("ratis_log_appender_follower_match_index\\{peer=\"n\\d\"} \\d+");
     int follower = (leader + 1) % 3;
@@ -144,7 +146,7 @@ class HttpTest {
             "ratiskv_lag_entries 0.0\n");
   }
 
-  private void showsTheWholeCluster() {
+  private void assertStatusPageShowsTheCluster() {
     assertThat(body(0, "/"))
         .startsWith("<!DOCTYPE html>")
         .as("nothing from elsewhere")
@@ -159,14 +161,14 @@ class HttpTest {
                     .doesNotContain("does not respond"));
   }
 
-  private void theDashboardAndTheAlertsAskForWhatThereIs() throws IOException {
+  private void assertDashboardAndAlertsUseExistingMetrics() throws IOException {
     // Micrometer's names for two JVM metrics, which the dashboard uses for embedded members.
-    Set<String> there = new TreeSet<>(Set.of("jvm_gc_pause_seconds", "process_cpu_time_ns_total"));
+    Set<String> exported = new TreeSet<>(Set.of("jvm_gc_pause_seconds", "process_cpu_time_ns_total"));
     for (int i = 0; i < 3; i++) {
       body(i, "/metrics")
           .lines()
           .filter(line -> line.startsWith("# TYPE "))
-          .forEach(line -> there.add(line.split(" ", -1)[2]));
+          .forEach(line -> exported.add(line.split(" ", -1)[2]));
     }
     for (String file :
         List.of(
@@ -180,7 +182,7 @@ class HttpTest {
               .map(found -> found.group().replaceAll("_(bucket|count|sum)$", ""))
               .collect(Collectors.toCollection(TreeSet::new));
       assertThat(asked).as(file).hasSizeGreaterThan(10);
-      assertThat(there).as("metrics that %s names", file).containsAll(asked);
+      assertThat(exported).as("metrics that %s names", file).containsAll(asked);
     }
   }
 
@@ -188,7 +190,7 @@ class HttpTest {
     Member self = members.get(number);
     try {
       return KvServer.start(
-          ServerConfig.builder("test", self.id(), members, folder.resolve(self.id()))
+          ServerConfig.builder("test", self.id(), members, directory.resolve(self.id()))
               .http(at(ports.get(6 + number)))
               .build(),
           (reason, message, cause) -> {

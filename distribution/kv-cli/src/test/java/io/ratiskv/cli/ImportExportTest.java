@@ -154,7 +154,7 @@ class ImportExportTest {
   }
 
   @Test
-  void anEncodingIsDetectedOrNamedButNeverGuessed() {
+  void anEncodingIsDetectedOrSpecifiedButNeverGuessed() {
     byte[] latin = "a;1,5\nb;K\u00e4se\n".getBytes(ISO_8859_1);
     assertThat(kv(latin, "import", "-").err()).contains("line 2: the text is not valid UTF-8");
     kv(latin, "import", "--encoding", "windows-1252", "-");
@@ -172,7 +172,7 @@ class ImportExportTest {
   }
 
   @Test
-  void whatTheUserMayNotExpectIsReported() {
+  void paddedCellsAndEtcdLeasesProduceWarnings() {
     assertThat(importText("key, value\na, 1").err()).contains("1 key had a space");
     assertThat(importText("{\"kvs\":[{\"key\":\"YQ==\",\"value\":\"MQ==\",\"lease\":7587}]}").err())
         .contains("1 key had an etcd lease");
@@ -202,7 +202,7 @@ class ImportExportTest {
   }
 
   @Test
-  void aDeclaredHeaderNamesTheOrderOfTheColumns() {
+  void aDeclaredHeaderDeterminesTheColumnOrder() {
     Run run = kv("Value,Name\n1,a\n".getBytes(UTF_8), "import", "--header", "-");
     assertThat(run.err()).isEqualTo("imported 1 key\n");
     run = kv("name,value\n".getBytes(UTF_8), "import", "--no-header", "-");
@@ -211,7 +211,7 @@ class ImportExportTest {
   }
 
   @Test
-  void aValueColumnBeforeAColumnThatIsNoKeyStaysTheKeyWithAWarning() {
+  void aFirstColumnNamedValueIsUsedAsTheKeyWithAWarningIfNoColumnIsNamedKey() {
     Run run = kv("value,label\nde,Germany\n".getBytes(UTF_8), "import", "--header", "-");
     assertThat(contents()).isEqualTo("de=Germany");
     assertThat(run.err()).contains("warning: line 1: the keys are taken from the first column");
@@ -231,7 +231,7 @@ class ImportExportTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-16LE", "UTF-16BE"})
-  void utf16WithoutAMarkIsDetectedInAnyScript(String encoding) {
+  void utf16WithoutAByteOrderMarkIsDetectedForNonLatinText(String encoding) {
     kv("\u0434\u0430,\u4e00\n".getBytes(Charset.forName(encoding)), "import", "-");
     kv("\u4e00,\u0434\n".getBytes(Charset.forName(encoding)), "import", "-");
     assertThat(contents()).isEqualTo("\u0434\u0430=\u4e00 \u4e00=\u0434");
@@ -248,7 +248,7 @@ class ImportExportTest {
 
   @ParameterizedTest(name = "{1}")
   @MethodSource("lossyFiles")
-  void aDumpThatWouldLoseDataIsImportedOnlyByForce(String file, String cause) {
+  void aDumpThatWouldLoseDataIsImportedOnlyWithForce(String file, String cause) {
     Run run = importText(file);
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains(cause, "--force");
@@ -345,7 +345,7 @@ class ImportExportTest {
   }
 
   @Test
-  void helpReachesASubcommandOfASubcommand() {
+  void helpWorksForANestedSubcommand() {
     assertThat(Run.kv("help", "member", "add").out()).contains("Usage: kv member add");
   }
 }

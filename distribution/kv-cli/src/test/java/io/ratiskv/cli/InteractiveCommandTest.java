@@ -40,7 +40,7 @@ class InteractiveCommandTest {
   }
 
   @Test
-  void aCommandTakesNoValueFromTheLinesThatFollow(TestCluster cluster) {
+  void aCommandDoesNotReadItsValueFromTheFollowingLines(TestCluster cluster) {
     Run run = shell(cluster, "put a 1\nput a\nappend a --lines\nget a\n");
     assertThat(run.err())
         .contains("cannot read standard input: not available to commands in 'kv shell'");

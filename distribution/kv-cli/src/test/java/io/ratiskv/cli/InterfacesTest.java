@@ -46,9 +46,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * Scripts, settings, dashboards and Redis clients that were made for a release keep working. A
- * release's list has a line for each thing that they can use; an old name may become an alias. The
- * list of this version is written to {@code target/interfaces.txt}, for the next release.
+ * Checks that scripts, settings, dashboards and Redis clients written for an earlier release keep working. Each release has a list with one line per command, option, metric or other interface; an old name may become an alias. This version's list is written to {@code target/interfaces.txt} for the next release.
  */
 @Slow
 class InterfacesTest {
@@ -64,10 +62,14 @@ class InterfacesTest {
           "kv");
   private static final Pattern JSON_NAME = Pattern.compile("\"(\\w+)\":");
 
-  /** A command in Redis's answer to COMMAND: its name, and how many words it takes. */
+  /**
+   * Matches a command's name and arity in the reply to the Redis command COMMAND.
+   */
   private static final Pattern REDIS_COMMAND = Pattern.compile("\\$\\d+\r\n([\\w|]+)\r\n:-?\\d");
 
-  /** More than the arguments of any command that doesn't take as many as you like. */
+  /**
+   * More arguments than any command takes, except for commands that take any number.
+   */
   private static final int MANY = 3;
 
   private static final Path RELEASES = Path.of("../../integration-tests/releases");
@@ -80,10 +82,10 @@ class InterfacesTest {
   }
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
+  static void start(@TempDir Path directory) {
     Member self = new Member("n1", at(0), at(1));
     ServerConfig config =
-        ServerConfig.builder("test", "n1", List.of(self), folder.resolve("n1"))
+        ServerConfig.builder("test", "n1", List.of(self), directory.resolve("n1"))
             .http(at(2))
             .redis(at(3))
             .build();
@@ -96,15 +98,17 @@ class InterfacesTest {
     Files.write(Path.of("target", "interfaces.txt"), FOUND);
   }
 
-  /** The lines of a release's list that start with this word. */
+  /**
+   * Returns the lines of a release's list that start with {@code kind}.
+   */
   private static List<String> promised(String release, String kind) throws IOException {
     return Files.readAllLines(RELEASES.resolve(release).resolve("interfaces.txt")).stream()
         .filter(line -> line.startsWith(kind + " "))
         .toList();
   }
 
-  private static void check(String kind, Collection<String> there) throws IOException {
-    there.forEach(each -> FOUND.add(kind + " " + each));
+  private static void check(String kind, Collection<String> present) throws IOException {
+    present.forEach(each -> FOUND.add(kind + " " + each));
     List<String> exceptions = Files.readAllLines(RELEASES.resolve("exceptions.txt"));
     for (String release : List.of("0.1.0", "0.2.0", "0.3.0")) {
       List<String> missing = new ArrayList<>(promised(release, kind));
@@ -119,11 +123,11 @@ class InterfacesTest {
   }
 
   @Test
-  void eachCommandTakesTheArgumentsOptionsAndSettingsThatItTook() throws IOException {
+  void everyReleasedArgumentOptionAndSettingIsStillAccepted() throws IOException {
     CommandLine kv = new Kv(SHELL, new Clients()).withAllCommands();
-    Set<String> there = new TreeSet<>();
-    addCommand("kv", kv.getCommandSpec(), there);
-    check("command", there);
+    Set<String> present = new TreeSet<>();
+    addCommand("kv", kv.getCommandSpec(), present);
+    check("command", present);
     check(
         "setting",
         Settings.of(kv).values().stream()
@@ -131,10 +135,10 @@ class InterfacesTest {
             .collect(Collectors.toSet()));
   }
 
-  private static void addCommand(String name, CommandSpec command, Set<String> there) {
+  private static void addCommand(String name, CommandSpec command, Set<String> present) {
     for (OptionSpec option : command.options()) {
       for (String each : option.names()) {
-        there.add(name + " " + each + (option.arity().max() > 0 ? "=" : ""));
+        present.add(name + " " + each + (option.arity().max() > 0 ? "=" : ""));
       }
     }
     String required =
@@ -146,43 +150,43 @@ class InterfacesTest {
     int least = positions.stream().mapToInt(each -> each.arity().min()).sum();
     long most = positions.stream().mapToLong(each -> each.arity().max()).sum();
     for (int i = least; i <= Math.min(most, MANY); i++) {
-      there.add(name + required + " with " + i + " arguments");
+      present.add(name + required + " with " + i + " arguments");
     }
     command
         .subcommands()
-        .forEach((sub, each) -> addCommand(name + " " + sub, each.getCommandSpec(), there));
+        .forEach((sub, each) -> addCommand(name + " " + sub, each.getCommandSpec(), present));
   }
 
   @Test
-  void eachExitCodeMeansWhatItMeant() throws IOException {
-    Set<String> there = new TreeSet<>();
+  void everyReleasedExitCodeKeepsItsMeaning() throws IOException {
+    Set<String> present = new TreeSet<>();
     for (ExitCode code : ExitCode.values()) {
-      there.add(code.number() + " " + code);
+      present.add(code.number() + " " + code);
     }
     for (Fatal.Reason reason : Fatal.Reason.values()) {
-      there.add(reason.exitCode() + " " + reason);
+      present.add(reason.exitCode() + " " + reason);
     }
-    check("exit", there);
+    check("exit", present);
   }
 
   @Test
-  void theHttpPortAnswersAndMeasuresAsItDid() throws Exception {
-    List<String> answers = new ArrayList<>();
+  void everyReleasedHttpRouteJsonFieldAndMetricStillExists() throws Exception {
+    List<String> responses = new ArrayList<>();
     Set<String> names = new TreeSet<>();
     for (String request : promised("0.1.0", "http")) {
       String[] words = request.split(" ", -1);
-      HttpResponse<String> answer = ask(words[1], words[2]);
-      answers.add(words[1] + " " + words[2] + " " + answer.statusCode());
-      addNames(words[2], answer.body(), names);
+      HttpResponse<String> response = send(words[1], words[2]);
+      responses.add(words[1] + " " + words[2] + " " + response.statusCode());
+      addNames(words[2], response.body(), names);
     }
-    check("http", answers);
+    check("http", responses);
     for (String command : List.of("status", "get", "scan")) {
       addNames("kv " + command, kv(command, "--json", command.equals("status") ? "" : "k"), names);
     }
     check("json", names);
     check(
         "metric",
-        ask("GET", "/metrics")
+        send("GET", "/metrics")
             .body()
             .lines()
             .filter(line -> line.startsWith("ratiskv_"))
@@ -204,7 +208,7 @@ class InterfacesTest {
     }
   }
 
-  private static HttpResponse<String> ask(String method, String path) throws Exception {
+  private static HttpResponse<String> send(String method, String path) throws Exception {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://" + at(2) + path))
             .method(method, BodyPublishers.ofString(method.startsWith("P") ? "1" : ""))
@@ -213,14 +217,14 @@ class InterfacesTest {
   }
 
   @Test
-  void theRedisPortKnowsTheCommandsThatItKnew() throws IOException {
+  void everyReleasedRedisCommandIsStillSupported() throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), PORTS.get(3))) {
       socket.getOutputStream().write("COMMAND\r\nQUIT\r\n".getBytes(US_ASCII));
-      String answer = new String(socket.getInputStream().readAllBytes(), US_ASCII);
+      String response = new String(socket.getInputStream().readAllBytes(), US_ASCII);
       check(
           "redis",
           REDIS_COMMAND
-              .matcher(answer)
+              .matcher(response)
               .results()
               .map(command -> command.group(1))
               .collect(Collectors.toSet()));

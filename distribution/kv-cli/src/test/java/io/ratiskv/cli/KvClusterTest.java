@@ -28,16 +28,18 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands of clients against three servers in this JVM. */
+/**
+ * Tests the client commands against three servers in this JVM.
+ */
 @Slow
 class KvClusterTest {
   private static LocalServers servers;
-  private static Path folder;
+  private static Path directory;
   private static Map<String, String> environment;
 
   @BeforeAll
   static void start(@TempDir Path temporary) {
-    folder = temporary;
+    directory = temporary;
     List<Integer> ports = FreePorts.next(6);
     List<Member> members =
         IntStream.range(0, 3)
@@ -53,7 +55,7 @@ class KvClusterTest {
                 false,
                 false,
                 "kv"),
-            members.stream().map(member -> config(member, members, folder)).toList());
+            members.stream().map(member -> config(member, members, directory)).toList());
     environment =
         Map.of(
             Endpoints.VARIABLE,
@@ -70,17 +72,17 @@ class KvClusterTest {
 
   @Test
   void getPrintsWhatPutWrote() {
-    assertThat(kv("put", "greeting", "hello")).isEqualTo(new Answer(0, "", ""));
-    assertThat(kv("get", "greeting")).isEqualTo(new Answer(0, "hello", ""));
+    assertThat(kv("put", "greeting", "hello")).isEqualTo(new Result(0, "", ""));
+    assertThat(kv("get", "greeting")).isEqualTo(new Result(0, "hello", ""));
     assertThat(kv("put", "greeting", "bye", "-v").out()).matches("3 bytes, version \\d+\n");
     assertThat(kv("get", "greeting", "-v").err()).matches("3 bytes, version \\d+\n");
   }
 
   @Test
-  void getTellsAMissingKeyFromAnEmptyValue() {
-    assertThat(kv("get", "nobody")).isEqualTo(new Answer(1, "", "no such key: nobody\n"));
+  void getDistinguishesAMissingKeyFromAnEmptyValue() {
+    assertThat(kv("get", "nobody")).isEqualTo(new Result(1, "", "no such key: nobody\n"));
     kv("put", "empty", "");
-    assertThat(kv("get", "empty")).isEqualTo(new Answer(0, "", ""));
+    assertThat(kv("get", "empty")).isEqualTo(new Result(0, "", ""));
   }
 
   @Test
@@ -92,7 +94,7 @@ class KvClusterTest {
   }
 
   @Test
-  void tooLargeKeysAndValuesAreRefused() {
+  void oversizedKeysAndValuesAreRejected() {
     byte[] value = new byte[Limits.MAX_VALUE_BYTES + 1];
     Run run = Run.kv(environment, value, "put", "large", "-");
     assertThat(run.exitCode()).isEqualTo(3);
@@ -121,7 +123,7 @@ class KvClusterTest {
   }
 
   @Test
-  void appendWithLinesStopsWhenTheValueIsFull() {
+  void appendWithLinesStopsAtTheValueSizeLimit() {
     String line = "x".repeat(300_000) + "\n";
     Run run = Run.kv(environment, line.repeat(5).getBytes(UTF_8), "append", "full", "--lines");
     assertThat(run.exitCode()).isEqualTo(3);
@@ -130,9 +132,9 @@ class KvClusterTest {
   }
 
   @Test
-  void statusAndSnapshotAskAllServers() {
+  void statusAndSnapshotContactAllServers() {
     kv("put", "k", "v");
-    Answer status = kv("status");
+    Result status = kv("status");
     assertThat(status.exitCode()).isZero();
     assertThat(status.out())
         .contains("leader", "follower", "cluster test: ", "3 of 3 servers answered");
@@ -142,7 +144,7 @@ class KvClusterTest {
       assertThat(kv("status", "--endpoints", one, "--json").out()).hasLineCount(1);
     }
     List<Long> applied = numbers(kv("status", "--json"), "appliedIndex");
-    Answer snapshot = kv("snapshot", "--json");
+    Result snapshot = kv("snapshot", "--json");
     assertThat(snapshot.exitCode()).isZero();
     List<Long> taken = numbers(snapshot, "snapshotIndex");
     assertThat(taken).hasSize(3).isEqualTo(numbers(kv("status", "--json"), "snapshotIndex"));
@@ -151,7 +153,7 @@ class KvClusterTest {
     }
     for (String[] command :
         new String[][] {{"status"}, {"snapshot"}, {"member", "list"}, {"config"}}) {
-      Answer objects =
+      Result objects =
           kv(Stream.concat(Stream.of(command), Stream.of("--json")).toArray(String[]::new));
       assertThat(objects.out().lines())
           .hasSizeGreaterThanOrEqualTo(3)
@@ -159,8 +161,10 @@ class KvClusterTest {
     }
   }
 
-  /** A number of each server. */
-  private static List<Long> numbers(Answer json, String name) {
+  /**
+   * Returns the value of a numeric JSON field for each server.
+   */
+  private static List<Long> numbers(Result json, String name) {
     return Pattern.compile("\"" + name + "\":(\\d+)")
         .matcher(json.out())
         .results()
@@ -169,16 +173,16 @@ class KvClusterTest {
   }
 
   @Test
-  void aBackupIsWrittenCheckedAndRestored() throws IOException {
+  void aBackupIsWrittenVerifiedAndRestored() throws IOException {
     kv("put", "kept", "value");
-    String file = folder.resolve("backup").toString();
-    Answer backup = kv("backup", file);
+    String file = directory.resolve("backup").toString();
+    Result backup = kv("backup", file);
     assertThat(backup.exitCode()).as(backup.err()).isZero();
     assertThat(backup.out()).startsWith(file + ": term ").contains(" keys, ", "epoch ");
     byte[] bytes = Files.readAllBytes(Path.of(file));
 
-    // It is there, and stays as it is.
-    Answer again = kv("backup", file);
+    // A second backup must not overwrite the file.
+    Result again = kv("backup", file);
     assertThat(again.exitCode()).isEqualTo(2);
     assertThat(again.err()).contains("not overwritten");
     assertThat(Path.of(file)).hasBinaryContent(bytes);
@@ -187,16 +191,16 @@ class KvClusterTest {
         .startsWith("{\"path\":\"" + file + "\",\"term\":")
         .contains("\"digest\":\"");
 
-    // Folders of a new cluster.
-    String into = folder.resolve("restored").toString();
+    // Restore into the data directories of a new cluster.
+    String into = directory.resolve("restored").toString();
     String servers = "a=h1:1/h1:2,b=h2:1/h2:2";
-    Answer restored = kv("restore", file, "--into", into, "--servers", servers);
+    Result restored = kv("restore", file, "--into", into, "--servers", servers);
     assertThat(restored.exitCode()).as(restored.err()).isZero();
     assertThat(restored.out())
         .contains("cluster kv begins its epoch ")
         .contains("  kv server --id a --servers " + servers + " --data " + into + "/a")
         .contains("  kv server --id b --servers " + servers + " --data " + into + "/b");
-    Answer inspected = kv("offline", "inspect", into + "/a", into + "/b");
+    Result inspected = kv("offline", "inspect", into + "/a", into + "/b");
     assertThat(inspected.exitCode()).as(inspected.err()).isZero();
     assertThat(inspected.out()).contains("server b of cluster kv", "members     " + servers);
     assertThat(kv("offline", "inspect", into + "/a", into + "/b", "--json").out().lines())
@@ -206,65 +210,65 @@ class KvClusterTest {
     assertThat(kv("offline", "verify", into + "/b").out()).contains(": whole, server b");
     assertThat(kv("restore", file, "--into", into, "--servers", servers).exitCode()).isEqualTo(7);
 
-    // Damaged, it is good for nothing.
+    // A corrupt backup fails both verification and restore.
     bytes[bytes.length / 2] ^= 0x20;
-    Path damaged = Files.write(folder.resolve("damaged"), bytes);
-    Answer verified = kv("offline", "verify", damaged.toString());
+    Path damaged = Files.write(directory.resolve("damaged"), bytes);
+    Result verified = kv("offline", "verify", damaged.toString());
     assertThat(verified.exitCode()).isEqualTo(7);
     assertThat(verified.err()).contains(damaged.toString(), "offset ", "expected ", "found ");
-    String nowhere = folder.resolve("nowhere").toString();
-    Answer refused = kv("restore", damaged.toString(), "--into", nowhere, "--servers", servers);
+    String nowhere = directory.resolve("nowhere").toString();
+    Result refused = kv("restore", damaged.toString(), "--into", nowhere, "--servers", servers);
     assertThat(refused.exitCode()).isEqualTo(7);
     assertThat(refused.err()).contains("nothing was restored: ");
     assertThat(Path.of(nowhere)).doesNotExist();
   }
 
   @Test
-  void backupAndOfflineCommandsRefuseUnusableInput() {
-    assertThat(kv("offline", "inspect", folder.resolve("n0").toString()))
-        .satisfies(answer -> assertThat(answer.exitCode()).isEqualTo(7))
-        .extracting(Answer::err)
+  void backupAndOfflineCommandsRejectUnusableInput() {
+    assertThat(kv("offline", "inspect", directory.resolve("n0").toString()))
+        .satisfies(result -> assertThat(result.exitCode()).isEqualTo(7))
+        .extracting(Result::err)
         .asString()
         .contains("expected a data directory that no other server uses");
-    assertThat(kv("offline", "verify", folder.resolve("none").toString()).exitCode()).isEqualTo(7);
+    assertThat(kv("offline", "verify", directory.resolve("none").toString()).exitCode()).isEqualTo(7);
     assertThat(
             kv(
                 "restore",
-                folder.resolve("none").toString(),
+                directory.resolve("none").toString(),
                 "--into",
                 "x",
                 "--servers",
                 "a=h:1/h:2"))
-        .satisfies(answer -> assertThat(answer.exitCode()).isEqualTo(2))
-        .extracting(Answer::err)
+        .satisfies(result -> assertThat(result.exitCode()).isEqualTo(2))
+        .extracting(Result::err)
         .asString()
         .contains("there is no file");
     String nobody = "127.0.0.1:" + FreePorts.next();
-    Answer unreached =
-        kv("backup", folder.resolve("b").toString(), "--endpoints", nobody, "--timeout", "200ms");
+    Result unreached =
+        kv("backup", directory.resolve("b").toString(), "--endpoints", nobody, "--timeout", "200ms");
     assertThat(unreached.exitCode()).isEqualTo(3);
-    assertThat(folder.resolve("b")).doesNotExist();
+    assertThat(directory.resolve("b")).doesNotExist();
   }
 
   @Test
-  void aServerOfAnotherClusterIsRefused() {
-    Answer answer = kv("put", "k", "v", "--cluster", "other");
-    assertThat(answer.exitCode()).isEqualTo(3);
-    assertThat(answer.err()).contains("'test'").contains("(not applied)");
+  void aServerOfAnotherClusterIsRejected() {
+    Result result = kv("put", "k", "v", "--cluster", "other");
+    assertThat(result.exitCode()).isEqualTo(3);
+    assertThat(result.err()).contains("'test'").contains("(not applied)");
   }
 
-  private record Answer(int exitCode, String out, String err) {}
+  private record Result(int exitCode, String out, String err) {}
 
-  private static Answer kv(String... arguments) {
+  private static Result kv(String... arguments) {
     Run run = Run.kv(environment, new byte[0], arguments);
-    return new Answer(run.exitCode(), run.out(), run.err());
+    return new Result(run.exitCode(), run.out(), run.err());
   }
 
   private static Member.Endpoint at(int port) {
     return new Member.Endpoint("127.0.0.1", port);
   }
 
-  private static ServerConfig config(Member member, List<Member> members, Path folder) {
-    return ServerConfig.builder("test", member.id(), members, folder.resolve(member.id())).build();
+  private static ServerConfig config(Member member, List<Member> members, Path directory) {
+    return ServerConfig.builder("test", member.id(), members, directory.resolve(member.id())).build();
   }
 }

@@ -85,7 +85,7 @@ class KvTest {
   }
 
   @Test
-  void anUnknownCommandIsRefusedWithASuggestion() {
+  void anUnknownCommandIsRejectedWithASuggestion() {
     Run run = Run.kv("apend", "k");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err())
@@ -111,7 +111,7 @@ class KvTest {
     "x, ''",
     "se, ''"
   })
-  void theSuggestionForAMistypedCommandIsRightOrThereIsNone(String typed, String meant) {
+  void aMistypedCommandGetsTheRightSuggestionOrNone(String typed, String meant) {
     String err = Run.kv(typed, "k").err();
     if (meant.isEmpty()) {
       assertThat(err).doesNotContain("Did you mean");
@@ -131,7 +131,9 @@ class KvTest {
     return Run.kv(new Shell.Output(out), arguments);
   }
 
-  /** Like a full disk, or a reader that has gone. */
+  /**
+   * Returns a stream whose writes fail with this message, to simulate a full disk or a broken pipe.
+   */
   private static OutputStream failing(String why) {
     return new OutputStream() {
       @Override
@@ -151,21 +153,21 @@ class KvTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"--help", "config"})
-  void aCommandWhoseReaderHasGoneSaysNothing(String command) {
+  void aCommandExitsSilentlyOnABrokenPipe(String command) {
     Run run = into(failing("Broken pipe"), command);
     assertThat(run.exitCode()).isZero();
     assertThat(run.err()).isEmpty();
   }
 
   @Test
-  void anUnknownOptionIsRefusedWithASuggestion() {
+  void anUnknownOptionIsRejectedWithASuggestion() {
     Run run = Run.kv("get", "k", "--timeuot", "3s");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains("--timeuot").contains("--timeout").contains("kv get --help");
   }
 
   @Test
-  void anErrorExplainsHowToPassAValueThatBeginsWithAHyphen() {
+  void anErrorExplainsHowToPassAValueThatStartsWithAHyphen() {
     Run run = Run.kv("put", "k", "--5");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains("Put -- before");
@@ -173,21 +175,21 @@ class KvTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"ten", "0s", "10"})
-  void anInvalidTimeoutIsRefused(String timeout) {
+  void anInvalidTimeoutIsRejected(String timeout) {
     Run run = Run.kv("get", "k", "--timeout", timeout);
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains("--timeout").contains("'" + timeout + "'");
   }
 
   @Test
-  void aKeyThatIsNotUtf8IsRefused() {
+  void aKeyThatIsNotUtf8IsRejected() {
     Run run = Run.kv("put", "caf\uFFFD", "x");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains("'caf\uFFFD' is not UTF-8");
   }
 
   @Test
-  void appendRefusesAValueTogetherWithLines() {
+  void appendRejectsAValueCombinedWithTheLinesOption() {
     Run run = Run.kv("append", "k", "v", "--lines");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains("--lines");
@@ -226,15 +228,15 @@ class KvTest {
         "txn get k else get k when k exists | 'when' must come before 'else'",
         "txn get k else get k else get k | 'else' may appear only once"
       })
-  void aWrongCommandLineIsRefusedWithTheReason(String command, String reason) {
+  void anInvalidCommandLineIsRejectedWithTheReason(String command, String reason) {
     Run run = Run.kv(command.split(" "));
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains(reason);
   }
 
   @Test
-  void aServerRefusesWrongSettingsBeforeItCreatesItsFolder(@TempDir Path folder) {
-    Path data = folder.resolve("data");
+  void aServerRejectsInvalidSettingsBeforeCreatingItsDataDirectory(@TempDir Path directory) {
+    Path data = directory.resolve("data");
     Run run =
         Run.kv(
             "server",
@@ -251,8 +253,8 @@ class KvTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"n 3", "n2"})
-  void aServerDoesNotRejoinUnderAnIdThatCannotBeItsOwn(String id, @TempDir Path folder) {
-    Path data = folder.resolve("data");
+  void rejoinRejectsANewIdThatIsInvalidOrTaken(String id, @TempDir Path directory) {
+    Path data = directory.resolve("data");
     Run run =
         Run.kv(
             "rejoin",
@@ -266,8 +268,8 @@ class KvTest {
   }
 
   @Test
-  void aServerRefusesAFolderWithForeignFiles(@TempDir Path folder) throws Exception {
-    Files.writeString(folder.resolve("letter.txt"), "dear");
+  void aServerRejectsADataDirectoryWithUnrelatedFiles(@TempDir Path directory) throws Exception {
+    Files.writeString(directory.resolve("letter.txt"), "dear");
     List<Integer> ports = FreePorts.next(2);
     Run run =
         Run.kv(
@@ -277,13 +279,13 @@ class KvTest {
             "--servers",
             "n1=127.0.0.1:" + ports.get(0) + "/127.0.0.1:" + ports.get(1),
             "--data",
-            folder.toString());
+            directory.toString());
     assertThat(run.exitCode()).isEqualTo(7);
     assertThat(run.err()).contains("server n1 cannot start").contains("letter.txt");
   }
 
   @Test
-  void devRefusesPortsBeyondTheLastOne() {
+  void devRejectsABasePortThatPutsOtherPortsOutOfRange() {
     Run run = Run.kv("dev", "--port", "65500");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains("--port");

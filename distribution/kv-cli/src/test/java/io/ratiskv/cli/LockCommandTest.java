@@ -23,13 +23,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What ends the command of {@code kv lock}, and all that it has started. */
+/**
+ * Tests when {@code kv lock} terminates its command and the command's descendants.
+ */
 @Slow
 @ExtendWith(KvClusterExtension.class)
 class LockCommandTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** A pipe, a process that has lost its parent, and one that has a session of its own. */
+  /**
+   * Starts three descendants: a pipeline, an orphan, and a daemon in a separate session.
+   */
   private static final String CHILDREN =
       """
       work() { while sleep 0.1; do echo; done; }
@@ -41,7 +45,9 @@ class LockCommandTest {
 
   private static final String STUBBORN = "(trap '' TERM; work > /dev/null) & echo $! >> pids\n";
 
-  /** Ends at a SIGTERM alone, and tells so in a file. */
+  /**
+   * Runs until SIGTERM, and then creates the file "ended".
+   */
   private static final String FOREVER =
       """
       trap 'touch ended; exit 5' TERM
@@ -49,11 +55,11 @@ class LockCommandTest {
       while :; do sleep 0.1; done
       """;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private String[] lock(String ttl, String script) {
     return new String[] {
-      "lock", "a", "--ttl=" + ttl, "--", "sh", "-c", "cd " + folder + "\n" + script
+      "lock", "a", "--ttl=" + ttl, "--", "sh", "-c", "cd " + directory + "\n" + script
     };
   }
 
@@ -76,12 +82,14 @@ class LockCommandTest {
   }
 
   private void awaitFile(String name) {
-    await().atMost(TIMEOUT).until(() -> Files.exists(folder.resolve(name)));
+    await().atMost(TIMEOUT).until(() -> Files.exists(directory.resolve(name)));
   }
 
-  /** Those of the script's children that run. A zombie has no command. */
+  /**
+   * Returns the pids of the script's live children. Zombies are excluded: they have no command.
+   */
   private List<String> children() throws IOException {
-    return Files.readAllLines(folder.resolve("pids")).stream()
+    return Files.readAllLines(directory.resolve("pids")).stream()
         .filter(
             pid ->
                 ProcessHandle.of(Long.parseLong(pid))
@@ -95,7 +103,7 @@ class LockCommandTest {
   }
 
   @Test
-  void aSignalEndsAllProcessesAndThenReleasesTheLock(TestCluster cluster, KvClient client)
+  void aSignalTerminatesAllProcessesAndThenReleasesTheLock(TestCluster cluster, KvClient client)
       throws Exception {
     Process kv = start(cluster, lock("10m", CHILDREN + FOREVER));
     try {
@@ -104,7 +112,7 @@ class LockCommandTest {
       assertThat(children()).hasSize(3);
       kv.destroy();
       awaitRelease(client);
-      assertThat(folder.resolve("ended")).exists();
+      assertThat(directory.resolve("ended")).exists();
       assertThat(children()).isEmpty();
       assertThat(kv.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     } finally {
@@ -113,19 +121,19 @@ class LockCommandTest {
   }
 
   @Test
-  void whoKillsTheHolderEndsItsProcessesBeforeTheNextOneHasTheLock(
+  void killingTheLockHolderTerminatesItsProcessesBeforeTheLockExpires(
       TestCluster cluster, KvClient client) throws Exception {
     assumeThat(Path.of("/proc/self/environ")).exists();
     Process kv = start(cluster, lock("5s", CHILDREN + STUBBORN + FOREVER));
     awaitFile("started");
     kv.destroyForcibly();
     awaitRelease(client);
-    assertThat(folder.resolve("ended")).exists();
+    assertThat(directory.resolve("ended")).exists();
     assertThat(children()).isEmpty();
   }
 
   @Test
-  void allProcessesEndWhenTheLockCannotBeKept(TestCluster cluster) throws Exception {
+  void allProcessesAreTerminatedWhenTheLockCannotBeRenewed(TestCluster cluster) throws Exception {
     CompletableFuture<Run> running =
         CompletableFuture.supplyAsync(
             () ->
@@ -149,9 +157,9 @@ class LockCommandTest {
   @Test
   void aCommandInAShellDoesNotReadTheLinesThatFollow(TestCluster cluster, KvClient client)
       throws Exception {
-    // More than the shell reads at once.
+    // Longer than the input buffer of "kv shell", so that cat could still consume the last line.
     String lines = "lock a -- cat\n" + "# comment\n".repeat(10_000) + "put k v\n";
-    Path input = Files.writeString(folder.resolve("commands"), lines);
+    Path input = Files.writeString(directory.resolve("commands"), lines);
     Process shell = kv(cluster, "shell").redirectInput(input.toFile()).start();
     try {
       assertThat(shell.waitFor(2, TimeUnit.MINUTES)).isTrue();
@@ -173,9 +181,9 @@ class LockCommandTest {
     Run run = Run.kv(environment(cluster), new byte[0], lock("10s", script));
     assertThat(run.exitCode()).isZero();
     assertThat(run.err()).contains("sh has exited; the lock is held until these processes exit: [");
-    assertThat(folder.resolve("ended")).exists();
+    assertThat(directory.resolve("ended")).exists();
     assertThat(children()).hasSize(1);
-    Files.createFile(folder.resolve("stop"));
+    Files.createFile(directory.resolve("stop"));
     await().atMost(TIMEOUT).until(() -> children().isEmpty());
   }
 }

@@ -14,7 +14,9 @@ import ch.qos.logback.core.joran.spi.JoranException;
 import ch.qos.logback.core.status.Status;
 import org.junit.jupiter.api.Test;
 
-/** The configuration that the command comes with. */
+/**
+ * Tests the built-in logging configuration.
+ */
 class LogFormatTest {
   @Test
   void theDefaultLogIsText() {
@@ -22,7 +24,7 @@ class LogFormatTest {
   }
 
   @Test
-  void theJsonLogHasAnObjectALine() {
+  void theJsonLogHasOneObjectPerLine() {
     assertThat(line("json"))
         .matches("\\{\"timestamp\":\\d{13},.*}\n")
         .contains("\"level\":\"INFO\"", "\"loggerName\":\"io.ratiskv.Server\"")
@@ -39,9 +41,11 @@ class LogFormatTest {
         .isEqualTo(Level.WARN);
   }
 
-  /** Its file is there for operators to change, and can't use the class that has the levels. */
+  /**
+   * The package has an editable logback.xml, which must repeat the levels of LogConfiguration.
+   */
   @Test
-  void theServiceOfTheDebianPackageLogsWhatTheCommandLogs() throws JoranException {
+  void theDebianPackageUsesTheSameLogLevelsAsTheCommand() throws JoranException {
     LoggerContext service = new LoggerContext();
     JoranConfigurator file = new JoranConfigurator();
     file.setContext(service);

@@ -11,54 +11,54 @@ import org.junit.jupiter.api.Test;
 class RatisLogThrottleTest {
   private final LoggerContext context = new LoggerContext();
   private long now = 1;
-  private final RatisLogThrottle noise = new RatisLogThrottle(() -> now);
+  private final RatisLogThrottle throttle = new RatisLogThrottle(() -> now);
 
   RatisLogThrottleTest() {
     context.getLogger("org.apache.ratis").setLevel(Level.WARN);
   }
 
   @Test
-  void aClassOfRatisMayLogALimitedNumberOfLinesAMinute() {
-    assertThat(heard("org.apache.ratis.X", Level.WARN, 100)).isEqualTo(RatisLogThrottle.LINES);
-    assertThat(heard("org.apache.ratis.Y", Level.WARN, 5)).isEqualTo(5);
+  void eachRatisLoggerIsLimitedToAFixedNumberOfLinesPerMinute() {
+    assertThat(allowed("org.apache.ratis.X", Level.WARN, 100)).isEqualTo(RatisLogThrottle.LINES);
+    assertThat(allowed("org.apache.ratis.Y", Level.WARN, 5)).isEqualTo(5);
     now += TimeUnit.MINUTES.toNanos(1);
-    assertThat(heard("org.apache.ratis.X", Level.WARN, 1)).isEqualTo(1);
+    assertThat(allowed("org.apache.ratis.X", Level.WARN, 1)).isEqualTo(1);
   }
 
   @Test
-  void classesOfOursAreNotLimited() {
-    assertThat(heard("io.ratiskv.service.KvServer", Level.WARN, 100)).isEqualTo(100);
+  void loggersOutsideRatisAreNotLimited() {
+    assertThat(allowed("io.ratiskv.service.KvServer", Level.WARN, 100)).isEqualTo(100);
   }
 
   @Test
-  void linesBelowTheLevelDoNotCountForTheLimit() {
-    heard("org.apache.ratis.X", Level.INFO, 100);
-    assertThat(heard("org.apache.ratis.X", Level.WARN, 1)).isEqualTo(1);
+  void linesBelowTheLogLevelDoNotCountTowardsTheLimit() {
+    allowed("org.apache.ratis.X", Level.INFO, 100);
+    assertThat(allowed("org.apache.ratis.X", Level.WARN, 1)).isEqualTo(1);
   }
 
   @Test
-  void theQuestionWhetherALevelIsOnIsNoLine() {
+  void checkingWhetherALevelIsEnabledDoesNotCountAsALine() {
     var logger = context.getLogger("org.apache.ratis.X");
     for (int i = 0; i < 100; i++) {
-      noise.decide(null, logger, Level.ERROR, null, null, null);
+      throttle.decide(null, logger, Level.ERROR, null, null, null);
     }
-    assertThat(heard("org.apache.ratis.X", Level.WARN, 1)).isEqualTo(1);
+    assertThat(allowed("org.apache.ratis.X", Level.WARN, 1)).isEqualTo(1);
   }
 
   @Test
-  void aClassOfRatisWithALowerLevelIsNotLimited() {
+  void aRatisLoggerWithALevelBelowWarnIsNotLimited() {
     context.getLogger("org.apache.ratis").setLevel(Level.INFO);
-    assertThat(heard("org.apache.ratis.X", Level.WARN, 100)).isEqualTo(100);
+    assertThat(allowed("org.apache.ratis.X", Level.WARN, 100)).isEqualTo(100);
   }
 
-  private long heard(String logger, Level level, int times) {
-    long heard = 0;
+  private long allowed(String logger, Level level, int times) {
+    long allowed = 0;
     for (int i = 0; i < times; i++) {
-      if (noise.decide(null, context.getLogger(logger), level, "words", null, null)
+      if (throttle.decide(null, context.getLogger(logger), level, "words", null, null)
           != FilterReply.DENY) {
-        heard++;
+        allowed++;
       }
     }
-    return heard;
+    return allowed;
   }
 }

@@ -26,7 +26,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The port for clients of Redis, of a server and of {@code kv redis}. */
+/**
+ * Tests the Redis port of a server and of {@code kv redis}.
+ */
 @Slow
 class RedisTest {
   private static final List<Integer> PORTS = FreePorts.next(5);
@@ -40,7 +42,7 @@ class RedisTest {
   }
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
+  static void start(@TempDir Path directory) {
     Member self = new Member("n1", at(0), at(1));
     Shell shell =
         new Shell(
@@ -52,7 +54,7 @@ class RedisTest {
             false,
             "kv");
     ServerConfig config =
-        ServerConfig.builder("test", "n1", List.of(self), folder.resolve("n1"))
+        ServerConfig.builder("test", "n1", List.of(self), directory.resolve("n1"))
             .http(at(2))
             .redis(at(3))
             .build();
@@ -64,8 +66,10 @@ class RedisTest {
     server.close();
   }
 
-  /** Sends a command as a person types it. */
-  private static String answer(int port, String command) throws IOException {
+  /**
+   * Sends an inline Redis command followed by QUIT, and returns the raw replies.
+   */
+  private static String send(int port, String command) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), PORTS.get(port))) {
       socket.getOutputStream().write((command + "\r\nQUIT\r\n").getBytes(US_ASCII));
       return new String(socket.getInputStream().readAllBytes(), US_ASCII);
@@ -73,9 +77,9 @@ class RedisTest {
   }
 
   @Test
-  void aServerWithThePortTakesClientsOfRedisAndCountsTheirCommands() throws IOException {
+  void aServerWithARedisPortServesRedisClientsAndCountsTheirCommands() throws IOException {
     assertThat(Run.kv(ENVIRONMENT, new byte[0], "put", "greeting", "hello").exitCode()).isZero();
-    assertThat(answer(3, "GET greeting")).isEqualTo("$5\r\nhello\r\n+OK\r\n");
+    assertThat(send(3, "GET greeting")).isEqualTo("$5\r\nhello\r\n+OK\r\n");
     try (InputStream metrics = URI.create("http://" + at(2) + "/metrics").toURL().openStream()) {
       assertThat(new String(metrics.readAllBytes(), US_ASCII))
           .contains("ratiskv_redis_commands_total 2.0", "ratiskv_redis_connections ");
@@ -83,20 +87,20 @@ class RedisTest {
   }
 
   @Test
-  void kvRedisOpensThePortBesideAnApplicationUntilItIsStopped() throws Exception {
+  void kvRedisProxiesRedisCommandsUntilItIsStopped() throws Exception {
     String address = at(4).toString();
     FutureTask<Run> command =
         new FutureTask<>(() -> Run.kv(ENVIRONMENT, new byte[0], "redis", "--listen", address));
     Thread thread = new Thread(command);
     thread.start();
-    await().ignoreExceptions().until(() -> answer(4, "SET a b").equals("+OK\r\n+OK\r\n"));
+    await().ignoreExceptions().until(() -> send(4, "SET a b").equals("+OK\r\n+OK\r\n"));
     thread.interrupt();
     assertThat(command.get().exitCode()).isZero();
     assertThat(Run.kv(ENVIRONMENT, new byte[0], "get", "a").out()).isEqualTo("b");
   }
 
   @Test
-  void kvRedisRefusesAnAddressThatTheNetworkCanReach() {
+  void kvRedisRejectsANonLoopbackAddress() {
     Run run = Run.kv(ENVIRONMENT, new byte[0], "redis", "--listen", "0.0.0.0:1");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains("0.0.0.0:1", "--insecure-plain-text");

@@ -57,7 +57,7 @@ class RestoreTest {
   }
 
   @Test
-  void eachRestoreAndForkStartsAboveAllEarlierOnes() throws IOException {
+  void eachRestoreAndForkStartsAtAHigherVersionThanAllEarlierOnes() throws IOException {
     create("first", "restore", backup);
     create("second", "restore", backup);
     create("third", "offline", "fork-cluster", "--from", data("first"));
@@ -71,7 +71,7 @@ class RestoreTest {
   }
 
   @Test
-  void leasesSurviveUnlessTheOptionEndsThem() throws IOException {
+  void leasesSurviveARestoreUnlessEndLeasesIsGiven() throws IOException {
     create("kept", "restore", backup);
     assertThat(state("kept").keys()).isEqualTo(2);
     assertThat(create("ended", "restore", backup, "--end-leases").out()).contains("deleted 1 key");
@@ -81,7 +81,7 @@ class RestoreTest {
   }
 
   @Test
-  void thePrintedCommandsHaveTheSettingsOfTheFile() throws IOException {
+  void thePrintedStartCommandsIncludeTheSettingsFromTheFile() throws IOException {
     Path file = Files.writeString(directory.resolve("kv.properties"), "max-connections = 77\n");
     assertThat(create("set", "restore", backup, "--config", file.toString()).out())
         .contains("/set/a --max-connections 77");

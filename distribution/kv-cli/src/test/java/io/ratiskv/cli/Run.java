@@ -8,7 +8,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.Map;
 
-/** A run of {@code kv} in this JVM, and what came of it. */
+/**
+ * The exit code and output of running {@code kv} in this JVM.
+ */
 public final class Run {
   private final int exitCode;
   private final byte[] out;
@@ -30,7 +32,9 @@ public final class Run {
     return new Run(run.exitCode, out.toByteArray(), run.err);
   }
 
-  /** With an output of its own. */
+  /**
+   * Runs {@code kv} with the given stream as its standard output.
+   */
   static Run kv(PrintStream out, String... arguments) {
     return kv(Map.of(), new byte[0], out, arguments);
   }

@@ -14,19 +14,19 @@ class ServerJoinTest {
   private static final String ALONE = "n1=h1:7001/h1:7101";
 
   @Test
-  void aJoiningServerNeedsTheServersOfTheCluster(@TempDir Path folder) {
+  void aJoiningServerRequiresTheOtherServersToBeListed(@TempDir Path directory) {
     Run run =
-        Run.kv("server", "--join", "--id", "n1", "--servers", ALONE, "--data", folder + "/data");
+        Run.kv("server", "--join", "--id", "n1", "--servers", ALONE, "--data", directory + "/data");
     assertThat(run.exitCode()).isEqualTo(ExitCode.USAGE.number());
     assertThat(run.err()).contains("--join", "--servers names this server alone");
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 
   @Test
-  void theOptionMeansTheSameBesideItsVariable(@TempDir Path folder) {
+  void theJoinFlagStaysEnabledWhenItsVariableIsAlsoSet(@TempDir Path directory) {
     Run run =
         Run.kv(
-            Map.of("KV_JOIN", "true", "KV_SERVERS", ALONE, "KV_DATA", folder + "/data"),
+            Map.of("KV_JOIN", "true", "KV_SERVERS", ALONE, "KV_DATA", directory + "/data"),
             new byte[0],
             "server",
             "--join",

@@ -21,7 +21,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Both servers of a cluster crash, and only one comes back. */
+/**
+ * Tests stale reads after both servers of a cluster crash and only one restarts.
+ */
 @Slow
 class StaleAfterRestartTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -78,7 +80,7 @@ class StaleAfterRestartTest {
     restartTheSurvivor();
     Path file = directory.resolve("backup");
 
-    // For longer than a server waits for a leader before it serves its snapshot.
+    // The timeout exceeds the time that a server waits for a leader before serving its snapshot.
     Run read = kv("get", "--stale", "first", "--timeout", "5s");
     Run backup = kv("backup", "--stale", file.toString());
 
@@ -89,7 +91,7 @@ class StaleAfterRestartTest {
   }
 
   @Test
-  void aStaleBackupOfAnOlderSnapshotSaysThatTheLogHasMore() throws IOException {
+  void aStaleBackupOfAnOlderSnapshotWarnsThatTheLogHasLaterEntries() throws IOException {
     try (KvAdmin admin = KvAdmin.withTimeout(TIMEOUT)) {
       admin.snapshot(survivor);
     }

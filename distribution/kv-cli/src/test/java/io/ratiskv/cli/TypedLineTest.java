@@ -35,14 +35,14 @@ class TypedLineTest {
   }
 
   @Test
-  void aCompletedKeyIsTheSameWordAgain() {
+  void aCompletedKeyIsQuotedSoThatItParsesBackUnchanged() {
     String escaped = "get " + parse("", 0, ParseContext.COMPLETE).escape("it's #1", true);
     assertThat(parse(escaped, escaped.length(), ParseContext.ACCEPT_LINE).word())
         .isEqualTo("it's #1");
   }
 
   @Test
-  void theTerminalAsksForTheRestOfAQuote() {
+  void anUnclosedQuoteMakesTheTerminalPromptForMoreInput() {
     String line = "put a 'first";
     assertThatThrownBy(() -> parse(line, line.length(), ParseContext.ACCEPT_LINE))
         .isInstanceOf(EOFError.class);

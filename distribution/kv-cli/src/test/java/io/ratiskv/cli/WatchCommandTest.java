@@ -23,7 +23,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code kv watch} against a server that tells of some changes and then refuses to go on. */
+/**
+ * Tests {@code kv watch} against a fake server that sends a few changes and then an error.
+ */
 class WatchCommandTest {
   private Server server;
 
@@ -63,7 +65,7 @@ class WatchCommandTest {
   }
 
   @Test
-  void jsonLinesOfAWatchHaveThePreviousValueIfAskedFor() {
+  void jsonLinesOfAWatchIncludeThePreviousValueOnRequest() {
     assertThat(watch("watch", "a/", "--json", "--previous").out())
         .contains("{\"key\":\"a/1\",\"version\":1,\"value\":\"one\"}\n")
         .contains(
@@ -71,14 +73,16 @@ class WatchCommandTest {
   }
 
   @Test
-  void onlyTheJsonLineOfAnExpiredKeyDiffersFromThatOfADeletedKey() {
+  void onlyJsonOutputDistinguishesAnExpiredKeyFromADeletedKey() {
     assertThat(watch("watch", "--from", "a/", "--to", "a/9", "--json").out())
         .contains("{\"key\":\"a/1\",\"version\":3,\"expired\":true}\n");
     assertThat(watch("watch", "--from", "a/", "--to", "a/9").out()).contains("\na/1\n");
   }
 
   private static final class Leader extends KvGrpc.KvImplBase {
-    /** Says that it leads, and leaves it at that. */
+    /**
+     * Announces itself as the leader, and ignores all further messages.
+     */
     @Override
     public StreamObserver<ClientMessage> connect(StreamObserver<ServerMessage> out) {
       Welcome.Builder welcome = Welcome.newBuilder().setProtocolVersion(1).setServer("n1");

@@ -64,7 +64,7 @@ public final class BackupCommand implements Callable<Integer> {
   public Integer call() {
     try (LeaderCalls leader = new LeaderCalls(connection.endpoints(), timeout, connection.tls())) {
       BackupFile.refuseExisting(file);
-      SnapshotSummary summary = stale ? leader.askFirst(this::writeStale) : leader.ask(this::write);
+      SnapshotSummary summary = stale ? leader.callFirst(this::writeStale) : leader.call(this::write);
       shell.say(
           json
               ? OfflineReport.json(file, summary).toString()
@@ -82,7 +82,7 @@ public final class BackupCommand implements Callable<Integer> {
   }
 
   private SnapshotSummary writeStale(KvAdmin admin, String endpoint) {
-    // Before the backup, so that later writes do not count as missing.
+    // Read the last index before the backup, so that later writes do not count as missing.
     long lastIndex = admin.status(endpoint).raft().lastIndex();
     SnapshotSummary summary = write(admin, endpoint);
     if (summary.index() < lastIndex) {

@@ -26,7 +26,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The options of all commands that make the folders of a new cluster. */
+/**
+ * The options of all commands that create the data directories of a new cluster.
+ */
 final class NewClusterOptions {
   @Setting
   @Option(
@@ -61,15 +63,15 @@ final class NewClusterOptions {
   private CommandSpec command = CommandSpec.create();
 
   /**
-   * Checks the options before the data is read, which may take long.
-   *
-   * @throws CommandException if one is wrong
-   * @throws IOException if the folder isn't empty
+   * Validates the options before the data is read, which may take a long time.
+   * 
+   * @throws CommandException if an option is invalid
+   * @throws IOException if the target directory is not empty
    */
   void check(String cluster) throws IOException {
     List<Member> members = Members.parse(servers, "--servers");
     try {
-      // As the servers will be started.
+      // Build the configuration that the servers will start with, only to validate it.
       var unused = config(cluster, members, members.get(0));
       members.forEach(member -> new ServerIdentity(cluster, member.id()));
     } catch (IllegalArgumentException e) {
@@ -84,8 +86,10 @@ final class NewClusterOptions {
         .build();
   }
 
-  /** Makes the folders, and prints how to start the servers. */
-  void make(Shell shell, SnapshotSource data, String cluster) throws IOException {
+  /**
+   * Creates the data directories, and prints the commands that start the servers.
+   */
+  void create(Shell shell, SnapshotSource data, String cluster) throws IOException {
     List<Member> members = Members.parse(servers, "--servers");
     SnapshotSource kept = endsLeases ? data.withoutLeases() : data;
     NewCluster.Created created = NewCluster.create(cluster, members, kept, into);

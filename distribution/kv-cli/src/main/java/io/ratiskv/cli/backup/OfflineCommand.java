@@ -52,7 +52,7 @@ public final class OfflineCommand {
           List<Path> paths,
       @Option(names = "--json", description = "Print one JSON object per path and line.")
           boolean json) {
-    return look(paths, false, json);
+    return examine(paths, false, json);
   }
 
   @Command(
@@ -70,7 +70,7 @@ public final class OfflineCommand {
           List<Path> paths,
       @Option(names = "--json", description = "Print one JSON object per path and line.")
           boolean json) {
-    return look(paths, true, json);
+    return examine(paths, true, json);
   }
 
   @Command(
@@ -95,14 +95,14 @@ public final class OfflineCommand {
       @Option(
               names = "--cluster",
               paramLabel = "NAME",
-              description = "The name of the new cluster. Default: the old one.")
+              description = "The name of the new cluster. Default: the name of the old cluster.")
           @Nullable String cluster) {
     try {
       Survivor best = mostAdvanced(from);
       String name = cluster == null ? best.cluster() : cluster;
       options.check(name);
-      try (OfflineData folder = OfflineData.open(best.folder())) {
-        options.make(shell, folder.state(), name);
+      try (OfflineData directory = OfflineData.open(best.directory())) {
+        options.create(shell, directory.state(), name);
       }
       return ExitCode.DONE.number();
     } catch (IOException e) {
@@ -113,28 +113,30 @@ public final class OfflineCommand {
   }
 
   /**
-   * The data folder of a surviving server, and the end of its log.
-   *
+   * The data directory of a surviving server, and the position of its last log entry.
+   * 
    * @param term the term of the last entry; -1 if there is none
    * @param index the index of the last entry; -1 if there is none
    */
-  private record Survivor(Path folder, String cluster, long epoch, long term, long index) {
+  private record Survivor(Path directory, String cluster, long epoch, long term, long index) {
     boolean isAhead(Survivor other) {
       return term > other.term || (term == other.term && index > other.index);
     }
   }
 
-  /** Finds the survivor with the latest entry, and prints where the log of each ends. */
-  private Survivor mostAdvanced(List<Path> folders) throws IOException {
+  /**
+   * Returns the survivor with the most up-to-date log, and prints each survivor's last entry.
+   */
+  private Survivor mostAdvanced(List<Path> directories) throws IOException {
     List<Survivor> survivors = new ArrayList<>();
-    for (Path path : folders) {
-      try (OfflineData folder = OfflineData.open(path)) {
-        OfflineData.Contents contents = folder.contents();
+    for (Path path : directories) {
+      try (OfflineData directory = OfflineData.open(path)) {
+        OfflineData.Contents contents = directory.contents();
         survivors.add(
             new Survivor(
                 path,
-                folder.incarnation().server().cluster(),
-                folder.incarnation().epoch(),
+                directory.incarnation().server().cluster(),
+                directory.incarnation().epoch(),
                 contents.lastTerm(),
                 contents.lastIndex()));
       }
@@ -144,9 +146,9 @@ public final class OfflineCommand {
       if (!survivor.cluster().equals(best.cluster()) || survivor.epoch() != best.epoch()) {
         throw new CommandException(
             ExitCode.USAGE,
-            best.folder()
+            best.directory()
                 + " and "
-                + survivor.folder()
+                + survivor.directory()
                 + " belong to different clusters or epochs");
       }
       best = survivor.isAhead(best) ? survivor : best;
@@ -155,7 +157,7 @@ public final class OfflineCommand {
       shell.say(
           String.format(
               "%s: last entry of term %s, index %s%s",
-              survivor.folder(),
+              survivor.directory(),
               survivor.term(),
               survivor.index(),
               survivor.equals(best) && best.index() >= 0 ? "; taken" : ""));
@@ -168,16 +170,18 @@ public final class OfflineCommand {
     return best;
   }
 
-  /** Goes on after a failure, and returns the worst result. */
-  private int look(List<Path> paths, boolean verifies, boolean json) {
+  /**
+   * Inspects or verifies each path, continuing after a failure. Returns the highest exit code.
+   */
+  private int examine(List<Path> paths, boolean verifies, boolean json) {
     ExitCode worst = ExitCode.DONE;
     for (Path path : paths) {
       ExitCode code;
       try {
         code =
             Files.isRegularFile(path)
-                ? lookAtBackup(path, verifies, json)
-                : lookAtFolder(path, verifies, json);
+                ? examineBackup(path, verifies, json)
+                : examineDirectory(path, verifies, json);
       } catch (IOException e) {
         CommandException failure = OfflineReport.failure(path.toString(), e);
         shell.note("error: " + failure.getMessage());
@@ -190,7 +194,7 @@ public final class OfflineCommand {
     return worst.number();
   }
 
-  private ExitCode lookAtBackup(Path path, boolean verifies, boolean json) throws IOException {
+  private ExitCode examineBackup(Path path, boolean verifies, boolean json) throws IOException {
     SnapshotSummary backup = SnapshotReader.check(path);
     say(
         json,
@@ -199,24 +203,24 @@ public final class OfflineCommand {
     return ExitCode.DONE;
   }
 
-  private ExitCode lookAtFolder(Path path, boolean verifies, boolean json) throws IOException {
-    try (OfflineData folder = OfflineData.open(path)) {
-      OfflineData.Contents contents = folder.contents();
-      boolean isWhole =
+  private ExitCode examineDirectory(Path path, boolean verifies, boolean json) throws IOException {
+    try (OfflineData directory = OfflineData.open(path)) {
+      OfflineData.Contents contents = directory.contents();
+      boolean isIntact =
           contents.snapshots().stream().allMatch(snapshot -> snapshot.summary() != null);
-      if (verifies && isWhole) {
-        SnapshotSummary state = folder.state().summary();
+      if (verifies && isIntact) {
+        SnapshotSummary state = directory.state().summary();
         say(
             json,
             OfflineReport.json(path, state),
-            path + ": whole, " + folder.incarnation().server() + ", " + OfflineReport.words(state));
+            path + ": whole, " + directory.incarnation().server() + ", " + OfflineReport.words(state));
       } else {
         say(
             json,
-            OfflineReport.json(path, folder, contents),
-            OfflineReport.words(path, folder, contents));
+            OfflineReport.json(path, directory, contents),
+            OfflineReport.words(path, directory, contents));
       }
-      return isWhole ? ExitCode.DONE : ExitCode.DATA_UNUSABLE;
+      return isIntact ? ExitCode.DONE : ExitCode.DATA_UNUSABLE;
     }
   }
 

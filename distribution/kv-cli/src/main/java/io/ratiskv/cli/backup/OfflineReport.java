@@ -19,14 +19,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Describes backups and data folders, and what is wrong with them. */
+/**
+ * Formats descriptions of backups and data directories, and of errors in reading them.
+ */
 final class OfflineReport {
   private OfflineReport() {}
 
   /**
-   * The failure of a command that has done nothing.
-   *
-   * @param what what failed, like "nothing was restored", or the file that it is about
+   * Returns the exception for an offline command that failed without changing anything.
+   * 
+   * @param what the start of the message, such as "nothing was restored" or a file name
    */
   static CommandException failure(String what, IOException cause) {
     String words = words(cause);
@@ -42,7 +44,9 @@ final class OfflineReport {
     return new CommandException(code, words.startsWith(what) ? words : what + ": " + words, cause);
   }
 
-  /** The failure of a command that replays a server's log and so needs the server's heap. */
+  /**
+   * Returns the exception for a command that ran out of heap. Replaying a server's log needs as much heap as the server.
+   */
   static CommandException outOfMemory(String what, OutOfMemoryError cause) {
     return new CommandException(
         ExitCode.NOT_APPLIED,
@@ -53,7 +57,9 @@ final class OfflineReport {
         cause);
   }
 
-  /** The message of a missing file's exception is just its name. */
+  /**
+   * Describes an I/O error. The message of a file system exception is often only the file name.
+   */
   private static String words(IOException cause) {
     if (cause instanceof NoSuchFileException missing && missing.getReason() == null) {
       return "there is no file " + missing.getFile();
@@ -87,14 +93,16 @@ final class OfflineReport {
         .put("digest", String.format("%016x", summary.digest().digest()));
   }
 
-  /** The data folder of {@link #words(Path, OfflineData, OfflineData.Contents)}, as one object. */
-  static Json json(Path typed, OfflineData folder, OfflineData.Contents contents) {
+  /**
+   * Describes a data directory as one JSON object.
+   */
+  static Json json(Path typed, OfflineData directory, OfflineData.Contents contents) {
     RaftLog log = contents.log();
     return new Json()
         .put("path", typed.toString())
-        .put("server", folder.incarnation().server().server())
-        .put("cluster", folder.incarnation().server().cluster())
-        .put("epoch", folder.incarnation().epoch())
+        .put("server", directory.incarnation().server().server())
+        .put("cluster", directory.incarnation().server().cluster())
+        .put("epoch", directory.incarnation().epoch())
         .put("lastTerm", contents.lastTerm())
         .put("lastIndex", contents.lastIndex())
         .put("members", String.join(",", contents.members()))
@@ -112,16 +120,16 @@ final class OfflineReport {
   }
 
   /**
-   * Describes a data folder, in several lines.
-   *
-   * @param typed the folder as the user named it
+   * Describes a data directory in several lines of text.
+   * 
+   * @param typed the path as the user typed it
    */
-  static String words(Path typed, OfflineData folder, OfflineData.Contents contents) {
+  static String words(Path typed, OfflineData directory, OfflineData.Contents contents) {
     List<String> lines = new ArrayList<>();
-    lines.add(typed + ": " + folder.incarnation().server());
-    lines.add("  epoch       " + Long.toUnsignedString(folder.incarnation().epoch()));
+    lines.add(typed + ": " + directory.incarnation().server());
+    lines.add("  epoch       " + Long.toUnsignedString(directory.incarnation().epoch()));
     RaftFolder.Vote vote = contents.vote();
-    if (!folder.incarnation().ran() && vote == null) {
+    if (!directory.incarnation().ran() && vote == null) {
       lines.add("  it has never run");
       return String.join("\n", lines);
     }

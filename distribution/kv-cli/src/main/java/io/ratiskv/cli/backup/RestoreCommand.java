@@ -58,7 +58,7 @@ public final class RestoreCommand implements Callable<Integer> {
       if (bytes >= RestoreProgress.STEP_BYTES) {
         shell.note("verifying " + file + " (" + (bytes >> 20) + " MiB)");
       }
-      options.make(shell, new RestoreProgress(Backup.verify(file), bytes, shell), cluster);
+      options.create(shell, new RestoreProgress(Backup.verify(file), bytes, shell), cluster);
       return ExitCode.DONE.number();
     } catch (IOException e) {
       throw OfflineReport.failure("nothing was restored", e);

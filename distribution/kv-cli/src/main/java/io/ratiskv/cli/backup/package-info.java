@@ -1,4 +1,6 @@
-/** Backups, and what is in data folders without a server: backup, restore, offline. */
+/**
+ * The commands {@code backup}, {@code restore} and {@code offline}.
+ */
 @NullMarked
 package io.ratiskv.cli.backup;
 

@@ -13,24 +13,28 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What the answers of several servers say together.
- *
- * @param asked how many servers were asked
- * @param statuses of those that answered
+ * The state of a cluster, derived from the statuses of its servers.
+ * 
+ * @param asked the number of servers that were queried
+ * @param statuses the statuses of the servers that responded
  */
 record ClusterView(int asked, List<ServerStatus> statuses) {
-  /** As for a server's {@code /readyz}: under load a follower is a few entries behind. */
+  /**
+   * The tolerated follower lag, the same as for {@code /readyz}. Some lag is normal under load.
+   */
   static final long MAX_LAG_ENTRIES = 1_000;
 
   private static final double ALMOST_FULL = 0.9;
 
-  static ClusterView of(List<ServerAnswer> answers) {
+  static ClusterView of(List<StatusResponse> responses) {
     return new ClusterView(
-        answers.size(),
-        answers.stream().map(ServerAnswer::status).filter(Objects::nonNull).toList());
+        responses.size(),
+        responses.stream().map(StatusResponse::status).filter(Objects::nonNull).toList());
   }
 
-  /** A majority of those that were asked agrees on a leader, and no two differ. */
+  /**
+   * Returns whether a majority of the queried servers agrees on a leader that is not stalled, and no two servers differ in digest or epoch.
+   */
   boolean isHealthy() {
     return oneOfMajority().isPresent()
         && differences().isEmpty()
@@ -39,7 +43,7 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
   }
 
   /**
-   * Returns whether the agreed leader reports that it is not ready. Release 0.1.0 reports nothing.
+   * Returns whether the agreed leader reports that it is not ready. Servers of release 0.1.0 do not report readiness.
    */
   boolean isLeaderStalled() {
     String leader = oneOfMajority().map(one -> one.raft().leader()).orElse("");
@@ -48,7 +52,9 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
             each -> each.server().equals(leader) && !each.ready() && !each.readiness().isEmpty());
   }
 
-  /** Returns whether servers of one cluster name have different epochs, so share no data. */
+  /**
+   * Returns whether servers have the same cluster name but different epochs, which makes them separate clusters.
+   */
   boolean isSplit() {
     return statuses.stream()
             .map(status -> List.of(status.cluster(), status.epoch()))
@@ -57,15 +63,19 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
         > statuses.stream().map(ServerStatus::cluster).distinct().count();
   }
 
-  /** One of the majority of all that were asked, if that agrees on a leader. */
+  /**
+   * Returns a server from the majority that agrees on a leader; empty if no majority agrees.
+   */
   private Optional<ServerStatus> oneOfMajority() {
     return statuses.stream()
-        .filter(one -> !one.raft().leader().isEmpty() && alike(one) > asked / 2)
+        .filter(one -> !one.raft().leader().isEmpty() && countAgreeing(one) > asked / 2)
         .findFirst();
   }
 
-  /** How many follow the same leader as this one. */
-  private long alike(ServerStatus one) {
+  /**
+   * Counts the servers with the same cluster, epoch and leader as the given server.
+   */
+  private long countAgreeing(ServerStatus one) {
     return statuses.stream()
         .filter(other -> other.cluster().equals(one.cluster()) && other.epoch() == one.epoch())
         .filter(other -> other.raft().leader().equals(one.raft().leader()))
@@ -73,13 +83,12 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
   }
 
   /**
-   * All that were asked are ready and follow one of them, which takes writes, and none is far
-   * behind it.
+   * Returns whether the cluster is healthy, and all queried servers are ready, follow the same leader, and lag by at most {@link #MAX_LAG_ENTRIES}. The leader must be among them.
    */
   boolean isComplete() {
     return isHealthy()
         && leader()
-            .filter(leader -> alike(leader) == asked)
+            .filter(leader -> countAgreeing(leader) == asked)
             .filter(leader -> statuses.stream().allMatch(status -> isNear(status, leader)))
             .isPresent();
   }
@@ -95,7 +104,9 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
         && leader.raft().commitIndex() - status.raft().appliedIndex() <= MAX_LAG_ENTRIES;
   }
 
-  /** The leader, and what isn't as it should be. */
+  /**
+   * Returns a summary line that names the leader, followed by one line per problem.
+   */
   List<String> lines() {
     List<String> lines = new ArrayList<>();
     lines.add(
@@ -147,7 +158,9 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
     return lines;
   }
 
-  /** Servers of a cluster whose digests differ at an index; empty, or something is very wrong. */
+  /**
+   * Describes digests that differ at the same log index. Any result means diverged replicas.
+   */
   private List<String> differences() {
     if (isSplit()) {
       return List.of();
@@ -162,10 +175,10 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
     List<String> lines = new ArrayList<>();
     comparable.forEach(
         (where, servers) -> {
-          if (servers.stream().map(ServerAnswer::digest).distinct().count() > 1) {
+          if (servers.stream().map(StatusResponse::digest).distinct().count() > 1) {
             lines.add(
                 servers.stream()
-                    .map(status -> status.server() + " has " + ServerAnswer.digest(status))
+                    .map(status -> status.server() + " has " + StatusResponse.digest(status))
                     .collect(
                         Collectors.joining(", ", "DIGESTS DIFFER in cluster " + where + ": ", "")));
           }
@@ -174,10 +187,9 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
   }
 
   /**
-   * The leader's throughput, by its own clock: an answer's delay doesn't change the rates. Empty if
-   * there is nothing to compare with.
-   *
-   * @param earlier the last status of each server before this one, by its name
+   * Formats the leader's throughput since its previous status, or returns an empty string if there is none. Uses the leader's clock, so that response delays do not distort the rates.
+   * 
+   * @param earlier the previous status of each server, by server id
    */
   String throughput(Map<String, ServerStatus> earlier) {
     ServerStatus now = leader().orElse(null);
@@ -188,7 +200,7 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
     double seconds = now.uptime().minus(last.uptime()).toMillis() / 1e3;
     long writes = now.data().operations() - last.data().operations();
     long reads = now.data().keysRead() - last.data().keysRead();
-    // Otherwise it was started again, or was sent a snapshot.
+    // The counters go backwards after a restart or a snapshot installation.
     return seconds > 0 && writes >= 0
         ? String.format(
             Locale.ROOT, "%,.0f writes/s, %,.0f keys read/s", writes / seconds, reads / seconds)

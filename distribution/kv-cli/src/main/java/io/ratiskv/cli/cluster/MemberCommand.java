@@ -43,7 +43,9 @@ public final class MemberCommand {
     this.shell = shell;
   }
 
-  /** Which servers to ask, and how long. */
+  /**
+   * The options shared by the {@code member} subcommands.
+   */
   static final class Options {
     @Mixin private ConnectionOptions connection = new ConnectionOptions();
 
@@ -106,7 +108,7 @@ public final class MemberCommand {
       @Mixin Options options,
       @Parameters(paramLabel = "ID", description = "The id of the new leader.") String id) {
     try (LeaderCalls leader = options.leader()) {
-      return leader.askOnce(
+      return leader.callOnce(
           (admin, endpoint) -> {
             admin.transferLeadership(endpoint, id);
             shell.say(options.json ? new Json().put("leader", id).toString() : id + " leads");
@@ -115,9 +117,9 @@ public final class MemberCommand {
     }
   }
 
-  private int show(Options options, BiFunction<KvAdmin, String, ClusterMembers> question) {
+  private int show(Options options, BiFunction<KvAdmin, String, ClusterMembers> request) {
     try (LeaderCalls leader = options.leader()) {
-      ClusterMembers members = leader.ask(question);
+      ClusterMembers members = leader.call(request);
       for (ClusterMembers.Member member : members.members()) {
         Json json =
             new Json()

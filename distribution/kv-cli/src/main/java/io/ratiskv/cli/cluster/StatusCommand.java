@@ -58,7 +58,7 @@ import picocli.CommandLine.Option;
 public final class StatusCommand implements Callable<Integer> {
   private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss");
 
-  private static final Duration BETWEEN_LOOKS = Duration.ofMillis(200);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   private final Shell shell;
 
@@ -68,7 +68,7 @@ public final class StatusCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "How long to wait for each server. Default: 5s.")
+      description = "Timeout for each server. Default: 5s.")
   private Duration timeout = Duration.ofSeconds(5);
 
   @Option(
@@ -77,7 +77,7 @@ public final class StatusCommand implements Callable<Integer> {
       arity = "0..1",
       fallbackValue = "2s",
       converter = DurationConverter.class,
-      description = "Refresh at this interval until Ctrl-C. Default interval: 2s.")
+      description = "Refresh at this interval until Ctrl-C. Without TIME, the interval is 2s.")
   private @Nullable Duration period;
 
   @Option(
@@ -110,31 +110,33 @@ public final class StatusCommand implements Callable<Integer> {
     return (period == null ? showCluster(ask(servers), "") : watch(servers, period)).number();
   }
 
-  /** Shows the last answers. */
+  /**
+   * Polls until all members are ready or the wait times out, then prints the last responses.
+   */
   private ExitCode await(List<String> servers, Duration wait) {
     long start = System.nanoTime();
     while (true) {
-      List<ServerAnswer> named = ask(servers);
-      List<ServerAnswer> answers = named;
-      boolean takesWrites = true;
+      List<StatusResponse> named = ask(servers);
+      List<StatusResponse> responses = named;
+      boolean acceptsWrites = true;
       String problem = "";
-      ServerAnswer via = bestInformed(named);
+      StatusResponse via = bestInformed(named);
       if (via != null) {
         try (KvAdmin admin = connection.admin(timeout)) {
-          answers = askMembers(admin, named, via);
+          responses = askMembers(admin, named, via);
         } catch (AccessDeniedException e) {
           problem = "asked only the servers of --endpoints: " + CommandException.reason(e);
         } catch (KvException e) {
-          takesWrites = false;
+          acceptsWrites = false;
           problem = "the leader does not accept writes: " + CommandException.reason(e);
         }
       }
       if (ClusterView.of(named).isSplit()) {
         return show(named, "");
       }
-      boolean isComplete = takesWrites && ClusterView.of(answers).isComplete();
-      if (isComplete || System.nanoTime() - start >= wait.toNanos() || !pause(BETWEEN_LOOKS)) {
-        ExitCode code = show(answers, "");
+      boolean isComplete = acceptsWrites && ClusterView.of(responses).isComplete();
+      if (isComplete || System.nanoTime() - start >= wait.toNanos() || !pause(POLL_INTERVAL)) {
+        ExitCode code = show(responses, "");
         if (!problem.isEmpty()) {
           shell.note(problem);
         }
@@ -144,70 +146,75 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   /** Returns the server that knows the leader of the latest term; null if none knows a leader. */
-  private static @Nullable ServerAnswer bestInformed(List<ServerAnswer> answers) {
-    return answers.stream()
-        .filter(answer -> answer.status() != null && !answer.status().raft().leader().isEmpty())
-        .max(Comparator.comparingLong(answer -> requireNonNull(answer.status()).raft().term()))
+  private static @Nullable StatusResponse bestInformed(List<StatusResponse> responses) {
+    return responses.stream()
+        .filter(response -> response.status() != null && !response.status().raft().leader().isEmpty())
+        .max(Comparator.comparingLong(response -> requireNonNull(response.status()).raft().term()))
         .orElse(null);
   }
 
   /**
-   * Asks all members of one server's cluster. That server asks those whose advertised address leads
-   * nowhere from here, or to another cluster.
-   *
+   * Requests the status of every member of {@code via}'s cluster. If a member's advertised address is unreachable from here or leads to another cluster, {@code via} relays the request.
+   * 
    * @throws KvException if the leader does not accept writes
    */
-  private List<ServerAnswer> askMembers(KvAdmin admin, List<ServerAnswer> named, ServerAnswer via) {
+  private List<StatusResponse> askMembers(KvAdmin admin, List<StatusResponse> named, StatusResponse via) {
     ServerStatus known = requireNonNull(via.status());
     ClusterIdentity cluster = ClusterIdentity.of(known);
     String leader = at(named, known.raft().leader(), known.raft().leaderEndpoint());
     boolean isDirect =
-        !leader.isEmpty() && ServerAnswer.ask(admin, leader).within(cluster).status() != null;
+        !leader.isEmpty() && StatusResponse.ask(admin, leader).within(cluster).status() != null;
     List<ClusterMembers.Member> members =
         admin.members(isDirect ? leader : via.endpoint()).members();
-    List<ServerAnswer> answers = new ArrayList<>();
+    List<StatusResponse> responses = new ArrayList<>();
     ask(members.stream().map(one -> at(named, one.id(), one.endpoint())).toList())
-        .forEach(answer -> answers.add(answer.within(cluster)));
-    List<ServerAnswer> reached = answers.stream().filter(one -> one.status() != null).toList();
-    if (reached.size() < answers.size()) {
-      for (ServerAnswer other : otherMembers(via, reached)) {
-        answers.replaceAll(
+        .forEach(response -> responses.add(response.within(cluster)));
+    List<StatusResponse> reached = responses.stream().filter(one -> one.status() != null).toList();
+    if (reached.size() < responses.size()) {
+      for (StatusResponse other : otherMembers(via, reached)) {
+        responses.replaceAll(
             one -> one.status() == null && one.endpoint().equals(other.endpoint()) ? other : one);
       }
     }
-    return answers;
+    return responses;
   }
 
-  /** Where a server has answered, else where the cluster says that it is. */
-  private static String at(List<ServerAnswer> answers, String server, String otherwise) {
-    return answers.stream()
-        .filter(answer -> answer.status() != null && answer.status().server().equals(server))
-        .map(ServerAnswer::endpoint)
+  /**
+   * Returns the endpoint at which the server has responded, or {@code otherwise} if it has not.
+   */
+  private static String at(List<StatusResponse> responses, String server, String otherwise) {
+    return responses.stream()
+        .filter(response -> response.status() != null && response.status().server().equals(server))
+        .map(StatusResponse::endpoint)
         .findFirst()
         .orElse(otherwise);
   }
 
-  /** Returns when the thread is interrupted. */
+  /**
+   * Prints the status repeatedly, until the thread is interrupted.
+   */
   private ExitCode watch(List<String> servers, Duration pause) {
     Map<String, ServerStatus> earlier = new HashMap<>();
     while (true) {
-      List<ServerAnswer> answers = ask(servers);
-      ClusterView view = ClusterView.of(answers);
+      List<StatusResponse> responses = ask(servers);
+      ClusterView view = ClusterView.of(responses);
       String time = LocalTime.now(ZoneId.systemDefault()).format(TIME);
-      String news = time + "  " + view.throughput(earlier);
+      String footer = time + "  " + view.throughput(earlier);
       view.statuses().forEach(status -> earlier.put(status.server(), status));
       // Moves the cursor to the upper left corner, and clears the screen below.
       if (!json) {
-        shell.out().print(shell.writesToPerson() ? "\u001b[H\u001b[J" : "\n");
+        shell.out().print(shell.outputIsTerminal() ? "\u001b[H\u001b[J" : "\n");
       }
-      ExitCode code = showCluster(answers, news);
+      ExitCode code = showCluster(responses, footer);
       if (!pause(pause)) {
         return code;
       }
     }
   }
 
-  /** Returns false at once if the thread is interrupted. */
+  /**
+   * Sleeps for the given time. Returns false immediately if the thread is interrupted.
+   */
   private static boolean pause(Duration pause) {
     try {
       Thread.sleep(pause.toMillis());
@@ -218,23 +225,25 @@ public final class StatusCommand implements Callable<Integer> {
     }
   }
 
-  /** Shows the named servers and, in the table, the other members. */
-  private ExitCode showCluster(List<ServerAnswer> named, String news) {
-    List<ServerAnswer> all = new ArrayList<>(named);
+  /**
+   * Prints the servers of {@code --endpoints}. The table also includes the other members.
+   */
+  private ExitCode showCluster(List<StatusResponse> named, String footer) {
+    List<StatusResponse> all = new ArrayList<>(named);
     if (!json) {
       all.addAll(otherMembers(named));
     }
-    var unused = show(all, news);
+    var unused = show(all, footer);
     return ClusterView.of(named).isHealthy() && !ClusterView.of(all).isLeaderStalled()
         ? ExitCode.DONE
         : ExitCode.UNHEALTHY;
   }
 
-  private List<ServerAnswer> otherMembers(List<ServerAnswer> named) {
-    // The server with the most log knows the latest membership.
-    ServerAnswer via =
+  private List<StatusResponse> otherMembers(List<StatusResponse> named) {
+    // The server with the highest commit index knows the latest membership.
+    StatusResponse via =
         named.stream()
-            .filter(answer -> answer.status() != null)
+            .filter(response -> response.status() != null)
             .max(
                 Comparator.comparingLong(
                     each -> requireNonNull(each.status()).raft().commitIndex()))
@@ -242,46 +251,48 @@ public final class StatusCommand implements Callable<Integer> {
     return via == null ? List.of() : otherMembers(via, named);
   }
 
-  private List<ServerAnswer> otherMembers(ServerAnswer via, List<ServerAnswer> named) {
+  private List<StatusResponse> otherMembers(StatusResponse via, List<StatusResponse> named) {
     List<String> known =
-        named.stream().flatMap(answer -> Stream.of(answer.id(), answer.endpoint())).toList();
+        named.stream().flatMap(response -> Stream.of(response.id(), response.endpoint())).toList();
     try (KvAdmin admin = connection.admin(timeout)) {
       return admin.otherMembers(via.endpoint(), known).stream()
-          .map(one -> new ServerAnswer(one.id(), one.endpoint(), one.status(), one.error()))
+          .map(one -> new StatusResponse(one.id(), one.endpoint(), one.status(), one.error()))
           .toList();
     } catch (KvException e) {
-      // An older server does not know the request. The table then shows the named servers.
+      // Older servers do not support this request; the table then shows only --endpoints.
       return List.of();
     }
   }
 
-  private ExitCode show(List<ServerAnswer> answers, String news) {
-    ClusterView view = ClusterView.of(answers);
+  private ExitCode show(List<StatusResponse> responses, String footer) {
+    ClusterView view = ClusterView.of(responses);
     if (json) {
-      answers.forEach(answer -> shell.out().println(answer.json()));
+      responses.forEach(response -> shell.out().println(response.json()));
     } else {
-      ServerAnswer.table(answers).forEach(shell.out()::println);
+      StatusResponse.table(responses).forEach(shell.out()::println);
       shell.out().println();
       view.lines().forEach(shell.out()::println);
-      if (!news.isEmpty()) {
-        shell.out().println(news.stripTrailing());
+      if (!footer.isEmpty()) {
+        shell.out().println(footer.stripTrailing());
       }
     }
     shell.flush();
     return view.isHealthy() ? ExitCode.DONE : ExitCode.UNHEALTHY;
   }
 
-  /** Asks all at once: one that does not answer must not delay the others. */
-  private List<ServerAnswer> ask(List<String> servers) {
+  /**
+   * Queries the servers concurrently, so that an unresponsive server does not delay the others.
+   */
+  private List<StatusResponse> ask(List<String> servers) {
     ExecutorService threads = Executors.newCachedThreadPool();
     try (KvAdmin admin = connection.admin(timeout)) {
-      List<CompletableFuture<ServerAnswer>> answers =
+      List<CompletableFuture<StatusResponse>> responses =
           servers.stream()
               .map(
                   server ->
-                      CompletableFuture.supplyAsync(() -> ServerAnswer.ask(admin, server), threads))
+                      CompletableFuture.supplyAsync(() -> StatusResponse.ask(admin, server), threads))
               .toList();
-      return answers.stream().map(CompletableFuture::join).toList();
+      return responses.stream().map(CompletableFuture::join).toList();
     } finally {
       threads.shutdownNow();
     }

@@ -1,4 +1,6 @@
-/** Who is in a cluster, and how it is: the commands of its operators. */
+/**
+ * The cluster administration commands: {@code status}, {@code member} and {@code snapshot}.
+ */
 @NullMarked
 package io.ratiskv.cli.cluster;
 

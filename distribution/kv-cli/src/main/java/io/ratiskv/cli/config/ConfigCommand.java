@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
     name = "config",
     header = "Shows the effective settings and their sources.",
     description = {
-      "Each option below is a setting. Specify it as an option (--snapshot-log-bytes), as an"
+      "Accepts all settings. Specify a setting as an option (--snapshot-log-bytes), as an"
           + " environment variable (KV_SNAPSHOT_LOG_BYTES), or in the file named by --config or"
           + " KV_CONFIG (snapshot-log-bytes = 256MiB). Options override variables, and variables"
           + " override the file.",
@@ -44,7 +44,9 @@ public final class ConfigCommand implements Callable<Integer> {
     this.settings = settings;
   }
 
-  /** Gives this command the settings of the others; of those with one name, a server's counts. */
+  /**
+   * Adds the settings of all commands to {@code kv config} as options. If several commands have a setting with the same name, the option of {@code kv server} is used.
+   */
   public static void addSettings(CommandSpec config, CommandLine kv) {
     Map<String, OptionSpec> options =
         Settings.of(requireNonNull(kv.getSubcommands().get("server")));
@@ -58,11 +60,11 @@ public final class ConfigCommand implements Callable<Integer> {
     if (!json) {
       rows.put("SETTING", new Found("VALUE", "FROM"));
     }
-    Settings.of(spec.commandLine()).forEach((name, option) -> rows.put(name, inForce(option)));
-    rows.remove("config"); // The file was read.
+    Settings.of(spec.commandLine()).forEach((name, option) -> rows.put(name, effective(option)));
+    rows.remove("config"); // Not listed, because it only names the file.
     int names = width(rows.keySet().stream());
     int origins = width(rows.values().stream().map(Found::origin));
-    // Values may be long, and so come last.
+    // Values may be long, so they are in the last column.
     String format = "%-" + names + "s  %-" + origins + "s  %s%n";
     rows.forEach(
         (name, found) -> {
@@ -81,7 +83,7 @@ public final class ConfigCommand implements Callable<Integer> {
     return column.mapToInt(String::length).max().orElse(0);
   }
 
-  private Found inForce(OptionSpec option) {
+  private Found effective(OptionSpec option) {
     String standard = option.defaultValue() == null ? "-" : option.defaultValue();
     return settings.find(option).orElse(new Found(standard, "default"));
   }

@@ -3,14 +3,16 @@ package io.ratiskv.cli.config;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option of all commands with {@link Setting}s: the file, which {@link Settings} reads. */
+/**
+ * The {@code --config} option of every command that has a {@link Setting}. {@link Settings} reads the file.
+ */
 public final class FileOption {
   @Setting
   @Option(
       names = "--config",
       paramLabel = "FILE",
       description =
-          "Read settings from this file: one 'name = value' per line, without the leading"
-              + " hyphens. Default: $KV_CONFIG. See 'kv help config'.")
+          "Read settings from this file: one 'name = value' per line, without the leading hyphens"
+ + " (see 'kv help config'). Default: $KV_CONFIG, or no file.")
   @Nullable String file;
 }

@@ -24,20 +24,19 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
 /**
- * The {@link Setting}s in force: from the command line, else from the environment, else from the
- * file that {@code --config} or {@code KV_CONFIG} names. Gives picocli those that are not on the
- * command line. An empty variable counts as one that isn't set.
+ * Resolves each {@link Setting} from the command line, then the environment, then the file named by {@code --config} or {@code KV_CONFIG}. Values that are not on the command line reach picocli as defaults. An empty variable counts as unset.
  */
 public final class Settings implements IDefaultValueProvider {
   private static final String PREFIX = "KV_";
 
-  /** Variables of the launcher, and those that {@code kv lock} sets. */
+  /**
+   * {@code KV_} variables that are not settings: the launcher's, and those set by {@code kv lock}.
+   */
   private static final Set<String> OTHER_VARIABLES =
       Set.of("KV_DEBUG", "KV_JAVA_OPTS", "KV_LOCK_KEY", "KV_LOCK_TOKEN");
 
   /**
-   * Variables, with their values, that Kubernetes and Docker set in each process beside a service
-   * or a linked container whose name is kv or begins with kv-.
+   * Matches the {@code NAME=value} pairs that Kubernetes and Docker inject for a service or linked container named {@code kv} or {@code kv-*}. They are not settings.
    */
   private static final Pattern LINK =
       Pattern.compile(
@@ -47,19 +46,25 @@ public final class Settings implements IDefaultValueProvider {
 
   private static final Pattern COMMENT = Pattern.compile("\\s#");
 
-  /** By the names of the settings. */
+  /**
+   * The values found so far, by setting name.
+   */
   private final Map<String, Found> found = new TreeMap<>();
 
   private @Nullable String problem;
 
-  /** A value, and the option, the variable or the file that it comes from. */
+  /**
+   * A setting's value and its source: an option, an environment variable or a file.
+   */
   public record Found(String value, String origin) {
     public boolean isTyped() {
       return origin.startsWith("--");
     }
   }
 
-  /** Reads the environment. {@link #check} reports what is wrong there, and in the file. */
+  /**
+   * Reads the settings in the environment. Errors are reported later, by {@link #check}.
+   */
   public Settings(Map<String, String> environment) {
     environment.forEach(
         (variable, value) -> {
@@ -70,18 +75,20 @@ public final class Settings implements IDefaultValueProvider {
         });
   }
 
-  /** Reads a command line, and the file. Returns the line with its settings as they were meant. */
+  /**
+   * Reads the settings on the command line and in the settings file. Returns the arguments with each setting's value normalized.
+   */
   public String[] read(CommandLine kv, String... arguments) {
     Map<String, OptionSpec> settings = of(kv);
-    String[] meant = arguments.clone();
-    for (int i = 0; i < meant.length && !meant[i].equals("--"); i++) {
-      String[] parts = meant[i].split("=", 2);
+    String[] normalized = arguments.clone();
+    for (int i = 0; i < normalized.length && !normalized[i].equals("--"); i++) {
+      String[] parts = normalized[i].split("=", 2);
       OptionSpec option = parts[0].startsWith("--") ? settings.get(parts[0].substring(2)) : null;
       if (option != null && parts.length == 2) {
-        meant[i] = parts[0] + "=" + typed(parts[0], parts[1]);
-      } else if (option != null && option.arity().max() > 0 && i + 1 < meant.length) {
+        normalized[i] = parts[0] + "=" + typed(parts[0], parts[1]);
+      } else if (option != null && option.arity().max() > 0 && i + 1 < normalized.length) {
         i++;
-        meant[i] = typed(parts[0], meant[i]);
+        normalized[i] = typed(parts[0], normalized[i]);
       } else if (option != null) {
         typed(parts[0], "true");
       }
@@ -90,11 +97,11 @@ public final class Settings implements IDefaultValueProvider {
     if (file != null && !file.value().isEmpty()) {
       readFile(file.value());
     }
-    return meant;
+    return normalized;
   }
 
   private String typed(String option, String value) {
-    Found typed = new Found(meant(option, value), option);
+    Found typed = new Found(normalized(option, value), option);
     found.put(option.substring(2), typed);
     return used(typed);
   }
@@ -124,19 +131,23 @@ public final class Settings implements IDefaultValueProvider {
     lines.stringPropertyNames().forEach(name -> add(name, lines.getProperty(name), file));
   }
 
-  /** Unless something that takes precedence has it. */
+  /**
+   * Records a value, unless a source with higher precedence has already set it.
+   */
   private void add(String name, String value, String origin) {
     if (!found.containsKey(name)) {
-      String meant = meant(origin, unquote(value));
-      if (COMMENT.matcher(meant).find()) {
-        String is = ": the value of " + name + " is [" + meant + "]; ";
+      String normalized = normalized(origin, unquote(value));
+      if (COMMENT.matcher(normalized).find()) {
+        String is = ": the value of " + name + " is [" + normalized + "]; ";
         problem = origin + is + "move the comment to a separate line";
       }
-      found.put(name, new Found(meant, origin));
+      found.put(name, new Found(normalized, origin));
     }
   }
 
-  /** {@code docker --env-file} leaves quotes in a value, and so does Java in its files. */
+  /**
+   * Removes enclosing quotes, which {@code docker --env-file} and Java properties files keep.
+   */
   private static String unquote(String value) {
     String text = value.strip();
     int last = text.length() - 1;
@@ -146,12 +157,11 @@ public final class Settings implements IDefaultValueProvider {
   }
 
   /**
-   * A value without blanks at its ends, also those that nobody sees. But what names a file or
-   * folder that is there stays as it is.
+   * Strips whitespace and invisible characters from both ends of a value, unless the value names an existing file or directory.
    */
-  private String meant(String origin, String value) {
+  private String normalized(String origin, String value) {
     if (value.contains("PRIVATE KEY-----")) {
-      // Other messages would show it.
+      // Drop the value, or later error messages would print the key.
       problem = origin + ": expected a file name, but got the contents of a private key";
       return "";
     }
@@ -159,8 +169,7 @@ public final class Settings implements IDefaultValueProvider {
   }
 
   /**
-   * The value of a setting that the command has: {@link #check} refuses characters in it that
-   * nobody sees. Others may name a folder of another machine.
+   * Returns the value of a setting that the running command uses, and records an error for {@link #check} if it contains invisible characters. Unused settings are not checked, because they may name a directory on another machine.
    */
   private String used(Found setting) {
     if (!new File(setting.value()).exists()) {
@@ -184,7 +193,9 @@ public final class Settings implements IDefaultValueProvider {
     environment.entrySet().removeIf(each -> isSetting(each.getKey(), each.getValue()));
   }
 
-  /** What was found of a setting; empty for other arguments. */
+  /**
+   * Returns the value found for a setting; empty if it is unset or the argument is not a setting.
+   */
   public Optional<Found> find(@Nullable ArgSpec argument) {
     return argument instanceof OptionSpec option && isSetting(option)
         ? Optional.ofNullable(found.get(name(option)))
@@ -193,7 +204,7 @@ public final class Settings implements IDefaultValueProvider {
 
   @Override
   public @Nullable String defaultValue(ArgSpec argument) {
-    // A flag that is typed becomes the opposite of its default.
+    // Skip command-line values: picocli sets a given flag to the opposite of its default.
     return find(argument).filter(it -> !it.isTyped()).map(this::used).orElse(null);
   }
 
@@ -203,17 +214,23 @@ public final class Settings implements IDefaultValueProvider {
             || field.getDeclaringClass().isAnnotationPresent(Setting.class));
   }
 
-  /** The name in the file. */
+  /**
+   * Returns the setting's name in the settings file.
+   */
   public static String name(OptionSpec option) {
     return option.longestName().substring(2);
   }
 
-  /** The environment variable. */
+  /**
+   * Returns the name of the setting's environment variable.
+   */
   public static String variable(OptionSpec option) {
     return PREFIX + name(option).toUpperCase(Locale.ROOT).replace('-', '_');
   }
 
-  /** The settings of a command and of those below it, by name; of several, the first counts. */
+  /**
+   * Returns the settings of a command and its subcommands, by name. If several have the same name, the first is used.
+   */
   public static Map<String, OptionSpec> of(CommandLine command) {
     Map<String, OptionSpec> settings = new TreeMap<>();
     command.getCommandSpec().options().stream()
@@ -224,12 +241,11 @@ public final class Settings implements IDefaultValueProvider {
   }
 
   /**
-   * Refuses a file that can't be read, comments in values, characters in them that nobody sees, and
-   * names that are no setting of any command.
-   *
-   * @param command the one that was called
-   * @param all the program with all of its commands, which takes long to make
-   * @throws ParameterException naming it, and the setting that may have been meant
+   * Rejects an unreadable settings file, values that contain comments or invisible characters, and names that are not a setting of any command.
+   * 
+   * @param command the invoked command
+   * @param all supplies the full command tree, which is slow to build
+   * @throws ParameterException naming the problem and, for an unknown setting, a similar name
    */
   public void check(CommandLine command, Supplier<CommandLine> all) {
     if (problem != null) {

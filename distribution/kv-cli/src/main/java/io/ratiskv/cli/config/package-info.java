@@ -1,6 +1,5 @@
 /**
- * Settings: options that may also come from the environment or a file, under the same name. An
- * option becomes one by {@link io.ratiskv.cli.config.Setting}.
+ * Settings: options that may also come from the environment or a file, under the same name. {@link io.ratiskv.cli.config.Setting} marks an option as a setting.
  */
 @NullMarked
 package io.ratiskv.cli.config;

@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options of all commands that read or write. */
+/**
+ * The options of all commands that read or write keys.
+ */
 public final class ClientOptions {
   @Mixin private ConnectionOptions connection = new ConnectionOptions();
 
@@ -21,7 +23,7 @@ public final class ClientOptions {
       names = "--cluster",
       paramLabel = "NAME",
       defaultValue = "",
-      description = "Connect only to the cluster with this name.")
+      description = "Connect only to the cluster with this name. Default: any name.")
   private String cluster = "";
 
   @Setting
@@ -40,7 +42,9 @@ public final class ClientOptions {
     return timeout == null ? otherwise : timeout;
   }
 
-  /** Equal if they lead to equal clients. */
+  /**
+   * Returns the values that configure a client. Commands with equal lists can share a client.
+   */
   public List<?> settings() {
     return Arrays.asList(endpoints(), cluster, timeout, connection.tls());
   }

@@ -3,9 +3,8 @@ package io.ratiskv.cli.connection;
 import io.ratiskv.client.ServerStatus;
 
 /**
- * The cluster that a server belongs to. An address that one server names may lead to another
- * cluster from here, so a command uses it only if the server there has the same identity.
- *
+ * The cluster that a server belongs to. An address advertised by a server may lead to another cluster when used from this host, so commands follow it only if the identity there matches.
+ * 
  * @param epoch 0 while the server has no state
  */
 public record ClusterIdentity(String name, long epoch) {

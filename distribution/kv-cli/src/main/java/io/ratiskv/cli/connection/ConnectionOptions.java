@@ -27,14 +27,16 @@ public final class ConnectionOptions {
         "Server addresses; one reachable server is enough.",
         "Default: $KV_ENDPOINTS, or the 'kv dev' servers."
       })
-  // Not parsed here: that would log something in every command before a server has set the level.
+  // Not parsed here: parsing initializes logging before a server command has set the log level.
   private Endpoints endpoints = new Endpoints(List.of());
 
   @Mixin FileOption file = new FileOption();
 
   @Mixin private TlsOptions tls = new TlsOptions();
 
-  /** The certificates; null: plain text. */
+  /**
+   * Returns the TLS configuration, or null for plaintext.
+   */
   public @Nullable Tls tls() {
     if (tls.authorities() == null && tls.certificate() == null && tls.key() == null) {
       return null;

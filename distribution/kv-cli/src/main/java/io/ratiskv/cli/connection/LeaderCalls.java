@@ -19,59 +19,60 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the leader and calls it. Repeats calls that are safe to repeat until the timeout. All calls
- * go to one cluster, the one that the endpoints belong to. Not thread-safe.
+ * Finds the leader and sends it admin calls, retrying idempotent calls until the timeout. All calls go to the one cluster that the endpoints belong to. Not thread-safe.
  */
 public final class LeaderCalls implements AutoCloseable {
-  private static final Duration PAUSE = Duration.ofMillis(200);
-  private static final Duration ONE_STATUS = Duration.ofSeconds(2);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(200);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   private final Collection<String> endpoints;
   private final Duration timeout;
   private final KvAdmin admin;
   private final KvAdmin quick;
 
-  /** The cluster of the first endpoint that knew a leader, and that endpoint. */
+  /**
+   * The cluster of the first endpoint that knew a leader. {@code clusterAt} is that endpoint.
+   */
   private @Nullable ClusterIdentity cluster;
 
   private String clusterAt = "";
 
-  /** With TLS, or in plain text if that is null. */
+  /**
+   * Creates a caller that connects with TLS, or in plaintext if {@code tls} is null.
+   */
   public LeaderCalls(Collection<String> endpoints, Duration timeout, @Nullable Tls tls) {
     this.endpoints = endpoints;
     this.timeout = timeout;
     this.admin = KvAdmin.withTimeout(timeout, tls);
-    this.quick = KvAdmin.withTimeout(ONE_STATUS, tls);
+    this.quick = KvAdmin.withTimeout(STATUS_TIMEOUT, tls);
   }
 
   /**
-   * Asks.
-   *
-   * @param question to an admin and the leader's endpoint
-   * @throws RefusedException as the leader says
-   * @throws AccessDeniedException if it doesn't let this one ask
-   * @throws KvException the last failure, when time is up
-   * @throws CommandException as unknown, where that is so of an earlier attempt: that a later one
-   *     was refused doesn't tell what came of it
+   * Calls the leader, retrying until the timeout.
+   * 
+   * @param request the call to make, given an admin client and the leader's endpoint
+   * @throws RefusedException if the leader rejects the call
+   * @throws AccessDeniedException if the caller lacks permission
+   * @throws KvException the last failure, once the timeout has expired
+   * @throws CommandException with {@link ExitCode#UNKNOWN} if an earlier attempt had an unknown outcome, because a rejected retry does not reveal whether that attempt was applied
    */
-  public <R> R ask(BiFunction<KvAdmin, String, R> question) {
-    return ask(question, true);
+  public <R> R call(BiFunction<KvAdmin, String, R> request) {
+    return call(request, true);
   }
 
   /**
-   * As {@link #ask}, for what costs the clients something each time: waits until a leader is found,
-   * and asks it once, whatever it answers.
+   * Waits until a leader is found, then calls it once without retrying. Use this for calls that disrupt clients on every attempt, such as a leadership transfer.
    */
-  public <R> R askOnce(BiFunction<KvAdmin, String, R> question) {
-    return ask(question, false);
+  public <R> R callOnce(BiFunction<KvAdmin, String, R> request) {
+    return call(request, false);
   }
 
   /** Calls the first endpoint once, whether or not it is the leader. */
-  public <R> R askFirst(BiFunction<KvAdmin, String, R> question) {
-    return question.apply(admin, endpoints.iterator().next());
+  public <R> R callFirst(BiFunction<KvAdmin, String, R> request) {
+    return request.apply(admin, endpoints.iterator().next());
   }
 
-  private <R> R ask(BiFunction<KvAdmin, String, R> question, boolean repeatedly) {
+  private <R> R call(BiFunction<KvAdmin, String, R> request, boolean repeatedly) {
     long start = System.nanoTime();
     KvException unknown = null;
     KvException last = null;
@@ -79,7 +80,7 @@ public final class LeaderCalls implements AutoCloseable {
       String leader = leader(unknown != null);
       try {
         if (leader != null) {
-          return question.apply(admin, leader);
+          return request.apply(admin, leader);
         }
       } catch (RefusedException | AccessDeniedException e) {
         throw failure(unknown, e);
@@ -133,7 +134,9 @@ public final class LeaderCalls implements AutoCloseable {
     return leader != null ? leader : through(followers);
   }
 
-  /** Returns the leader that a follower names, or else a follower that relays, or null. */
+  /**
+   * Returns the leader named by a follower, or else a follower that can relay, or else null.
+   */
   private @Nullable String through(Map<String, ServerStatus> followers) {
     Set<String> asked = new HashSet<>(endpoints);
     for (ServerStatus follower : followers.values()) {
@@ -168,7 +171,9 @@ public final class LeaderCalls implements AutoCloseable {
     return status.raft().role() == ServerStatus.Role.LEADER;
   }
 
-  /** Returns null if the server does not respond; another may. */
+  /**
+   * Returns the server's status, or null if it does not respond.
+   */
   private @Nullable ServerStatus status(String endpoint) {
     try {
       return quick.status(endpoint);
@@ -177,7 +182,9 @@ public final class LeaderCalls implements AutoCloseable {
     }
   }
 
-  /** A follower also names a leader that has just failed, so this tries a harmless call. */
+  /**
+   * Returns whether the follower can relay calls. Tests this with a read-only call, because a follower may still name a leader that has just failed.
+   */
   private boolean relays(String follower) {
     try {
       var unused = quick.members(follower);
@@ -189,7 +196,7 @@ public final class LeaderCalls implements AutoCloseable {
 
   private static void pause() {
     try {
-      Thread.sleep(PAUSE.toMillis());
+      Thread.sleep(RETRY_DELAY.toMillis());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new CommandException(ExitCode.UNKNOWN, "interrupted", e);

@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The certificates for connections between clients and servers, on either side. */
+/**
+ * The TLS options for the client port, used by both clients and servers.
+ */
 public final class TlsOptions {
   @Setting
   @Option(
@@ -45,7 +47,9 @@ public final class TlsOptions {
     return authorities;
   }
 
-  /** A server's; null if there are none. */
+  /**
+   * Returns a server's TLS files for the options with this prefix, or null if none is set.
+   */
   public static @Nullable TlsFiles files(
       String prefix, @Nullable Path certificate, @Nullable Path key, @Nullable Path authorities) {
     if (certificate == null && key == null && authorities == null) {

@@ -1,4 +1,6 @@
-/** How commands reach servers: which, with which certificates, and who leads. */
+/**
+ * How commands connect to servers: endpoints, TLS options and leader discovery.
+ */
 @NullMarked
 package io.ratiskv.cli.connection;
 

@@ -4,7 +4,9 @@ import io.ratiskv.client.KvException;
 import io.ratiskv.client.Outcome;
 import org.jspecify.annotations.Nullable;
 
-/** Ends a command: the message for a person, and the exit code. */
+/**
+ * Aborts a command with a message for the user and an exit code.
+ */
 public final class CommandException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -19,7 +21,9 @@ public final class CommandException extends RuntimeException {
     this.exitCode = exitCode;
   }
 
-  /** Of a call that failed: the message ends with the outcome in words. */
+  /**
+   * Converts a failed call to an exception whose message ends with the outcome in plain words.
+   */
   public static CommandException of(KvException failure) {
     return failure.outcome() == Outcome.UNKNOWN
         ? new CommandException(
@@ -27,7 +31,9 @@ public final class CommandException extends RuntimeException {
         : new CommandException(ExitCode.NOT_APPLIED, reason(failure) + " (not applied)", failure);
   }
 
-  /** What went wrong, without the outcome: for messages that say that in words. */
+  /**
+   * Returns the failure's message without its outcome suffix, such as {@code [NOT_APPLIED]}.
+   */
   public static String reason(KvException failure) {
     return String.valueOf(failure.getMessage()).replaceFirst(" \\[" + failure.outcome() + "]$", "");
   }

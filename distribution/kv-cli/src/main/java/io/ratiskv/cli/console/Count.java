@@ -1,6 +1,8 @@
 package io.ratiskv.cli.console;
 
-/** Formats a number of things. */
+/**
+ * Formats a count with a singular or plural noun, such as "1 key" or "2 keys".
+ */
 public final class Count {
   private Count() {}
 

@@ -11,15 +11,16 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Reads a time of one or several parts, as {@code 500ms}, {@code 1h30m} or {@code 7d}; more than
- * zero. All that is longer than a century is a century and a day.
+ * Parses a positive duration of one or more parts, such as {@code 500ms}, {@code 1h30m} or {@code 7d}. The result is capped at 36,501 days.
  */
 public final class DurationConverter implements ITypeConverter<Duration> {
   private static final Pattern PART = Pattern.compile("\\G(\\d{1,9})(ms|s|m|h|d|w)");
   private static final Map<String, Integer> MILLIS =
       Map.of("ms", 1, "s", 1000, "m", 60_000, "h", 3_600_000, "d", 86_400_000, "w", 604_800_000);
 
-  /** More than any time to live may be, and few enough nanoseconds for a number. */
+  /**
+   * Longer than the maximum TTL, yet short enough that its nanoseconds fit in a {@code long}.
+   */
   private static final Duration LONGEST = Duration.ofDays(36_501);
 
   @Override

@@ -4,8 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The exit codes of {@code kv}. They never change: scripts depend on them. Those from 20 on are of
- * {@code io.ratiskv.statemachine.Fatal.Reason}.
+ * The exit codes of {@code kv}. They never change, because scripts depend on them. Codes 20 to 26 match {@code io.ratiskv.statemachine.Fatal.Reason}.
  */
 public enum ExitCode {
   DONE(0, "Success."),
@@ -46,7 +45,9 @@ public enum ExitCode {
     return number;
   }
 
-  /** For the help, in order. */
+  /**
+   * Returns the description of each exit code for the help text, in ascending order.
+   */
   public static Map<String, String> descriptions() {
     Map<String, String> descriptions = new LinkedHashMap<>();
     for (ExitCode code : values()) {

@@ -8,8 +8,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Reads the name of a file or folder. Refuses what only a shell understands: it would become part
- * of the name.
+ * Parses a path. Rejects unexpanded shell syntax ({@code ~}, {@code $} and quotes), which would otherwise become part of the file name.
  */
 public final class PathConverter implements ITypeConverter<Path> {
   private static final Pattern FOR_SHELLS = Pattern.compile("[~$\"'].*|.*[\"']", Pattern.DOTALL);

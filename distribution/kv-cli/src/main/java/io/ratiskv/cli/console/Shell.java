@@ -14,26 +14,28 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The process around a command: its streams and its environment.
- *
+ * A command's view of its process: the standard streams and the environment.
+ * 
  * @param in standard input
  * @param out standard output, for the result; buffered
  * @param err standard error, for everything else
  * @param environment the environment variables
- * @param readsFromPerson whether standard input is a terminal
- * @param writesToPerson whether standard output is a terminal
- * @param kv the command that started this program, for messages that show how to go on
+ * @param inputIsTerminal whether standard input is a terminal
+ * @param outputIsTerminal whether standard output is a terminal
+ * @param kv the command that started this program, for messages that suggest a next command
  */
 public record Shell(
     InputStream in,
     PrintStream out,
     PrintStream err,
     Map<String, String> environment,
-    boolean readsFromPerson,
-    boolean writesToPerson,
+    boolean inputIsTerminal,
+    boolean outputIsTerminal,
     String kv) {
 
-  /** This process's; the launcher passes on what Java can't find out. */
+  /**
+   * Returns the shell of this process. The launcher passes what Java cannot detect, such as terminals, in system properties.
+   */
   public static Shell ofProcess() {
     return new Shell(
         new FileInputStream(FileDescriptor.in),
@@ -45,7 +47,9 @@ public record Shell(
         System.getProperty("kv.command", "kv"));
   }
 
-  /** Whether commands, and what they start, may read the standard input of this process. */
+  /**
+   * Returns whether commands and their child processes may read this process's standard input.
+   */
   public boolean hasInput() {
     return in instanceof FileInputStream;
   }
@@ -63,10 +67,9 @@ public record Shell(
   }
 
   /**
-   * Writes out everything that was printed.
-   *
-   * @throws CommandException if that fails. Its exit code is {@link ExitCode#DONE} if the reader
-   *     has gone, like {@code head}: it has what it wanted
+   * Flushes standard output.
+   * 
+   * @throws CommandException if writing fails. Its exit code is {@link ExitCode#DONE} if the reader closed the pipe, as {@code head} does once it has read enough
    */
   public void flush() {
     if (out.checkError()) {
@@ -77,12 +80,16 @@ public record Shell(
     }
   }
 
-  /** Whether stack traces are wanted. */
-  public boolean debugs() {
+  /**
+   * Returns whether {@code KV_DEBUG=1} is set, which enables stack traces.
+   */
+  public boolean isDebug() {
     return "1".equals(environment.get("KV_DEBUG"));
   }
 
-  /** Standard output, buffered, which tells a reader that has gone from a full disk. */
+  /**
+   * Buffered standard output that distinguishes a broken pipe from other errors, such as a full disk.
+   */
   public static final class Output extends PrintStream {
     private final Target target;
 
@@ -108,7 +115,8 @@ public record Shell(
       try {
         out.write(bytes, offset, length);
       } catch (IOException e) {
-        // Java has no type for it. Linux: "Broken pipe". Windows: "The pipe is being closed".
+        // Java has no exception type for a broken pipe, so match the message. Linux: "Broken pipe".
+        // Windows: "The pipe is being closed".
         isReaderGone = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT).contains("pipe");
         throw e;
       }

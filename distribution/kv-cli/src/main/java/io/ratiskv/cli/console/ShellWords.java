@@ -4,7 +4,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** A command line to copy into a shell. */
+/**
+ * Formats command lines that can be pasted into a POSIX shell.
+ */
 public final class ShellWords {
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_./:=,@%+-]+");
 
@@ -14,7 +16,9 @@ public final class ShellWords {
     return words.stream().map(ShellWords::quote).collect(Collectors.joining(" "));
   }
 
-  /** As {@link WordReader} reads it again. */
+  /**
+   * Quotes a word if necessary, so that a shell or {@link WordReader} reads it back unchanged.
+   */
   public static String quote(String word) {
     return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
   }

@@ -2,24 +2,30 @@ package io.ratiskv.cli.console;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Runs a task when a signal such as SIGTERM or Ctrl-C ends the process. */
+/**
+ * Runs a task when a signal such as SIGTERM or Ctrl-C terminates the process.
+ */
 public final class SignalHook {
   private final Thread thread;
 
   /**
-   * @param name of the thread that runs the task
+   * Registers the task as a shutdown hook.
+   * 
+   * @param name the name of the thread that runs the task
    */
   public SignalHook(String name, Runnable task) {
     thread = new Thread(task, name);
     Runtime.getRuntime().addShutdownHook(thread);
   }
 
-  /** Removes the task. After a signal this doesn't return, and the process ends. */
+  /**
+   * Unregisters the task. If shutdown has already started, blocks until the process exits.
+   */
   public void remove() {
     try {
       Runtime.getRuntime().removeShutdownHook(thread);
     } catch (IllegalStateException e) {
-      // The task runs, and this thread must not interfere, nor be interrupted.
+      // The hook is running. Block uninterruptibly, so that this thread cannot interfere with it.
       new CompletableFuture<>().join();
     }
   }

@@ -8,9 +8,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jline.utils.Levenshtein;
 
-/** Finds what somebody meant who has mistyped a name. */
+/**
+ * Suggests the intended name for a mistyped command, option or setting.
+ */
 public final class Suggestion {
-  /** Other programs have other words for the same. */
+  /**
+   * Each set holds one of our commands and the names that other tools use for it.
+   */
   private static final List<Set<String>> SYNONYMS =
       List.of(
           Set.of("get", "read", "cat", "mget", "show", "exists"),
@@ -25,16 +29,15 @@ public final class Suggestion {
   private Suggestion() {}
 
   /**
-   * The one name that the word abbreviates, that means the same, or that is a slip away from it:
-   * for long words two slips. Empty if there is none, or if it could be several.
+   * Returns the name that the word abbreviates, is a synonym of, or differs from by one typo (two for words of five or more letters). Empty if no name or several names match.
    */
   public static Optional<String> of(String word, Collection<String> names) {
     Stream<Predicate<String>> ways =
         Stream.of(
             name -> word.length() > 1 && name.startsWith(word),
             name -> SYNONYMS.stream().anyMatch(same -> same.containsAll(List.of(word, name))),
-            name -> slips(word, name) == 1,
-            name -> word.length() > 4 && slips(word, name) == 2);
+            name -> editDistance(word, name) == 1,
+            name -> word.length() > 4 && editDistance(word, name) == 2);
     return ways.map(way -> names.stream().filter(way).toList())
         .filter(near -> !near.isEmpty())
         .findFirst()
@@ -43,10 +46,9 @@ public final class Suggestion {
   }
 
   /**
-   * Letters that are missing, too many, wrong or exchanged with the next one. A name that begins
-   * with none of the first two letters is another word: {@code set} doesn't mean {@code get}.
+   * Returns the edit distance, counting insertions, deletions, substitutions and transpositions. The name must start with one of the word's first two letters, so that {@code set} is not taken for a typo of {@code get}.
    */
-  private static int slips(String word, String name) {
+  private static int editDistance(String word, String name) {
     int begin = word.indexOf(name.charAt(0));
     return begin == 0 || begin == 1 ? Levenshtein.distance(word, name) : Integer.MAX_VALUE;
   }

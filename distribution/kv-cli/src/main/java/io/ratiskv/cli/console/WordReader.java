@@ -9,16 +9,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads commands as a POSIX shell reads them: words between blanks, with single quotes, double
- * quotes and backslashes. A line end ends a command, but not in quotes or after a backslash.
- * Nothing is expanded: {@code $}, {@code *}, {@code ;} and the like are letters.
- *
- * <p>Differs in two places, for what people type without quotes. A word that begins with a brace or
- * a square bracket is JSON, and keeps its quotes and backslashes. And a comment begins with {@code
- * #} only at the begin of a command or before a blank: {@code #ff0000} is a word.
+ * Splits input into commands and words as a POSIX shell does, with single quotes, double quotes and backslash escapes. A newline ends a command, except inside quotes or after a backslash. Nothing is expanded: {@code $}, {@code *} and {@code ;} are ordinary characters.
+ * 
+ * <p>Two rules differ from a shell, so that common values need no quotes. A word that starts with a brace or a square bracket is JSON, and keeps its quotes and backslashes. A {@code #} starts a comment only at the start of a command or before whitespace, so {@code #ff0000} is a word.
  */
 public final class WordReader {
-  /** In characters: a quote that nobody closes must not take all memory. */
+  /**
+   * The maximum command length in characters, so that an unclosed quote cannot exhaust memory.
+   */
   private static final int LONGEST_COMMAND = 8 << 20;
 
   private static final int END = -1;
@@ -33,14 +31,16 @@ public final class WordReader {
 
   private int current;
 
-  /** In characters: how many were read, also before this command, and before its last word. */
+  /**
+   * Character offsets in the input: the read position, and the starts of the command and last word.
+   */
   private long position;
 
   private long commandStart;
   private long wordStart;
 
   /**
-   * A line has an apostrophe inside a word, and no closing quote. Reading can continue after it.
+   * Thrown if a line has an apostrophe inside a word and no closing quote. Reading can continue on the next line.
    */
   public static final class StrayApostropheException extends IOException {
     private static final long serialVersionUID = 1;
@@ -70,7 +70,7 @@ public final class WordReader {
     List<String> words = new ArrayList<>();
     commandStart = position;
     for (int c = read(); c != END && (c != '\n' || words.isEmpty()); c = read()) {
-      // Some editors begin a file with a byte order mark.
+      // Some editors start a file with a byte order mark.
       boolean isBlank = Character.isWhitespace(c) || (c == '\uFEFF' && position == 1);
       if (c == '#' && (words.isEmpty() || peek() <= ' ')) {
         while (peek() != '\n' && peek() != END) {
@@ -83,12 +83,16 @@ public final class WordReader {
     return words.isEmpty() ? null : words;
   }
 
-  /** Where the last word began, quotes included. */
+  /**
+   * Returns the offset at which the last word starts, including any opening quote.
+   */
   public int wordStart() {
     return Math.toIntExact(wordStart);
   }
 
-  /** Reads a word up to the blank behind it. */
+  /**
+   * Reads a word up to the next unquoted whitespace.
+   */
   private String word(int first) throws IOException {
     wordStart = position - 1;
     isJson = first == '{' || first == '[';
@@ -135,7 +139,9 @@ public final class WordReader {
     word.append(kept);
   }
 
-  /** Reads on in a quote that was opened in this line. */
+  /**
+   * Reads the next character inside a quote that was opened on line {@code opened}.
+   */
   private int inside(int opened) throws IOException {
     int c = read();
     if (c == END) {
@@ -166,7 +172,9 @@ public final class WordReader {
     return c;
   }
 
-  /** Whether a line end follows, also one of Windows, and is skipped. */
+  /**
+   * Skips a following LF or CRLF, and returns whether there was one.
+   */
   private boolean skipsLineEnd() throws IOException {
     in.mark(2);
     int c = in.read();

@@ -1,4 +1,6 @@
-/** What all commands share: the surroundings of a process, exit codes, and how values are typed. */
+/**
+ * Code shared by all commands: standard streams, exit codes, and parsers for option values.
+ */
 @NullMarked
 package io.ratiskv.cli.console;
 

@@ -24,27 +24,31 @@ public abstract class DataCommand implements Callable<Integer> {
   @Mixin ClientOptions client = new ClientOptions();
   @Spec protected CommandSpec spec = CommandSpec.create();
 
-  // Set by in(), which has to be called before the command runs.
+  // Set by in(), which must be called before the command runs.
   @SuppressWarnings("NullAway.Init")
   protected Shell shell;
 
   @SuppressWarnings("NullAway.Init")
   protected Clients clients;
 
-  /** Says where the command runs, and returns it. */
+  /**
+   * Sets the shell and the client cache that the command uses, and returns this command.
+   */
   public final DataCommand in(Shell shell, Clients clients) {
     this.shell = shell;
     this.clients = clients;
     return this;
   }
 
-  /** Returns the exit code. */
+  /**
+   * Runs the command and returns its exit code.
+   */
   protected abstract int run(KvClient kv) throws IOException, InterruptedException;
 
   @Override
   public final Integer call() throws IOException, InterruptedException {
     for (String typed : texts()) {
-      // Java has replaced bytes, and this would be another key.
+      // The JVM replaced invalid bytes with U+FFFD, which would silently change the key or value.
       if (typed.indexOf('\uFFFD') >= 0) {
         throw usage("'" + typed + "' is not UTF-8; pass such a value on standard input");
       }
@@ -57,7 +61,9 @@ public abstract class DataCommand implements Callable<Integer> {
     }
   }
 
-  /** What was typed, and has to be UTF-8. */
+  /**
+   * Returns the arguments that must be valid UTF-8.
+   */
   List<String> texts() {
     return spec.commandLine().getParseResult().originalArgs();
   }
@@ -71,7 +77,9 @@ public abstract class DataCommand implements Callable<Integer> {
     return ExitCode.NOT_FOUND.number();
   }
 
-  /** Says that a condition doesn't hold. The key has this version; 0: there is no such key. */
+  /**
+   * Reports a failed condition with the key's current version, where 0 means that the key does not exist. Returns the exit code.
+   */
   int conditionFailed(String key, long version) {
     String present = version == 0 ? "no such key: " + key : key + " has version " + version;
     shell.note("not applied: " + present);
@@ -82,22 +90,26 @@ public abstract class DataCommand implements Callable<Integer> {
     return new CommandException(ExitCode.USAGE, message);
   }
 
-  /** The keys from one to another. */
+  /**
+   * The {@code --from} and {@code --to} options, which select a key range.
+   */
   static final class Range {
     @Option(
         names = "--from",
         paramLabel = "KEY",
-        description = "Start of the range, inclusive. Keys are sorted by their bytes.")
+        description = "Start of the range, inclusive. Keys are sorted by their bytes. Default: the first key.")
     private @Nullable String from;
 
-    @Option(names = "--to", paramLabel = "KEY", description = "End of the range, exclusive.")
+    @Option(names = "--to", paramLabel = "KEY", description = "End of the range, exclusive. Default: no upper bound.")
     private @Nullable String to;
 
     boolean isGiven() {
       return from != null || to != null;
     }
 
-    /** Returns all keys if nothing is given. */
+    /**
+     * Returns the range for the prefix or these options, or all keys if neither is given.
+     */
     KeyRange with(@Nullable String prefix) {
       if (prefix != null && isGiven()) {
         throw usage("a prefix cannot be combined with --from or --to");
@@ -113,8 +125,7 @@ public abstract class DataCommand implements Callable<Integer> {
   }
 
   /**
-   * The client of the commands that run one after the other: {@code kv shell} keeps it from line to
-   * line. Who makes this closes it, not the commands. For one thread.
+   * Caches the client across consecutive commands, such as the lines of {@code kv shell}. Its creator closes it; commands do not. Not thread-safe.
    */
   public static final class Clients implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -122,7 +133,9 @@ public abstract class DataCommand implements Callable<Integer> {
     private List<?> settings = List.of();
     private @Nullable KvClient client;
 
-    /** Connects, unless the last command did so with the same settings. */
+    /**
+     * Returns the cached client if the settings are unchanged; otherwise replaces it.
+     */
     KvClient connect(ClientOptions options) {
       if (client == null || !settings.equals(options.settings())) {
         close();

@@ -18,21 +18,24 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends the lines of standard input, many in flight at a time. After a failure it sends no more,
- * and waits for those in flight: each may take effect. For one use.
+ * Appends the lines of standard input, with many appends in flight. After a failure it stops sending and waits for the appends in flight, since each may still be applied. Single-use.
  */
 final class LineAppends {
-  /** For lines in flight: below the client's limits (16,384 calls, 64 MiB), so it refuses none. */
-  private static final int ROOM = 16 << 20;
+  /**
+   * The byte budget for lines in flight. It keeps them below the client's limits (16,384 calls, 64 MiB), so the client rejects none.
+   */
+  private static final int BUDGET_BYTES = 16 << 20;
 
-  /** What a line takes in addition to its bytes. */
-  private static final int ROOM_OF_A_LINE = 4096;
+  /**
+   * The budget charged per line in addition to its length; this bounds the number of calls.
+   */
+  private static final int LINE_OVERHEAD_BYTES = 4096;
 
   private final Function<byte[], ? extends CompletableFuture<AppendResult>> append;
-  private final Semaphore room = new Semaphore(ROOM);
+  private final Semaphore budget = new Semaphore(BUDGET_BYTES);
   private long sent;
 
-  // What the answers say, counted by answered().
+  // Results so far, updated by recordResult().
   private long appended;
   private long appendedBytes;
   private long unknown;
@@ -41,13 +44,17 @@ final class LineAppends {
   private volatile @Nullable Throwable failure;
 
   /**
-   * @param append called in the order of the lines, each with its line feed
+   * Creates an appender.
+   * 
+   * @param append called once per line, in order, with the line including its line feed
    */
   LineAppends(Function<byte[], ? extends CompletableFuture<AppendResult>> append) {
     this.append = append;
   }
 
-  /** Appends all lines, prints what came of it, and returns the exit code. */
+  /**
+   * Appends all lines, prints a summary, and returns the exit code.
+   */
   int run(Shell shell) throws InterruptedException {
     ExitCode exitCode = ExitCode.DONE;
     try {
@@ -56,7 +63,7 @@ final class LineAppends {
       shell.note("error: standard input: " + e.getMessage() + " (not applied)");
       exitCode = ExitCode.NOT_APPLIED;
     }
-    room.acquire(ROOM); // All are answered.
+    budget.acquire(BUDGET_BYTES); // Waits for all appends in flight.
     String sum = Count.of(appended, "line") + " appended, " + Count.of(appendedBytes, "byte");
     String now = "; the value now has " + Count.of(last.length(), "byte");
     shell.say(appended == 0 ? sum : sum + now + ", version " + last.version());
@@ -76,13 +83,13 @@ final class LineAppends {
     return exitCode.number();
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // Nothing can fail there.
+  @SuppressWarnings("FutureReturnValueIgnored") // The callback cannot fail.
   private void sendAll(InputStream in) throws IOException, InterruptedException {
     for (byte[] line = next(in); line.length > 0; line = next(in)) {
-      int taken = line.length + ROOM_OF_A_LINE;
-      room.acquire(taken);
+      int taken = line.length + LINE_OVERHEAD_BYTES;
+      budget.acquire(taken);
       if (failure != null) {
-        room.release(taken);
+        budget.release(taken);
         return;
       }
       long number = ++sent;
@@ -91,13 +98,13 @@ final class LineAppends {
           .apply(line)
           .whenComplete(
               (result, why) -> {
-                answered(number, bytes, result, why);
-                room.release(taken);
+                recordResult(number, bytes, result, why);
+                budget.release(taken);
               });
     }
   }
 
-  private synchronized void answered(
+  private synchronized void recordResult(
       long line, int bytes, @Nullable AppendResult result, @Nullable Throwable why) {
     if (result != null) {
       appended++;
@@ -114,7 +121,9 @@ final class LineAppends {
     }
   }
 
-  /** Returns a line as soon as it is complete; the last one may have no line feed. Empty: end. */
+  /**
+   * Returns the next line as soon as it is complete, or an empty array at the end of the input. The last line may lack a line feed.
+   */
   private byte[] next(InputStream in) throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     for (int next = in.read(); next >= 0; next = in.read()) {

@@ -38,19 +38,19 @@ import picocli.CommandLine.Parameters;
       "  kv lock jobs/report --wait 10m -- make report"
     })
 public final class LockCommand extends DataCommand {
-  /** The environment variable with the lock's key, which marks the processes. */
+  /**
+   * The environment variable that holds the lock's key. Descendants inherit it, so it also identifies the command's processes.
+   */
   private static final String VARIABLE = "KV_LOCK_KEY";
 
   private static final boolean HAS_PROC = Files.isReadable(Path.of("/proc/self/environ"));
-  private static final long PATIENCE_MILLIS = 10_000;
+  private static final long GRACE_MILLIS = 10_000;
   private static final long LONGEST_MARGIN_MILLIS = 30_000;
   private static final long LONGEST_PAUSE_MILLIS = 1_000;
   private static final long SHORTEST_PAUSE_MILLIS = 10;
 
   /**
-   * Ends the processes with a mark ($1) if this Java is killed, which can't do it any more: waits
-   * for the end of its input. There are $2 seconds for SIGTERM, and again for SIGKILL. Does nothing
-   * where the system has no {@code /proc}.
+   * A watchdog script that terminates the command's processes if this JVM is killed. It waits for EOF on its input, then signals every process whose environment contains the mark ($1): first SIGTERM, then SIGKILL, $2 seconds apart. Does nothing on systems without {@code /proc}.
    */
   private static final String GUARD =
       """
@@ -78,7 +78,7 @@ public final class LockCommand extends DataCommand {
       names = "--wait",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "How long to wait for the lock. Waiters are served in order.")
+      description = "How long to wait for the lock. Waiters are served in order. Default: do not wait.")
   private @Nullable Duration wait;
 
   @Parameters(index = "0", paramLabel = "NAME", description = "The name of the lock, without #.")
@@ -91,13 +91,19 @@ public final class LockCommand extends DataCommand {
       description = "The command to run, after --.")
   private List<String> command = List.of();
 
-  /** Guarded by this object. */
+  /**
+   * The running command, once started. Guarded by {@code this}.
+   */
   private @Nullable Running running;
 
-  /** After a signal; changed under the same lock. */
-  private volatile boolean isEnding;
+  /**
+   * Set when a signal arrives. Written while holding the monitor of {@code this}.
+   */
+  private volatile boolean isShuttingDown;
 
-  /** The command may make something of any. */
+  /**
+   * Exempts all arguments from the UTF-8 check, because the child command may accept any bytes.
+   */
   @Override
   List<String> texts() {
     return List.of();
@@ -115,7 +121,7 @@ public final class LockCommand extends DataCommand {
       }
       try (KvLock.Held held = acquired.get()) {
         int exitCode = runWith(held);
-        // After a signal this doesn't return: the hook releases the lock.
+        // After a signal this blocks, and the hook releases the lock instead.
         hook.remove();
         return exitCode;
       }
@@ -125,15 +131,15 @@ public final class LockCommand extends DataCommand {
   }
 
   private int runWith(KvLock.Held held) throws InterruptedException {
-    // The end of the key is random, and ASCII.
+    // The key's suffix is random and ASCII, so it can be searched for in process environments.
     String mark = held.key().substring(held.key().lastIndexOf('#'));
-    // A fifth of the lock's time: the last renewal was a third of it ago at most.
+    // A fifth of the TTL per signal is safe: the last renewal was at most a third of the TTL ago.
     String seconds = Double.toString(Math.min(ttl.toMillis(), 150_000) / 5e3);
     ProcessBuilder guard =
         new ProcessBuilder("sh", "-c", GUARD, "kv-lock-guard", mark, seconds)
             .redirectOutput(Redirect.DISCARD)
             .redirectError(Redirect.DISCARD);
-    // That of a lock around this one would mark it.
+    // Otherwise an enclosing "kv lock" would treat the watchdog as one of its own processes.
     guard.environment().remove(VARIABLE);
     try {
       Process guarding = guard.start();
@@ -148,18 +154,20 @@ public final class LockCommand extends DataCommand {
   }
 
   private synchronized Running start(KvLock.Held held, String mark) throws IOException {
-    if (isEnding) {
+    if (isShuttingDown) {
       throw new IllegalStateException("the process is shutting down");
     }
     running = new Running(held, mark);
     return running;
   }
 
-  /** Prevents the start of the command, or ends it. */
+  /**
+   * Terminates the command or prevents its start, then closes the client. Runs after a signal.
+   */
   private void release(KvClient kv) {
     Running last;
     synchronized (this) {
-      isEnding = true;
+      isShuttingDown = true;
       last = running;
     }
     if (last != null) {
@@ -169,9 +177,7 @@ public final class LockCommand extends DataCommand {
   }
 
   /**
-   * The command, with all processes that it has started, and theirs. Linux tells of all that have a
-   * mark in their environment, whatever became of their parents. Elsewhere a process whose parent
-   * has ended is known only if it was seen before.
+   * The running command and all its descendants. On Linux, descendants are found by the mark in their environment, even if they were orphaned. Elsewhere an orphan is known only if it was seen before its parent exited.
    */
   private final class Running {
     private final KvLock.Held held;
@@ -179,15 +185,17 @@ public final class LockCommand extends DataCommand {
     private final Process process;
     private final Set<ProcessHandle> known = new HashSet<>();
 
-    /** How long before the end of the lock's time everything is ended. */
+    /**
+     * How long before the lock expires the processes are terminated.
+     */
     private final long marginMillis = Math.min(ttl.toMillis() / 4, LONGEST_MARGIN_MILLIS);
 
     Running(KvLock.Held held, String mark) throws IOException {
       this.held = held;
       this.mark = mark;
       ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-      if (!shell.hasInput() && !shell.readsFromPerson()) {
-        // In "kv shell < file" it would read the commands that follow.
+      if (!shell.hasInput() && !shell.inputIsTerminal()) {
+        // In "kv shell < file", the command would otherwise consume the script's remaining lines.
         builder.redirectInput(Redirect.PIPE);
       }
       builder.environment().put("KV_LOCK_TOKEN", Long.toString(held.token()));
@@ -197,19 +205,18 @@ public final class LockCommand extends DataCommand {
     }
 
     /**
-     * Returns the command's exit code when all its processes but daemons have ended. Ends them
-     * before the lock is lost, and if the thread is interrupted.
+     * Waits until the command and all its descendants except daemons have exited, and returns the command's exit code. Terminates them if the lock is about to expire or the thread is interrupted.
      */
     int await() throws InterruptedException {
       long longest = Math.min(LONGEST_PAUSE_MILLIS, marginMillis / 5);
       try {
         while (!process.waitFor(longest, MILLISECONDS)) {
           if (!HAS_PROC) {
-            look();
+            liveDescendants();
           }
-          endIfDue();
+          terminateIfExpiring();
         }
-        // What a script has left in the background, like "work &".
+        // Also wait for background jobs that a script has left running, such as "work &".
         long pause = SHORTEST_PAUSE_MILLIS;
         for (List<ProcessHandle> left = workers(); !left.isEmpty(); left = workers()) {
           if (pause < longest && 2 * pause >= longest) {
@@ -218,7 +225,7 @@ public final class LockCommand extends DataCommand {
           }
           pause = Math.min(2 * pause, longest);
           Thread.sleep(pause);
-          endIfDue();
+          terminateIfExpiring();
         }
         return process.exitValue();
       } catch (InterruptedException e) {
@@ -227,44 +234,52 @@ public final class LockCommand extends DataCommand {
       }
     }
 
-    /** Ends everything while the lock is still held for certain, if it can't be renewed. */
-    private void endIfDue() {
+    /**
+     * Terminates all processes if renewal is failing, while the lock is still certainly held.
+     */
+    private void terminateIfExpiring() {
       if (held.remaining().toMillis() < marginMillis) {
         shell.note("error: the lock cannot be renewed; terminating " + command.get(0));
         terminate(marginMillis / 2);
         process.destroyForcibly();
-        endRest(marginMillis / 4);
+        terminateDescendants(marginMillis / 4);
       }
     }
 
-    /** Ends the command, which may take its time, and then what it has left. */
+    /**
+     * Sends SIGTERM to the command, waits for it to exit, then terminates its remaining descendants.
+     */
     void end() {
-      terminate(PATIENCE_MILLIS);
+      terminate(GRACE_MILLIS);
       if (process.isAlive()) {
         shell.note("the lock is held until " + command.get(0) + " exits");
         process.onExit().join();
       }
-      endRest(PATIENCE_MILLIS);
+      terminateDescendants(GRACE_MILLIS);
     }
 
-    /** Sends a SIGTERM to the command alone: it may want to end its own processes in order. */
-    private void terminate(long patienceMillis) {
-      look();
+    /**
+     * Sends SIGTERM only to the command, so that it can stop its children in an orderly way.
+     */
+    private void terminate(long graceMillis) {
+      liveDescendants();
       process.destroy();
-      process.onExit().completeOnTimeout(process, patienceMillis, MILLISECONDS).join();
+      process.onExit().completeOnTimeout(process, graceMillis, MILLISECONDS).join();
     }
 
-    /** Returns when none is left: SIGTERM ends them, and SIGKILL what is still there later. */
-    private void endRest(long patienceMillis) {
+    /**
+     * Sends SIGTERM to the remaining descendants, and SIGKILL after the grace period. Returns when all have exited.
+     */
+    private void terminateDescendants(long graceMillis) {
       long start = System.nanoTime();
       Set<ProcessHandle> asked = new HashSet<>();
-      for (List<ProcessHandle> left = look(); !left.isEmpty(); left = look()) {
-        if (System.nanoTime() - start > MILLISECONDS.toNanos(patienceMillis)) {
+      for (List<ProcessHandle> left = liveDescendants(); !left.isEmpty(); left = liveDescendants()) {
+        if (System.nanoTime() - start > MILLISECONDS.toNanos(graceMillis)) {
           left.forEach(ProcessHandle::destroyForcibly);
         } else {
           left.stream().filter(asked::add).forEach(ProcessHandle::destroy);
         }
-        // An interrupt doesn't end it: the lock is released afterwards.
+        // Wait uninterruptibly: the lock must not be released while a process is still running.
         new CompletableFuture<>()
             .completeOnTimeout(null, SHORTEST_PAUSE_MILLIS, MILLISECONDS)
             .join();
@@ -272,16 +287,17 @@ public final class LockCommand extends DataCommand {
     }
 
     /**
-     * Those that belong to the command's work. Daemons do not: they have left for a session of
-     * their own, and are there to stay, but not after a signal.
+     * Returns the descendants to wait for. Daemons, which run in a separate POSIX session, are meant to outlive the command and are included only after a signal.
      */
     private List<ProcessHandle> workers() {
       String session = stat(ProcessHandle.current(), 3);
-      return look().stream().filter(one -> isEnding || stat(one, 3).equals(session)).toList();
+      return liveDescendants().stream().filter(one -> isShuttingDown || stat(one, 3).equals(session)).toList();
     }
 
-    /** Returns those that run, without the command itself. */
-    private synchronized List<ProcessHandle> look() {
+    /**
+     * Returns the command's live descendants, excluding the command itself.
+     */
+    private synchronized List<ProcessHandle> liveDescendants() {
       process.descendants().forEach(known::add);
       if (HAS_PROC) {
         ProcessHandle.allProcesses()
@@ -295,10 +311,12 @@ public final class LockCommand extends DataCommand {
     }
   }
 
-  /** A field of Linux's /proc/PID/stat: 0 is the state, 3 the session. Empty elsewhere. */
+  /**
+   * Returns a field of Linux's /proc/PID/stat, where 0 is the state and 3 the session. Returns an empty string on other systems.
+   */
   private static String stat(ProcessHandle process, int field) {
     String stat = read(process, "stat");
-    // The name before it is in brackets, and may have blanks.
+    // Skip the process name, which is in parentheses and may contain spaces.
     String[] fields = stat.substring(stat.lastIndexOf(')') + 1).strip().split(" ", -1);
     return field < fields.length ? fields[field] : "";
   }
@@ -307,7 +325,7 @@ public final class LockCommand extends DataCommand {
     try {
       return Files.readString(Path.of("/proc", Long.toString(process.pid()), file), ISO_8859_1);
     } catch (IOException e) {
-      return ""; // It has ended, or belongs to somebody else; or this isn't Linux.
+      return ""; // The process has exited or belongs to another user, or this is not Linux.
     }
   }
 }

@@ -34,7 +34,9 @@ import picocli.CommandLine.Parameters;
 
 /** The commands {@code get}, {@code scan} and {@code watch}. */
 public final class ReadCommands {
-  /** A flush tells whether anybody still reads. */
+  /**
+   * Output is flushed periodically, because only a flush detects that the reader has exited.
+   */
   private static final int LINES_BETWEEN_FLUSHES = 1000;
 
   private static final String STALE =
@@ -68,11 +70,10 @@ public final class ReadCommands {
     }
 
     /**
-     * Prints a line: a JSON object, or the bytes as they are with a tab between them. The caller
-     * flushes the last one.
-     *
-     * @param value null: only the key
-     * @param more what a JSON object has behind key, version and value
+     * Prints one line: a JSON object, or the raw key and value separated by a tab. The caller must flush after the last line.
+     * 
+     * @param value null to print only the key
+     * @param more adds further fields to the JSON object
      */
     void print(byte[] key, byte @Nullable [] value, long version, Consumer<Json> more) {
       PrintStream out = shell.out();
@@ -164,7 +165,7 @@ public final class ReadCommands {
             object -> putExpiry(object, result.expiresAfter()));
       } else {
         shell.out().writeBytes(value);
-        if (shell.writesToPerson() && (value.length == 0 || value[value.length - 1] != '\n')) {
+        if (shell.outputIsTerminal() && (value.length == 0 || value[value.length - 1] != '\n')) {
           shell.out().println();
         }
       }
@@ -198,7 +199,7 @@ public final class ReadCommands {
     @Option(names = "--count", description = "Print only the number of keys.")
     private boolean count;
 
-    @Option(names = "--limit", paramLabel = "NUMBER", description = "Print at most this many keys.")
+    @Option(names = "--limit", paramLabel = "NUMBER", description = "Print at most this many keys; at least 1. Default: no limit.")
     private @Nullable Long limit;
 
     @Option(names = "--descending", description = "Start with the last key.")
@@ -258,7 +259,9 @@ public final class ReadCommands {
               + " object has \"expired\":true if the key's TTL or lease ran out. Runs until it is interrupted, even across failovers.",
       footer = {"", "Examples:", "  kv watch config/", "  kv watch --json --from a --to b"})
   public static final class WatchCommand extends PrintingCommand implements WatchListener {
-    /** The watch ends only by a failure. */
+    /**
+     * Only ever completes exceptionally, because a watch runs until it fails.
+     */
     private final CompletableFuture<Integer> end = new CompletableFuture<>();
 
     private boolean hasState;
@@ -293,15 +296,15 @@ public final class ReadCommands {
         shell.note("changes were missed; the current state of all keys follows");
       }
       hasState = true;
-      tell(entries, one -> print(one.key(), one.value(), one.version()));
+      emit(entries, one -> print(one.key(), one.value(), one.version()));
     }
 
     @Override
     public void changed(List<Change> changes) {
-      tell(changes, this::tell);
+      emit(changes, this::emit);
     }
 
-    private void tell(Change change) {
+    private void emit(Change change) {
       print(
           change.key(),
           change.deleted() ? null : change.value(),
@@ -317,9 +320,9 @@ public final class ReadCommands {
           });
     }
 
-    private <T> void tell(List<T> news, Consumer<T> each) {
+    private <T> void emit(List<T> items, Consumer<T> each) {
       try {
-        news.forEach(each);
+        items.forEach(each);
         shell.flush();
       } catch (CommandException e) {
         end.completeExceptionally(e);

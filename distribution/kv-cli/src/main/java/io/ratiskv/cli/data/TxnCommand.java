@@ -92,7 +92,7 @@ public final class TxnCommand extends ReadCommands.PrintingCommand {
   private void clause(String word) {
     switch (word) {
       case "when" -> transaction.when(next(), condition(next()));
-      case "then" -> {} // For the reader.
+      case "then" -> {} // Optional; only for readability.
       case "else" -> {
         transaction.otherwise();
         steps = otherwise;
@@ -142,7 +142,9 @@ public final class TxnCommand extends ReadCommands.PrintingCommand {
     return last;
   }
 
-  /** The key of an operation. */
+  /**
+   * Consumes the next word as the key of an operation, records the step, and returns the key.
+   */
   private String key(String operation) {
     steps.add(new Step(operation, next()));
     return last;

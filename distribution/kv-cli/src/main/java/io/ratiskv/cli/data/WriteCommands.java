@@ -41,7 +41,9 @@ public final class WriteCommands {
 
   private WriteCommands() {}
 
-  /** What a write requires of its key. */
+  /**
+   * The options that make a write conditional.
+   */
   private static final class Conditions {
     @Option(
         names = "--if-version",
@@ -65,7 +67,9 @@ public final class WriteCommands {
     }
   }
 
-  /** What {@code put} and {@code append} share. */
+  /**
+   * The options and output shared by {@code put} and {@code append}.
+   */
   private abstract static class ValueCommand extends DataCommand {
     @Mixin final Conditions conditions = new Conditions();
 
@@ -94,7 +98,7 @@ public final class WriteCommands {
       if (json) {
         Json object = new Json().put("key", key).put("version", version).put("length", length);
         shell.say(object.toString());
-      } else if (verbose || shell.writesToPerson()) {
+      } else if (verbose || shell.outputIsTerminal()) {
         shell.say(Count.of(length, "byte") + ", version " + version);
       }
       return ExitCode.DONE.number();
@@ -106,13 +110,13 @@ public final class WriteCommands {
     if (typed != null && !typed.equals("-")) {
       return typed.getBytes(UTF_8);
     }
-    boolean wasBegun = isBegun(shell.in());
-    if (shell.readsFromPerson() && shell.hasInput()) {
+    boolean wasPartlyRead = isPartlyRead(shell.in());
+    if (shell.inputIsTerminal() && shell.hasInput()) {
       shell.note("(type the value, then press Ctrl-D)");
     }
     byte[] value;
     try {
-      // Java 17's own readNBytes of a FileInputStream fails for a pipe.
+      // In Java 17, FileInputStream.readNBytes fails on a pipe.
       value = new BufferedInputStream(shell.in()).readNBytes(Limits.MAX_VALUE_BYTES + 1);
     } catch (IOException e) {
       throw new CommandException(
@@ -126,8 +130,8 @@ public final class WriteCommands {
               + " bytes (not applied)");
     }
     long lines = new String(value, ISO_8859_1).lines().count();
-    // Of a single line, nobody can tell whether it was meant.
-    if (typed == null && (wasBegun || (lines > 1 && shell.hasInput() && isShared()))) {
+    // For a single line on a shared pipe, we cannot tell whether it was meant as the value.
+    if (typed == null && (wasPartlyRead || (lines > 1 && shell.hasInput() && isShared()))) {
       shell.note(
           "VALUE is missing, so it was read from the rest of the script's input, "
               + lines
@@ -137,10 +141,9 @@ public final class WriteCommands {
   }
 
   /**
-   * Whether a part of the file was read before, as by a loop with {@code while read}: the value
-   * would be all of its other lines. A pipe can't tell.
+   * Returns whether standard input is a file that was already partly read, as in a {@code while read} loop. The value would then be all remaining lines. Always false for a pipe.
    */
-  private static boolean isBegun(InputStream in) {
+  private static boolean isPartlyRead(InputStream in) {
     try {
       return in instanceof FileInputStream file && file.getChannel().position() > 0;
     } catch (IOException e) {
@@ -148,7 +151,9 @@ public final class WriteCommands {
     }
   }
 
-  /** Whether the calling process reads the same pipe, as such a loop does. Only Linux tells. */
+  /**
+   * Returns whether the parent process has the same pipe as its standard input, as in a {@code while read} loop. Detectable only on Linux.
+   */
   private static boolean isShared() {
     try {
       Path own = Files.readSymbolicLink(Path.of("/proc/self/fd/0"));
@@ -182,7 +187,7 @@ public final class WriteCommands {
         names = "--ttl",
         paramLabel = "TIME",
         converter = DurationConverter.class,
-        description = "Time to live, such as 10s, 1h30m or 7d. Default: never expires.")
+        description = "Time to live, such as 10s, 1h30m or 7d; at most 36500d. Default: never expires.")
     private @Nullable Duration ttl;
 
     @Override
@@ -348,7 +353,7 @@ public final class WriteCommands {
         names = "--ttl",
         paramLabel = "TIME",
         converter = DurationConverter.class,
-        description = "Time to live, such as 10s, 1h30m or 7d.")
+        description = "Time to live, such as 10s, 1h30m or 7d; at most 36500d.")
     private @Nullable Duration ttl;
 
     @Option(names = "--never", description = "Remove the TTL, so that the key never expires.")

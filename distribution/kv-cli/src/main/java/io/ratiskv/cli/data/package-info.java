@@ -1,5 +1,5 @@
 /**
- * Reading and writing keys: get, put, append, delete, increment, expire, scan, watch, txn, lock.
+ * The commands that read and write keys: get, put, append, delete, increment, expire, scan, watch, txn and lock.
  */
 @NullMarked
 package io.ratiskv.cli.data;

@@ -44,9 +44,11 @@ import picocli.CommandLine.Option;
     })
 public final class BenchCommand implements Callable<Integer> {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration ONE_STATUS = Duration.ofSeconds(2);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
-  /** A cluster has a range of ten ports. */
+  /**
+   * The upper limit for {@code --server-count}.
+   */
   private static final int MAX_SERVERS = 9;
 
   private final Shell shell;
@@ -62,7 +64,7 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--server-count",
       paramLabel = "NUMBER",
-      description = "With --start: the number of servers. Default: 3.")
+      description = "With --start: the number of servers, from 1 to 9. Default: 3.")
   private int serverCount = 3;
 
   @Option(
@@ -110,7 +112,7 @@ public final class BenchCommand implements Callable<Integer> {
       List<String> endpoints = servers.endpoints();
       KvClientBuilder own = KvClient.builder().endpoints(endpoints).timeout(TIMEOUT);
       int code = measure(workload, own, endpoints, servers.processes(), null);
-      servers.requireAllRun();
+      servers.requireAllRunning();
       return code;
     }
   }
@@ -123,11 +125,11 @@ public final class BenchCommand implements Callable<Integer> {
       @Nullable Tls tls)
       throws InterruptedException {
     List<AsyncKvClient> clients = new ArrayList<>();
-    try (KvAdmin admin = KvAdmin.withTimeout(ONE_STATUS, tls)) {
+    try (KvAdmin admin = KvAdmin.withTimeout(STATUS_TIMEOUT, tls)) {
       for (int i = 0; i < load.connections; i++) {
         clients.add(connection.buildAsync());
       }
-      long before = repetitions(admin, endpoints);
+      long before = duplicates(admin, endpoints);
       if (workload.reads()) {
         shell.note("loading " + load.keys + " keys");
         workload.load(clients);
@@ -136,12 +138,12 @@ public final class BenchCommand implements Callable<Integer> {
       clients.forEach(each -> targets.add(kind -> workload.call(kind, each)));
       Measurement result =
           new Load(load, workload::nextKind, targets, System.nanoTime()).run(servers, shell::note);
-      long after = repetitions(admin, endpoints);
+      long after = duplicates(admin, endpoints);
       Map<String, String> labels = new LinkedHashMap<>();
       labels.put("workload", workload.toString());
       labels.put("load", load.toString());
       labels.put("endpoints", String.join(",", endpoints));
-      boolean isKnown = before >= 0 && after >= before; // Not after a restart.
+      boolean isKnown = before >= 0 && after >= before; // A restart resets the counter.
       labels.put("repeatedBatches", isKnown ? Long.toString(after - before) : "unknown");
       BenchServers.mebibytes(servers)
           .ifPresent(sum -> labels.put("serverMebibytes", Long.toString(sum)));
@@ -155,16 +157,15 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   /**
-   * How many batches a server received again after it had answered them, since its start: the
-   * highest number of any; -1 if none answers.
+   * Returns the highest count of deduplicated batches that any server reports since its start, or -1 if no server responds.
    */
-  private static long repetitions(KvAdmin admin, List<String> endpoints) {
+  private static long duplicates(KvAdmin admin, List<String> endpoints) {
     long most = -1;
     for (String endpoint : endpoints) {
       try {
         most = Math.max(most, admin.status(endpoint).sessions().duplicates());
       } catch (KvException e) {
-        // The others may answer.
+        // Another server may respond.
       }
     }
     return most;

@@ -14,11 +14,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The servers of one measurement, in a temporary folder that is removed with them. */
+/**
+ * The server processes of one benchmark run. Closing stops them and deletes their temporary directory.
+ */
 final class BenchServers implements AutoCloseable {
   /**
-   * Stops and continues the process $0, until it or the process $1 is gone, or by a SIGTERM. The
-   * pauses are shorter than the election timeout.
+   * A script that alternately sends SIGSTOP and SIGCONT to process $0, until $0 or $1 exits or the script receives SIGTERM. Each pause is shorter than the election timeout.
    */
   private static final String SLOW_DOWN =
       "trap 'kill -CONT $0; exit' TERM;"
@@ -34,11 +35,11 @@ final class BenchServers implements AutoCloseable {
   private boolean closed;
 
   /**
-   * Returns when they can be used.
-   *
-   * @param parent where to make a folder for them
-   * @param slowFollower whether one that isn't the leader is to be slow
-   * @throws CommandException if they can't be started
+   * Starts the servers and waits until they have a leader.
+   * 
+   * @param parent where to create the temporary directory
+   * @param slowFollower whether to slow down one follower
+   * @throws CommandException if the servers cannot be started
    */
   BenchServers(Shell shell, Path parent, int count, boolean slowFollower) {
     this.shell = shell;
@@ -48,7 +49,7 @@ final class BenchServers implements AutoCloseable {
       throw new CommandException(ExitCode.NOT_STARTED, "cannot create the data directory: " + e, e);
     }
     servers = new ChildServers(shell, cluster);
-    // Also after Ctrl-C.
+    // Clean up even after Ctrl-C.
     Runtime.getRuntime().addShutdownHook(new Thread(this::close, "kv-stop"));
     try {
       String leader = cluster.awaitLeader(servers);
@@ -69,10 +70,10 @@ final class BenchServers implements AutoCloseable {
   }
 
   /**
-   * Slows a process down to a tenth of its speed, like on an overloaded machine or a hanging disk.
-   *
-   * @param during as long as this process lives, or until the one that is returned is destroyed
-   * @throws CommandException where there is no shell to do it
+   * Slows a process to a tenth of its speed, to simulate an overloaded machine or a stalling disk. Destroying the returned process ends the slowdown.
+   * 
+   * @param during the pid of a process whose exit also ends the slowdown
+   * @throws CommandException if {@code sh} cannot be started
    */
   static Process slowDown(long pid, long during) {
     try {
@@ -85,7 +86,9 @@ final class BenchServers implements AutoCloseable {
     }
   }
 
-  /** Warns of a folder in memory: an fsync there costs nothing. */
+  /**
+   * Describes the data directory's file system, with a warning for tmpfs, where fsync is free.
+   */
   private String disk() {
     try {
       String type = Files.getFileStore(cluster.data()).type();
@@ -104,8 +107,7 @@ final class BenchServers implements AutoCloseable {
   }
 
   /**
-   * The resident memory of processes together; empty if there are none, or one has ended, or this
-   * is not Linux.
+   * Returns the total resident memory of the processes in MiB. Empty if there are none, one has exited, or this is not Linux.
    */
   static OptionalLong mebibytes(List<ProcessHandle> processes) {
     long kibibytes = 0;
@@ -125,10 +127,10 @@ final class BenchServers implements AutoCloseable {
   }
 
   /**
-   * @throws CommandException if one has ended
+   * Throws a {@link CommandException} if a server has exited.
    */
-  void requireAllRun() {
-    String end = servers.oneEnded().getNow("");
+  void requireAllRunning() {
+    String end = servers.firstExit().getNow("");
     if (!end.isEmpty()) {
       throw new CommandException(ExitCode.NOT_STARTED, end);
     }

@@ -25,19 +25,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * Servers in processes of their own. They end when this process is gone, for whatever reason: then
- * their standard input ends.
+ * Servers in child processes. Each exits on EOF on its standard input, so none outlives this process, even if it is killed.
  */
 final class ChildServers implements Servers {
   private static final String MAIN_CLASS = "io.ratiskv.cli.Kv";
   private static final long STOP_SECONDS = 10;
-  private static final int LAST_WORDS_BYTES = 1000;
+  private static final int LOG_TAIL_BYTES = 1000;
 
   /**
-   * A server.
-   *
+   * A server process.
+   * 
    * @param words the command that starts it
-   * @param logStart where this process's output begins in the file
+   * @param logStart the offset in the log file at which this process's output starts
    */
   private record Child(List<String> words, Process process, Path log, long logStart) {}
 
@@ -46,9 +45,9 @@ final class ChildServers implements Servers {
   private volatile boolean closing;
 
   /**
-   * Starts the processes, and does not wait for the servers in them.
-   *
-   * @throws CommandException if a process can't be started; then none runs
+   * Starts the processes without waiting for the servers to become ready.
+   * 
+   * @throws CommandException if a process cannot be started; the others are then stopped
    */
   ChildServers(Shell shell, DevCluster cluster) {
     this.shell = shell;
@@ -65,12 +64,14 @@ final class ChildServers implements Servers {
     }
   }
 
-  /** With this process's Java, flags and class path. */
+  /**
+   * Starts a server process with this JVM's executable, flags and class path.
+   */
   private static Child start(List<String> words, Path log) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-        // Two processes can't use one port for debugging.
+        // Two processes cannot share a debug port.
         .filter(flag -> !flag.startsWith("-agentlib:"))
         .forEach(command::add);
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
@@ -89,35 +90,39 @@ final class ChildServers implements Servers {
     return children.values().stream().map(child -> child.process().toHandle()).toList();
   }
 
-  /** Calls this with each server that ends, and how. */
-  private void whenEnded(BiConsumer<Child, String> action) {
+  /**
+   * Calls the action whenever a server exits, with a description of its exit status.
+   */
+  private void onExit(BiConsumer<Child, String> action) {
     children.forEach(
         (server, child) -> {
           var unused =
               child
                   .process()
                   .onExit()
-                  .thenAccept(end -> action.accept(child, ending(server, end.exitValue())));
+                  .thenAccept(end -> action.accept(child, describeExit(server, end.exitValue())));
         });
   }
 
-  private static String ending(Member server, int code) {
-    // As shells and Java have it.
+  private static String describeExit(Member server, int code) {
+    // Shells and Java report death by signal N as exit code 128 + N.
     String how = code > 128 ? "on signal " + (code - 128) : "with code " + code;
     return server.id() + " exited " + how + ".";
   }
 
   @Override
-  public CompletableFuture<String> oneEnded() {
+  public CompletableFuture<String> firstExit() {
     CompletableFuture<String> first = new CompletableFuture<>();
-    whenEnded((child, how) -> first.complete(how + "\n" + lastWords(child)));
+    onExit((child, how) -> first.complete(how + "\n" + logTail(child)));
     return first;
   }
 
-  /** The end of its output. */
-  private static String lastWords(Child child) {
+  /**
+   * Returns the tail of the server's log.
+   */
+  private static String logTail(Child child) {
     try (RandomAccessFile file = new RandomAccessFile(child.log().toFile(), "r")) {
-      long start = Math.max(child.logStart(), file.length() - LAST_WORDS_BYTES);
+      long start = Math.max(child.logStart(), file.length() - LOG_TAIL_BYTES);
       byte[] bytes = new byte[(int) (file.length() - start)];
       file.seek(start);
       file.readFully(bytes);
@@ -128,7 +133,7 @@ final class ChildServers implements Servers {
   }
 
   @Override
-  public CompletableFuture<?> allEnded() {
+  public CompletableFuture<?> allExited() {
     return CompletableFuture.allOf(
         children.values().stream()
             .map(child -> child.process().onExit())
@@ -136,8 +141,8 @@ final class ChildServers implements Servers {
   }
 
   @Override
-  public void announceEnds() {
-    whenEnded(
+  public void announceExits() {
+    onExit(
         (child, how) -> {
           if (!closing) {
             String again = ShellWords.join(child.words());

@@ -21,10 +21,9 @@ import java.util.function.IntBinaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * The servers that {@code kv dev}, {@code kv bench} and {@code kv selftest} start on this machine.
- * Each also has a port for browsers and one for clients of Redis.
- *
- * @param data the folder for everything, absolute; in it a folder for each server
+ * The local servers that {@code kv dev}, {@code kv bench} and {@code kv selftest} start. Each also has an HTTP port and a Redis port.
+ * 
+ * @param data the absolute path of the directory that holds each server's data directory
  */
 public record DevCluster(Path data, List<ServerConfig> servers) {
   private static final String NAME = "dev";
@@ -32,16 +31,17 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
   private static final Duration READY = Duration.ofSeconds(60);
 
   /**
-   * Three servers on fixed ports: {@code port} and those that follow are for clients, those 100
-   * higher for other servers, 200 higher for browsers, 300 higher for clients of Redis.
-   *
-   * @throws IllegalArgumentException if there are no such ports
+   * Returns three servers on fixed ports. The client ports start at {@code port}; the peer ports are 100 higher, the HTTP ports 200 higher and the Redis ports 300 higher.
+   * 
+   * @throws IllegalArgumentException if a port is out of range
    */
   static DevCluster at(Path data, int port, ServiceLimits limits) {
     return of(data, 3, limits, (server, kind) -> port + server + 100 * kind);
   }
 
-  /** Servers on free ports, with a new temporary folder in {@code parent}. */
+  /**
+   * Returns servers on free ports, with a new temporary directory in {@code parent}.
+   */
   public static DevCluster temporary(Path parent, int count, ServiceLimits limits)
       throws IOException {
     Files.createDirectories(parent);
@@ -51,7 +51,9 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
   }
 
   /**
-   * @param ports of a server, from 0, and a kind of clients, from 0
+   * Configures the servers.
+   * 
+   * @param ports maps a server index and a port kind (0 client, 1 peer, 2 HTTP, 3 Redis) to a port
    */
   private static DevCluster of(
       Path data, int count, ServiceLimits limits, IntBinaryOperator ports) {
@@ -78,24 +80,25 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
     return new Member.Endpoint("127.0.0.1", ports.applyAsInt(server, kind));
   }
 
-  /** The addresses for clients. */
+  /**
+   * Returns the client addresses.
+   */
   public List<String> endpoints() {
     return servers.stream().map(server -> server.self().client().toString()).toList();
   }
 
   /**
-   * Waits until the servers, which were just started, can be used: a read is answered once there is
-   * a leader that can commit.
-   *
-   * @return the leader's name
-   * @throws CommandException if a server ends instead, or there is no leader after a minute
+   * Waits until newly started servers serve a read, which requires a leader that can commit.
+   * 
+   * @return the leader's id
+   * @throws CommandException if a server exits first, or there is no leader after a minute
    */
   String awaitLeader(Servers started) {
     try (AsyncKvClient client =
         KvClient.builder().endpoints(endpoints()).cluster(NAME).timeout(READY).buildAsync()) {
       CompletableFuture<String> ready =
           client.get("are the servers ready?").thenApply(result -> "");
-      String end = ready.applyToEither(started.oneEnded(), first -> first).join();
+      String end = ready.applyToEither(started.firstExit(), first -> first).join();
       if (!end.isEmpty()) {
         throw new CommandException(ExitCode.NOT_STARTED, end);
       }
@@ -106,10 +109,12 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
     }
   }
 
-  /** Asks the leader: a server that the election didn't need may not listen yet. */
+  /**
+   * Returns the leader's id, as reported by the leader. A server that was not needed for the election may not be listening yet.
+   */
   static String leader(List<String> endpoints) {
     try (LeaderCalls calls = new LeaderCalls(endpoints, READY, null)) {
-      return calls.ask((admin, leader) -> admin.status(leader).raft().leader());
+      return calls.call((admin, leader) -> admin.status(leader).raft().leader());
     }
   }
 }

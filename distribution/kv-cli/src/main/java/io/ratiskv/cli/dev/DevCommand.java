@@ -46,7 +46,7 @@ public final class DevCommand implements Callable<Integer> {
   @Option(
       names = "--port",
       paramLabel = "PORT",
-      description = "The first client port. Default: ${DEFAULT-VALUE}.")
+      description = "The first of three consecutive client ports. The peer, HTTP and Redis ports are" + " 100, 200 and 300 higher. Default: ${DEFAULT-VALUE}.")
   private int port = PORT;
 
   @Option(
@@ -63,22 +63,24 @@ public final class DevCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     long startNanos = System.nanoTime();
-    Path folder = data == null ? Path.of(port == PORT ? "kv-data" : "kv-data-" + port) : data;
-    DevCluster cluster = cluster(folder.toAbsolutePath().normalize());
-    ServerLog.turnUp();
+    Path directory = data == null ? Path.of(port == PORT ? "kv-data" : "kv-data-" + port) : data;
+    DevCluster cluster = cluster(directory.toAbsolutePath().normalize());
+    ServerLog.useInfoLevel();
     shell.note("Starting three servers ... (a busy machine may need a minute)");
-    return Foreground.stay(shell, start(cluster, startNanos));
+    return Foreground.run(shell, start(cluster, startNanos));
   }
 
-  private DevCluster cluster(Path folder) {
+  private DevCluster cluster(Path directory) {
     try {
-      return DevCluster.at(folder, port, ServiceLimits.forEachOf(processes ? 1 : 3));
+      return DevCluster.at(directory, port, ServiceLimits.forEachOf(processes ? 1 : 3));
     } catch (IllegalArgumentException e) {
       throw new CommandException(ExitCode.USAGE, "--port: " + e.getMessage(), e);
     }
   }
 
-  /** Returns when the servers can be used. */
+  /**
+   * Starts the servers, waits for a leader, and prints how to use them.
+   */
   private Servers start(DevCluster cluster, long startNanos) {
     Servers servers =
         processes ? new ChildServers(shell, cluster) : LocalServers.start(shell, cluster.servers());
@@ -87,8 +89,8 @@ public final class DevCommand implements Callable<Integer> {
       double seconds = (System.nanoTime() - startNanos) / 1e9;
       shell.say(String.format(Locale.ROOT, "Three servers, ready after %.1f s:\n", seconds));
       cluster.servers().forEach(server -> show(server.self(), leader, servers));
-      sayHowToGoOn(cluster);
-      servers.announceEnds();
+      printNextSteps(cluster);
+      servers.announceExits();
       return servers;
     } catch (RuntimeException e) {
       servers.close();
@@ -102,7 +104,7 @@ public final class DevCommand implements Callable<Integer> {
     shell.say(line.stripTrailing());
   }
 
-  private void sayHowToGoOn(DevCluster cluster) {
+  private void printNextSteps(DevCluster cluster) {
     shell.say(
         "\nData: "
             + cluster.data()

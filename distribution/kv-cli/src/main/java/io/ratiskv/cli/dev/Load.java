@@ -15,26 +15,31 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes calls for a while, and measures them. In a closed loop each answer makes room for the next
- * call.
- *
- * <p>At a fixed rate, calls are due at equal intervals, as they would come from many users who
- * don't wait for each other. Latencies count from when a call was due: while the cluster stalls, or
- * this process does, the calls that pile up wait, and their waiting is part of the figures.
+ * Generates load for a fixed time and measures it. In a closed loop, each response triggers the next call.
+ * 
+ * <p>At a fixed rate (open loop), calls are due at equal intervals, as if they came from many independent users. Latency is measured from the due time, so time spent queued while the cluster or this process stalls is included. This avoids coordinated omission.
  */
 class Load {
-  /** A client. */
+  /**
+   * One client connection that receives load.
+   */
   interface Target {
-    /** Makes a call, and doesn't wait for its answer. Several threads do so. */
+    /**
+     * Starts a call without waiting for its response. Must be thread-safe.
+     */
     CompletableFuture<?> call(Kind kind);
   }
 
-  /** Longer than a call may take. */
-  private static final Duration LAST_ANSWERS = Duration.ofSeconds(15);
+  /**
+   * How long to wait for the last responses; longer than a call's timeout.
+   */
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(15);
 
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-  /** After a failure: callers of a dead cluster must not spin. */
+  /**
+   * Delays the next call after a failure, so that callers do not spin while the cluster is down.
+   */
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS);
 
@@ -42,11 +47,13 @@ class Load {
   private final List<Target> targets;
   private final boolean isClosed;
   private final double nanosBetween;
-  private final int places;
+  private final int slots;
   private final long begin;
   final Measurement result;
 
-  /** In a closed loop, a caller gives its place back when it ends. */
+  /**
+   * Free in-flight slots. In a closed loop, each caller releases its slot only when it stops.
+   */
   private final Semaphore free;
 
   private final Thread pacer = new Thread(this::pace, "bench-pace");
@@ -54,8 +61,10 @@ class Load {
   private volatile boolean stopped;
 
   /**
-   * @param mix says of which kind the next call is
-   * @param begin when the first call is due
+   * Creates a load generator.
+   * 
+   * @param mix supplies the kind of each call
+   * @param begin when the first call is due, as a {@link System#nanoTime} value
    */
   Load(LoadOptions options, Supplier<Kind> mix, List<Target> targets, long begin) {
     this.mix = mix;
@@ -63,30 +72,30 @@ class Load {
     this.begin = begin;
     isClosed = options.rate == null;
     nanosBetween = options.rate == null ? 0 : (double) SECOND / options.rate;
-    places = options.outstanding() * targets.size();
-    free = new Semaphore(isClosed ? 0 : places);
+    slots = options.outstanding() * targets.size();
+    free = new Semaphore(isClosed ? 0 : slots);
     long from = begin + options.warm.toNanos();
     result = new Measurement(from, from + options.time.toNanos());
   }
 
   /**
-   * Warms up, measures, and waits for the last answers.
-   *
-   * @param servers processes whose processor time is to be counted; may be empty
-   * @param progress is told each second how it goes
+   * Warms up, measures, and waits for the last responses.
+   * 
+   * @param servers the processes whose CPU time is measured; may be empty
+   * @param progress receives a progress line every second
    */
   Measurement run(List<ProcessHandle> servers, Consumer<String> progress)
       throws InterruptedException {
     try {
       start();
       awaitUntil(result.from, "warm-up", progress);
-      double clientBefore = processorSeconds(List.of(ProcessHandle.current()));
-      double serversBefore = processorSeconds(servers);
+      double clientBefore = cpuSeconds(List.of(ProcessHandle.current()));
+      double serversBefore = cpuSeconds(servers);
       awaitUntil(result.until, "measured", progress);
-      result.clientSeconds = processorSeconds(List.of(ProcessHandle.current())) - clientBefore;
-      // A server that has ended meanwhile makes the difference negative.
-      result.serverSeconds = Math.max(0, processorSeconds(servers) - serversBefore);
-      stop(LAST_ANSWERS);
+      result.clientSeconds = cpuSeconds(List.of(ProcessHandle.current())) - clientBefore;
+      // The difference is negative if a server has exited in the meantime.
+      result.serverSeconds = Math.max(0, cpuSeconds(servers) - serversBefore);
+      stop(DRAIN_TIMEOUT);
       return result;
     } finally {
       stopped = true;
@@ -94,8 +103,10 @@ class Load {
     }
   }
 
-  /** Until now. A process that has ended counts as zero. */
-  private static double processorSeconds(List<ProcessHandle> processes) {
+  /**
+   * Returns the total CPU time of the processes so far. An exited process counts as zero.
+   */
+  private static double cpuSeconds(List<ProcessHandle> processes) {
     return processes.stream()
         .mapToDouble(
             one -> one.info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / (double) SECOND)
@@ -124,12 +135,16 @@ class Load {
     }
   }
 
-  /** As {@link System#nanoTime}. */
+  /**
+   * Returns {@link System#nanoTime}. Tests override this with a fake clock.
+   */
   long nanos() {
     return System.nanoTime();
   }
 
-  /** Returns at that time or later; at once if it is over. */
+  /**
+   * Blocks until the deadline; returns immediately if it has passed.
+   */
   void awaitUntil(long deadline) throws InterruptedException {
     for (long left = deadline - nanos(); left > 0; left = deadline - nanos()) {
       if (Thread.interrupted()) {
@@ -141,7 +156,7 @@ class Load {
 
   void start() {
     if (isClosed) {
-      for (int caller = 0; caller < places; caller++) {
+      for (int caller = 0; caller < slots; caller++) {
         call(targets.get(caller % targets.size()), nanos());
       }
     } else {
@@ -158,7 +173,9 @@ class Load {
     }
   }
 
-  /** Returns when all calls of a fixed rate are made. */
+  /**
+   * Issues calls at the fixed rate, and returns when all scheduled calls have been sent.
+   */
   void makeCalls() throws InterruptedException {
     for (long due = begin; due - result.until < 0; due = begin + (long) (made * nanosBetween)) {
       awaitUntil(due);
@@ -172,23 +189,24 @@ class Load {
   private void call(Target target, long due) {
     Kind kind = mix.get();
     result.outstanding.incrementAndGet();
-    CompletableFuture<?> answer;
+    CompletableFuture<?> response;
     try {
-      answer = target.call(kind);
+      response = target.call(kind);
     } catch (RuntimeException e) {
-      answer = CompletableFuture.failedFuture(e);
+      response = CompletableFuture.failedFuture(e);
     }
-    // The next call on this thread would make the stack grow with each such answer.
-    Executor next = answer.isDone() ? ForkJoinPool.commonPool() : Runnable::run;
+    // If the call is already complete, issuing the next one on this thread would recurse
+    // unboundedly.
+    Executor next = response.isDone() ? ForkJoinPool.commonPool() : Runnable::run;
     var unused =
-        answer.whenComplete(
-            (answered, failure) -> {
+        response.whenComplete(
+            (completed, failure) -> {
               result.end(kind, due, nanos(), failure);
-              answered(target, failure, next);
+              completed(target, failure, next);
             });
   }
 
-  private void answered(Target target, @Nullable Throwable failure, Executor next) {
+  private void completed(Target target, @Nullable Throwable failure, Executor next) {
     if (stopped || !isClosed) {
       free.release();
     } else {
@@ -197,15 +215,15 @@ class Load {
   }
 
   /**
-   * Begins no further calls, and waits for the answers to those it has made.
-   *
-   * @param limit for calls that are late, which are still made, and again for the answers
+   * Stops issuing calls and waits for the outstanding responses.
+   * 
+   * @param limit how long overdue calls may still be sent, and then how long to wait for responses
    */
   void stop(Duration limit) throws InterruptedException {
     stopped = true;
     pacer.join(limit.toMillis() + 1);
     pacer.interrupt();
     pacer.join();
-    boolean unused = free.tryAcquire(places, limit.toMillis(), TimeUnit.MILLISECONDS);
+    boolean unused = free.tryAcquire(slots, limit.toMillis(), TimeUnit.MILLISECONDS);
   }
 }

@@ -9,9 +9,13 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code kv bench} that say which calls are made, how many and how long. */
+/**
+ * The options of {@code kv bench} that define the workload, its rate and its duration.
+ */
 final class LoadOptions {
-  /** The choice of keys takes a few bytes of memory for each. */
+  /**
+   * Bounded because the workload needs a few bytes of memory per key.
+   */
   private static final int MAX_KEYS = 100_000_000;
 
   @Option(
@@ -25,8 +29,7 @@ final class LoadOptions {
   @Option(
       names = "--keys",
       paramLabel = "NUMBER",
-      description =
-          "Number of keys. They are preloaded if the mix includes gets or scans. Default: 10000.")
+      description = "Number of keys, from 1 to 100000000. They are preloaded if the mix includes gets" + " or scans. Default: 10000.")
   int keys = 10_000;
 
   @Option(
@@ -37,29 +40,25 @@ final class LoadOptions {
   @Option(
       names = "--value",
       paramLabel = "BYTES",
-      description = "Value size in bytes. Default: ${DEFAULT-VALUE}.")
+      description = "Value size in bytes, from 0 to 1048576. Default: ${DEFAULT-VALUE}.")
   int value = 128;
 
   @Option(
       names = "--connections",
       paramLabel = "NUMBER",
-      description =
-          "Number of clients, each with its own session and connection. Default:"
-              + " ${DEFAULT-VALUE}.")
+      description = "Number of clients, each with its own session and connection; from 1 to 10000." + " Default: ${DEFAULT-VALUE}.")
   int connections = 3;
 
   @Option(
       names = "--outstanding",
       paramLabel = "NUMBER",
-      description =
-          "Maximum calls in flight per client. Default: 16, or 4096 with --rate, where further"
-              + " calls are queued.")
+      description = "Maximum calls in flight per client, from 1 to 16384. Default: 16, or 4096 with" + " --rate, where further calls are queued.")
   @Nullable Integer outstanding;
 
   @Option(
       names = "--rate",
       paramLabel = "NUMBER",
-      description = "Target operations per second, across all clients.")
+      description = "Target operations per second across all clients, from 1 to 10000000. Default:" + " closed loop.")
   @Nullable Integer rate;
 
   @Option(
@@ -81,9 +80,9 @@ final class LoadOptions {
   }
 
   /**
-   * Checks the options.
-   *
-   * @throws CommandException naming the one that is wrong
+   * Validates the options and returns the workload that they define.
+   * 
+   * @throws CommandException naming the invalid option
    */
   Workload workload() {
     require(keys, 1, MAX_KEYS, "--keys");
@@ -106,7 +105,9 @@ final class LoadOptions {
     }
   }
 
-  /** How many calls are made at a time, or in which time. */
+  /**
+   * Describes the concurrency or the fixed rate.
+   */
   @Override
   public String toString() {
     return rate == null

@@ -19,10 +19,7 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts calls and their results, and says what came of them. Latencies are those of calls that
- * were due in the measured time, even if they are answered later: a call that hangs at the end must
- * count. Throughput is the number of calls that were answered in the measured time, whenever they
- * were due. Any thread may call.
+ * Records and reports the results of benchmark calls. Latencies cover the calls that were due in the measurement window, even if they complete later, so that a call that hangs at the end counts. Throughput covers the calls that completed in the window, whenever they were due. Thread-safe.
  */
 final class Measurement {
   private static final String TITLES =
@@ -33,11 +30,10 @@ final class Measurement {
   private static final int DIGITS = 3;
 
   /**
-   * Calls that succeeded.
-   *
-   * @param done how many were answered in the measured time
-   * @param latencies of those that were due in that time, whenever they were answered, in
-   *     nanoseconds
+   * Statistics of successful calls.
+   * 
+   * @param done the number of calls that completed in the measurement window
+   * @param latencies in nanoseconds, of the calls that were due in the window
    */
   record Calls(LongAdder done, Histogram latencies) {
     Calls() {
@@ -45,46 +41,63 @@ final class Measurement {
     }
   }
 
-  /** The measured time, by {@link System#nanoTime}. */
+  /**
+   * The measurement window, as {@link System#nanoTime} values.
+   */
   final long from;
 
   final long until;
 
-  /** How long after it was due each call was made: nanoseconds. Empty for a closed loop. */
+  /**
+   * The delay between each call's due time and its start, in nanoseconds. Empty for a closed loop.
+   */
   final Histogram lateness = new ConcurrentHistogram(LONGEST, DIGITS);
 
-  /** Of all calls, also those that aren't measured. */
+  /**
+   * The number of successful calls, including those outside the measurement window.
+   */
   final LongAdder succeeded = new LongAdder();
 
-  /** Of all calls, also those that aren't measured. */
+  /**
+   * The number of failed calls, including those outside the measurement window.
+   */
   final LongAdder failed = new LongAdder();
 
-  /** Calls without an answer. */
+  /**
+   * The number of calls in flight.
+   */
   final AtomicLong outstanding = new AtomicLong();
 
-  /** How many of those that were due in the measured time failed in which way. */
+  /**
+   * Failure counts by exception name, for calls that were due in the measurement window.
+   */
   final Map<String, LongAdder> failures = new ConcurrentSkipListMap<>();
 
   /**
-   * Calls at a fixed rate that were due, and were not made since too many were outstanding: then
-   * the latencies look better than they are.
+   * The number of fixed-rate calls that were due but never sent, because too many were in flight. If it is positive, the latencies are understated.
    */
   volatile long neverMade;
 
-  /** Processor time of this process in the measured time, and that of the servers it knows. */
+  /**
+   * The CPU time in the measurement window, of this process and of the servers that it started.
+   */
   double clientSeconds;
 
   double serverSeconds;
 
   private final Map<Kind, Calls> calls = new ConcurrentSkipListMap<>();
 
-  /** Measures what is due at {@code from} or later, and before {@code until}. */
+  /**
+   * Creates a measurement for the window from {@code from} (inclusive) to {@code until}.
+   */
   Measurement(long from, long until) {
     this.from = from;
     this.until = until;
   }
 
-  /** Records how late a call is made. */
+  /**
+   * Records how long after its due time a call starts.
+   */
   void late(long due, long now) {
     record(lateness, due, now);
   }
@@ -117,7 +130,9 @@ final class Measurement {
     return time - from >= 0 && time - until < 0;
   }
 
-  /** {@code DeadlineExceededException}, without its last word. */
+  /**
+   * Returns the exception's class name without the suffix "Exception".
+   */
   private static String name(Throwable failure) {
     Throwable cause = failure.getCause();
     return (failure instanceof CompletionException && cause != null ? cause : failure)
@@ -126,7 +141,9 @@ final class Measurement {
         .replaceFirst("Exception$", "");
   }
 
-  /** Those of each kind that had some, by its name; and last {@link #ALL} together. */
+  /**
+   * Returns the statistics of each kind of call that occurred, then the total as {@link #ALL}.
+   */
   Map<String, Calls> calls() {
     Map<String, Calls> named = new LinkedHashMap<>();
     Calls all = new Calls();
@@ -146,14 +163,15 @@ final class Measurement {
     return (until - from) / 1e9;
   }
 
-  /** Whether no call that was due in the measured time has succeeded. */
+  /**
+   * Returns whether no call that was due in the measurement window has succeeded.
+   */
   boolean isEmpty() {
     return calls().size() == 1;
   }
 
   /**
-   * For people: a row for each kind of call, latencies in milliseconds; then what else there is to
-   * say.
+   * Formats the result as text: one row per kind of call, with latencies in milliseconds, followed by schedule lag, failures and CPU time.
    */
   List<String> lines() {
     Map<String, Calls> calls = calls();
@@ -161,14 +179,14 @@ final class Measurement {
     lines.add(TITLES);
     calls.forEach(
         (name, same) -> {
-          // Of two, the second one is the first again.
+          // With only one kind of call, the total would repeat its row.
           if (!name.equals(ALL) || calls.size() != 2) {
             lines.add(row(name, same));
           }
         });
     lines.add("");
     if (lateness.getTotalCount() > 0) {
-      // They have waited already, which is part of their latencies.
+      // This lag is included in the latencies.
       lines.add(
           format(
               "schedule lag: p50 %.3f ms, p99 %.3f ms, max %.3f ms",
@@ -226,11 +244,9 @@ final class Measurement {
   }
 
   /**
-   * For programs: one object, on one line; latencies are in microseconds. {@code done} is the
-   * number of calls that were answered in the measured time. {@code due} is the number of calls
-   * that were due in it and succeeded; the latencies are theirs.
-   *
-   * @param labels more members, of text: what was measured
+   * Formats the result as a one-line JSON object, with latencies in microseconds. {@code done} is the number of calls that completed in the measurement window. {@code due} is the number of successful calls that were due in it, which the latencies describe.
+   * 
+   * @param labels additional string fields that describe the run
    */
   String json(Map<String, String> labels) {
     Json calls = new Json();

@@ -26,8 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Which calls to make: their kinds, keys and values. Appends have keys of their own; a value that
- * has grown too large is left, and a new key takes its place. Any thread may call.
+ * Chooses the kind, key and value of each benchmark call. Appends use separate keys, and move on to a new key when a value has grown too large. Thread-safe.
  */
 final class Workload {
   /** The kinds of calls. */
@@ -37,18 +36,24 @@ final class Workload {
     APPEND,
     DELETE,
     INCREMENT,
-    /** A get, and a put under the condition that nobody has written the key in between. */
+    /**
+     * Compare-and-set: a get, then a put that is conditional on the version read.
+     */
     CAS,
     SCAN;
 
-    /** As on the command line. */
+    /**
+     * Returns the name used on the command line.
+     */
     @Override
     public String toString() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** A key that was written can't be found. */
+  /**
+   * Thrown if a get does not find a key that was preloaded.
+   */
   static final class MissingKeyException extends RuntimeException {
     private static final long serialVersionUID = 1;
   }
@@ -63,7 +68,7 @@ final class Workload {
   private static final int SCANNED = 100;
   private static final int VALUES = 64;
   private static final int LARGEST_APPENDED = 64 << 10;
-  private static final int LOADED_TOGETHER = 256;
+  private static final int PRELOAD_BATCH = 256;
 
   private final String description;
   private final List<Kind> kinds;
@@ -73,13 +78,17 @@ final class Workload {
   private final byte[][] values;
   private final AtomicIntegerArray appends;
 
-  /** Part of the appended keys: to go on with those of another run would measure longer values. */
+  /**
+   * Makes append keys unique per run. Reusing an earlier run's keys would measure longer values.
+   */
   private final String run = Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
 
   /**
-   * @param mix as in {@code put=50,get=40,append=10}; a kind without a number has the weight 1
-   * @param isZipfian whether few keys are used often; else each as often as any other
-   * @throws IllegalArgumentException naming the part of the mix that is wrong
+   * Creates a workload.
+   * 
+   * @param mix weights such as {@code put=50,get=40,append=10}; the default weight is 1
+   * @param isZipfian whether keys follow a Zipfian distribution instead of a uniform one
+   * @throws IllegalArgumentException naming the invalid part of the mix
    */
   Workload(String mix, int keys, boolean isZipfian, int valueBytes) {
     Map<Kind, Integer> weights = weights(mix);
@@ -89,7 +98,7 @@ final class Workload {
     this.keys = keys;
     appends = new AtomicIntegerArray(kinds.contains(Kind.APPEND) ? keys : 0);
     values = new byte[VALUES][valueBytes];
-    // Incompressible.
+    // Random bytes are incompressible.
     SplittableRandom random = new SplittableRandom(1);
     Arrays.stream(values).forEach(random::nextBytes);
     description =
@@ -102,7 +111,9 @@ final class Workload {
             valueBytes);
   }
 
-  /** How often each kind of call is made, relative to the others. */
+  /**
+   * Parses the relative weight of each kind of call.
+   */
   private static Map<Kind, Integer> weights(String mix) {
     Map<Kind, Integer> weights = new EnumMap<>(Kind.class);
     for (String part : mix.split(",", -1)) {
@@ -124,7 +135,9 @@ final class Workload {
     return weights;
   }
 
-  /** Draws numbers from 0 on, each in proportion to its weight. Takes over the array. */
+  /**
+   * Returns a sampler that draws each index in proportion to its weight. Overwrites the array.
+   */
   private static ToIntFunction<RandomGenerator> weighted(double[] upTo) {
     Arrays.parallelPrefix(upTo, Double::sum);
     int last = upTo.length - 1;
@@ -135,8 +148,7 @@ final class Workload {
   }
 
   /**
-   * Draws the number r in proportion to (r + 1)<sup>-0.99</sup>, as in the YCSB benchmark: of
-   * 10,000 keys, the first gets every tenth call.
+   * Returns a sampler that draws index r in proportion to (r + 1)<sup>-0.99</sup>, as YCSB does. With 10,000 keys, the first key gets a tenth of the calls.
    */
   static ToIntFunction<RandomGenerator> zipfian(int keys) {
     return weighted(IntStream.rangeClosed(1, keys).mapToDouble(r -> Math.pow(r, -0.99)).toArray());
@@ -147,14 +159,14 @@ final class Workload {
   }
 
   /**
-   * Writes all keys, so that they can be read.
-   *
-   * @throws java.util.concurrent.CompletionException if one can't be written
+   * Preloads all keys, so that reads find them.
+   * 
+   * @throws java.util.concurrent.CompletionException if a write fails
    */
   void load(List<AsyncKvClient> clients) {
-    for (int first = 0; first < keys; first += LOADED_TOGETHER) {
+    for (int first = 0; first < keys; first += PRELOAD_BATCH) {
       CompletableFuture.allOf(
-              IntStream.range(first, Math.min(first + LOADED_TOGETHER, keys))
+              IntStream.range(first, Math.min(first + PRELOAD_BATCH, keys))
                   .mapToObj(
                       i -> clients.get(i % clients.size()).put(key("", i), values[i % VALUES]))
                   .toArray(CompletableFuture<?>[]::new))
@@ -166,7 +178,9 @@ final class Workload {
     return kinds.get(kindChoice.applyAsInt(ThreadLocalRandom.current()));
   }
 
-  /** Makes a call. A write is answered when it can't be lost any more. */
+  /**
+   * Starts a call. For a write, the future completes once the write is committed.
+   */
   CompletableFuture<?> call(Kind kind, AsyncKvClient client) {
     RandomGenerator random = ThreadLocalRandom.current();
     int number = keyChoice.applyAsInt(random);

@@ -1,4 +1,6 @@
-/** Servers on this machine, to play with (kv dev), and what measures them and others (kv bench). */
+/**
+ * Local development clusters ({@code kv dev}) and the load generator ({@code kv bench}).
+ */
 @NullMarked
 package io.ratiskv.cli.dev;
 

@@ -1,18 +1,18 @@
 package io.ratiskv.cli.server;
 
-/** The threads that serve the network, for clients and between the servers. */
+/**
+ * Sizes Netty's event loops, which serve both client and peer connections.
+ */
 public final class EventLoops {
   private static final String NUMBER = "org.apache.ratis.thirdparty.io.netty.eventLoopThreads";
 
   private EventLoops() {}
 
   /**
-   * Half as many as there are processors, unless the user has set a number: they only queue
-   * requests. Netty's own number, two for each processor, wakes more threads for less work. Call it
-   * before Netty is loaded.
+   * Sets the number of event loops to half the cores, unless the user has set it. They only enqueue requests, so Netty's default of two per core causes more wake-ups for the same work. Must be called before Netty is loaded.
    */
   public static void limit() {
-    // Java knows the limits of a container.
+    // This respects a container's CPU limit.
     int processors = Runtime.getRuntime().availableProcessors();
     System.getProperties().putIfAbsent(NUMBER, Integer.toString((processors + 1) / 2));
   }

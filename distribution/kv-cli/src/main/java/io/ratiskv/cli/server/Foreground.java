@@ -13,13 +13,12 @@ public final class Foreground {
   private Foreground() {}
 
   /**
-   * Returns an exit code when the thread is interrupted, or when all servers have ended by
-   * themselves; after a signal it doesn't return, and the process ends with exit code 0.
+   * Blocks until the thread is interrupted or all servers have exited, then returns an exit code. After a signal it never returns: the servers are stopped and the process exits with code 0.
    */
-  public static int stay(Shell shell, Servers servers) {
-    SignalHook hook = new SignalHook("kv-stop", () -> stopAndEnd(shell, servers));
+  public static int run(Shell shell, Servers servers) {
+    SignalHook hook = new SignalHook("kv-stop", () -> stopAndHalt(shell, servers));
     try {
-      servers.allEnded().get();
+      servers.allExited().get();
       hook.remove();
       shell.note("error: all servers have exited");
       return ExitCode.NOT_STARTED.number();
@@ -33,8 +32,10 @@ public final class Foreground {
     }
   }
 
-  /** Ends with 0: Java's own exit code after a signal, 143, would mean a failure. */
-  private static void stopAndEnd(Shell shell, Servers servers) {
+  /**
+   * Stops the servers and halts. Exits with 0 after a clean stop, because the JVM's default after SIGTERM, 143, would look like a failure.
+   */
+  private static void stopAndHalt(Shell shell, Servers servers) {
     Thread stop = new Thread(servers::close, "kv-stop-servers");
     stop.start();
     try {

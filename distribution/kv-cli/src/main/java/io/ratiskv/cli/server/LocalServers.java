@@ -37,8 +37,8 @@ public final class LocalServers implements Servers {
 
   /**
    * Starts the servers, and returns when all of them listen.
-   *
-   * @throws CommandException if one can't be started; then none runs
+   * 
+   * @throws CommandException if a server cannot be started; the others are then stopped
    */
   public static LocalServers start(Shell shell, List<ServerConfig> configs) {
     return start(shell, new ServerOptions(), configs);
@@ -47,7 +47,7 @@ public final class LocalServers implements Servers {
   /** Starts servers whose configurations come from these options. */
   static LocalServers start(Shell shell, ServerOptions options, List<ServerConfig> configs) {
     LocalServers servers = new LocalServers(shell, options, configs.size());
-    new EndOfProcess(shell, configs.get(0).id()).watchMemory();
+    new ProcessHalter(shell, configs.get(0).id()).watchMemory();
     try {
       servers.startAll(configs);
       return servers;
@@ -57,7 +57,9 @@ public final class LocalServers implements Servers {
     }
   }
 
-  /** All at once: the servers of a new cluster wait for each other. */
+  /**
+   * Starts the servers concurrently, because the servers of a new cluster wait for each other.
+   */
   private void startAll(List<ServerConfig> configs) {
     ExecutorService threads = Executors.newFixedThreadPool(count);
     CompletionService<Running> starts = new ExecutorCompletionService<>(threads);
@@ -69,7 +71,7 @@ public final class LocalServers implements Servers {
           servers.add(starts.take().get());
         } catch (ExecutionException e) {
           failure = failure == null ? asCommandException(e) : failure;
-          // The others may be waiting for it.
+          // Interrupt the other starts, which may be waiting for the failed server.
           threads.shutdownNow();
         }
       }
@@ -92,7 +94,7 @@ public final class LocalServers implements Servers {
   }
 
   private Running start(ServerConfig config) {
-    EndOfProcess end = new EndOfProcess(shell, config.id());
+    ProcessHalter end = new ProcessHalter(shell, config.id());
     try {
       KvServer server = KvServer.start(config, end);
       try {
@@ -142,7 +144,7 @@ public final class LocalServers implements Servers {
     try {
       running.ports().close();
       if (count == 1) {
-        // Several servers in one process end together: no other one can lead.
+        // Servers that share a process stop together, so none of them could take over leadership.
         server
             .transferLeadership()
             .ifPresent(next -> shell.note("transferred leadership to " + next));

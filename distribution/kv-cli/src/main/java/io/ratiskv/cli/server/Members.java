@@ -8,14 +8,16 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The servers of a cluster in the format of the command line. */
+/**
+ * Parses and formats member lists in the command-line syntax.
+ */
 public final class Members {
   private Members() {}
 
   /**
-   * Reads {@code id=host:port/host:port,...}: for clients, then for the other servers.
-   *
-   * @throws CommandException naming the option and the part that is wrong
+   * Parses {@code id=host:port/host:port,...}, with the client address before the peer address.
+   * 
+   * @throws CommandException naming the option and the invalid part
    */
   public static List<Member> parse(String text, String option) {
     try {
@@ -25,12 +27,16 @@ public final class Members {
     }
   }
 
-  /** What {@link #parse} reads. */
+  /**
+   * Formats members in the syntax that {@link #parse} accepts.
+   */
   public static String format(List<Member> members) {
     return members.stream().map(Member::toString).collect(Collectors.joining(","));
   }
 
-  /** The same member for the client. */
+  /**
+   * Converts a member to the client API's type.
+   */
   public static ClusterMembers.Member ofClient(Member member) {
     return new ClusterMembers.Member(
         member.id(), member.client().toString(), member.raft().toString());

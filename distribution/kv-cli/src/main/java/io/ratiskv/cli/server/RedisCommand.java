@@ -55,12 +55,12 @@ public final class RedisCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    ServerLog.turnUp();
+    ServerLog.useInfoLevel();
     try {
       RedisServer redis =
           RedisServer.start(client.builder(Duration.ofSeconds(10)), endpoint().address());
       shell.say("Redis clients can connect to " + address);
-      return Foreground.stay(shell, redis::close);
+      return Foreground.run(shell, redis::close);
     } catch (IOException e) {
       throw new CommandException(ExitCode.NOT_STARTED, String.valueOf(e.getMessage()), e);
     }

@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Each step checks whether it was done before, so that the command can be repeated after any end.
+ * The command {@code rejoin}. Each step is idempotent, so the command can be rerun after any interruption.
  */
 @Command(
     name = "rejoin",
@@ -77,7 +77,7 @@ public final class RejoinCommand implements Callable<Integer> {
         config.id()
             + " is a member and has caught up. From now on start it with:\n  "
             + ShellWords.join(options.allWords(shell.kv(), "server", config)));
-    return Foreground.stay(shell, server);
+    return Foreground.run(shell, server);
   }
 
   private ServerConfig renamed(ServerConfig old) {
@@ -116,7 +116,9 @@ public final class RejoinCommand implements Callable<Integer> {
     return failure instanceof DataFolderException ? ExitCode.DATA_UNUSABLE : ExitCode.NOT_STARTED;
   }
 
-  /** n1, n1-2, n1-3, ... */
+  /**
+   * Returns the next id in the sequence n1, n1-2, n1-3, and so on.
+   */
   static String next(String id) {
     Matcher numbered = NUMBERED.matcher(id);
     return numbered.matches()

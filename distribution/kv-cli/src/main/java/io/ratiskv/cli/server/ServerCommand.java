@@ -59,7 +59,7 @@ public final class ServerCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (untilInputEnds) {
-      DaemonThreads.named("kv-parent-watch").newThread(this::endWithInput).start();
+      DaemonThreads.named("kv-parent-watch").newThread(this::exitAtEndOfInput).start();
     }
     options.configureLog();
     ServerConfig config = options.config(joins);
@@ -68,11 +68,13 @@ public final class ServerCommand implements Callable<Integer> {
           ExitCode.USAGE,
           "--join: --servers names this server alone; add the servers of the cluster");
     }
-    return Foreground.stay(shell, start(shell, options, config));
+    return Foreground.run(shell, start(shell, options, config));
   }
 
-  /** The process at the other end is gone then. */
-  private void endWithInput() {
+  /**
+   * Exits the process at EOF on standard input, which means that the parent process is gone.
+   */
+  private void exitAtEndOfInput() {
     try {
       shell.in().transferTo(OutputStream.nullOutputStream());
     } catch (IOException e) {

@@ -1,23 +1,28 @@
 package io.ratiskv.cli.server;
 
 /**
- * Sets the level and the format of the log, unless the user has; see {@code LogConfiguration}. To
- * be called before anything has logged.
+ * Sets the log level and format, unless the user has set them; see {@code LogConfiguration}. Must be called before anything is logged.
  */
 public final class ServerLog {
   private ServerLog() {}
 
-  /** For servers. */
-  public static void turnUp() {
+  /**
+   * Sets the level to INFO, for long-running servers.
+   */
+  public static void useInfoLevel() {
     System.getProperties().putIfAbsent("kv.log.level", "INFO");
   }
 
-  /** For servers that are stopped on purpose, and would warn of each other. */
-  public static void turnDown() {
+  /**
+   * Sets the level to ERROR, for servers that are stopped on purpose and would warn about each other.
+   */
+  public static void useErrorLevel() {
     System.getProperties().putIfAbsent("kv.log.level", "ERROR");
   }
 
-  /** Logs a JSON object a line. */
+  /**
+   * Switches the log to one JSON object per line.
+   */
   static void useJson() {
     System.getProperties().putIfAbsent("kv.log.format", "json");
   }

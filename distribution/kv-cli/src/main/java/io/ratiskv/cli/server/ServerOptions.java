@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options of all commands that start a server of a cluster. */
+/**
+ * The options of all commands that start a cluster member.
+ */
 @Setting
 public final class ServerOptions {
   public static final String CLUSTER = "kv";
@@ -30,19 +32,19 @@ public final class ServerOptions {
   @Option(
       names = "--id",
       paramLabel = "ID",
-      description = "This server's ID; must be listed in --servers.")
+      description = "This server's id: 1 to 64 letters, digits, dots, hyphens or underscores." + " Required, and must be listed in --servers.")
   String id = "";
 
   @Option(
       names = "--servers",
       paramLabel = "ID=HOST:PORT/HOST:PORT,...",
-      description = "All servers in the cluster, each with its client address and peer address.")
+      description = "All servers in the cluster, each with its client address and peer address. If" + " the peer address is omitted, it is the client address with a port 100 higher." + " Required.")
   String servers = "";
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "This server's data directory; created if it does not exist.")
+      description = "This server's data directory; created if it does not exist. Required.")
   Path data = Path.of("");
 
   @Option(
@@ -78,9 +80,7 @@ public final class ServerOptions {
       names = "--snapshot-entries",
       paramLabel = "NUMBER",
       defaultValue = SNAPSHOT_ENTRIES,
-      description =
-          "Take a snapshot after this many log entries. -1 disables this trigger. Default:"
-              + " ${DEFAULT-VALUE}.")
+      description = "Take a snapshot and compact the log after this many log entries; at least 1. -1" + " disables this trigger. Default: ${DEFAULT-VALUE}.")
   long snapshotEntries;
 
   @Option(
@@ -161,10 +161,10 @@ public final class ServerOptions {
   boolean logJson;
 
   /**
-   * The settings of a server.
-   *
-   * @param joins whether it waits to be added to a cluster that runs
-   * @throws CommandException if they can't be, or some are missing without which no server starts
+   * Returns the server configuration that these options define.
+   * 
+   * @param joins whether the server waits to be added to a running cluster
+   * @throws CommandException if an option is invalid or a required option is missing
    */
   ServerConfig config(boolean joins) {
     String missing =
@@ -210,17 +210,18 @@ public final class ServerOptions {
     return value == null ? null : Member.Endpoint.parse(value);
   }
 
-  /** Sets the level and the format of the log. To be called before anything has logged. */
+  /**
+   * Sets the log level and format. Must be called before anything is logged.
+   */
   void configureLog() {
-    ServerLog.turnUp();
+    ServerLog.useInfoLevel();
     if (logJson) {
       ServerLog.useJson();
     }
   }
 
   /**
-   * Returns {@link #words} and the options that are no part of a configuration. {@code
-   * ServerOptionsTest} fails if any option of this class is missing.
+   * Returns {@link #words} plus the options that {@link ServerConfig} does not hold. {@code ServerOptionsTest} fails if any option of this class is missing.
    */
   List<String> allWords(String kv, String command, ServerConfig config) {
     List<String> words = new ArrayList<>(words(kv, command, config));
@@ -230,7 +231,9 @@ public final class ServerOptions {
     return words;
   }
 
-  /** The command line that starts a server with these settings, but for how it writes its log. */
+  /**
+   * Returns the command line that starts a server with this configuration, without log options.
+   */
   public static List<String> words(String kv, String command, ServerConfig config) {
     List<String> words = new ArrayList<>(List.of(kv, command, "--id", config.id()));
     SnapshotPolicy snapshots = config.snapshots();
@@ -258,7 +261,9 @@ public final class ServerOptions {
     return words;
   }
 
-  /** Adds an option, unless it has no value or its default. */
+  /**
+   * Adds an option, unless its value is null or the default.
+   */
   static void add(List<String> words, String option, @Nullable Object value, Object usual) {
     if (value != null && !value.equals(usual)) {
       words.addAll(List.of(option, value.toString()));

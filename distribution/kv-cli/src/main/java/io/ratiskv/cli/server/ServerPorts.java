@@ -20,11 +20,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a server has beside its port for clients: the data at its HTTP port, and the port for
- * clients of Redis. Both are clients of the whole cluster.
+ * A server's optional front ends: the HTTP API and the Redis port. Each acts as a client of the whole cluster.
  */
 record ServerPorts(@Nullable DataPort http, @Nullable RedisServer redis) {
-  /** Opens those that are configured. */
+  /**
+   * Opens the front ends that are configured.
+   */
   static ServerPorts open(ServerConfig config, KvServer server) throws IOException {
     RedisServer redis =
         config.redis() == null ? null : RedisServer.start(client(config), config.redis().address());
@@ -89,8 +90,7 @@ record ServerPorts(@Nullable DataPort http, @Nullable RedisServer redis) {
   }
 
   /**
-   * The same certificates as when servers ask each other for their status; null if clients use
-   * plain text.
+   * Returns the TLS configuration that servers also use to query each other's status, or null if clients use plaintext.
    */
   private static @Nullable Tls tls(SecurityConfig security) {
     TlsFiles clients = security.clients();

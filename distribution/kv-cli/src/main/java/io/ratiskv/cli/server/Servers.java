@@ -4,24 +4,31 @@ import io.ratiskv.service.config.Member;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The servers that this process has started. In this JVM none ends by itself: one that can't go on
- * ends the process.
+ * The servers that this process has started. Only servers in child processes can exit individually; a fatal error of a server in this JVM halts the whole process.
  */
 public interface Servers extends AutoCloseable {
-  /** Completed with a description when a server has ended by itself. */
-  default CompletableFuture<String> oneEnded() {
+  /**
+   * Returns a future that completes with a description when any server exits.
+   */
+  default CompletableFuture<String> firstExit() {
     return new CompletableFuture<>();
   }
 
-  /** Completed when all servers have ended by themselves. */
-  default CompletableFuture<?> allEnded() {
+  /**
+   * Returns a future that completes when all servers have exited.
+   */
+  default CompletableFuture<?> allExited() {
     return new CompletableFuture<>();
   }
 
-  /** From now on, tells the user when a server ends by itself. */
-  default void announceEnds() {}
+  /**
+   * Starts notifying the user whenever a server exits unexpectedly.
+   */
+  default void announceExits() {}
 
-  /** What the user should know about a server besides its id and address; may be empty. */
+  /**
+   * Returns extra information to print next to a server's id and address; may be empty.
+   */
   default String remark(Member server) {
     return "";
   }

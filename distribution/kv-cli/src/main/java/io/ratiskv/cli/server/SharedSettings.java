@@ -8,15 +8,15 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * The server settings in the configuration file and the environment, for a command that prints how
- * to start the servers of a new cluster. Derived from {@link ServerOptions}, so it covers every
- * option.
- *
- * @param words the options and values that suit every server
- * @param perHost the options that are set, but name a file or an address of one host
+ * The server settings from the settings file and the environment, for commands that print how to start a new cluster. Derived from {@link ServerOptions}, so it covers every option.
+ * 
+ * @param words the options and values that apply to every server
+ * @param perHost the options that are set but host-specific, because they name a file or an address
  */
 public record SharedSettings(List<String> words, List<String> perHost) {
-  /** The command chooses these itself; the file's contents are already among the settings. */
+  /**
+   * Settings that are not copied. The command chooses the first four itself, and the contents of the {@code config} file are copied individually.
+   */
   private static final Set<String> REPLACED = Set.of("id", "servers", "data", "cluster", "config");
 
   private static final Set<String> PER_HOST_LABELS = Set.of("FILE", "DIR", "HOST:PORT");

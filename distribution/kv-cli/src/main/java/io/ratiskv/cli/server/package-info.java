@@ -1,4 +1,6 @@
-/** Running a server: its options, its log, its end; and how one whose data is lost rejoins. */
+/**
+ * The commands {@code server}, {@code rejoin} and {@code redis}, with their options, logging and shutdown.
+ */
 @NullMarked
 package io.ratiskv.cli.server;
 

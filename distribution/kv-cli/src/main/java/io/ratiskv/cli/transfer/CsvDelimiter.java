@@ -9,7 +9,9 @@ import java.util.regex.Pattern;
 
 /** Detects the delimiter of a CSV file. An ambiguous file is rejected rather than guessed at. */
 final class CsvDelimiter {
-  /** Excel's way to name the delimiter in the first line, which a spreadsheet pads or quotes. */
+  /**
+   * Matches Excel's {@code sep=} line, which declares the delimiter. Spreadsheets may pad or quote it.
+   */
   static final Pattern DECLARATION =
       Pattern.compile("(?i)[ \\t]*\"?sep *= *([^\"\\r\\n])\"?[ \\t,;|]*(?=[\\r\\n]|\\z)");
 
@@ -31,7 +33,7 @@ final class CsvDelimiter {
     }
     int best = fits.stream().reduce(0, Math::max);
     if (best == 0) {
-      // The first row is wrong. Report it for the delimiter that it seems to have.
+      // The first row is invalid. Pick its likely delimiter, so that the error message is useful.
       String row = start.strip().lines().findFirst().orElse("");
       return DELIMITERS.stream().filter(each -> row.indexOf(each) >= 0).findFirst().orElse(',');
     }

@@ -7,8 +7,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the header of one CSV file, and warns of data rows that look like a header or a title. For
- * one thread.
+ * Detects the header of one CSV file, and warns about data rows that look like a header or a title. Not thread-safe.
  */
 final class CsvHeader {
   private static final int MAX_NAME_CHARS = 40;
@@ -22,7 +21,9 @@ final class CsvHeader {
       Pattern.compile("(.*[ _-])?(data|text|content|description)");
   private static final Pattern NUMBER = Pattern.compile("\\s*[-+]?[0-9][0-9.,]*\\s*");
 
-  /** From this many rows on, a first row that differs from all others is suspicious. */
+  /**
+   * The minimum number of rows for warning that the first row differs from all others.
+   */
   private static final int ENOUGH_ROWS = 4;
 
   private final @Nullable Boolean isDeclared;
@@ -35,6 +36,8 @@ final class CsvHeader {
   private boolean isSetApart;
 
   /**
+   * Creates a detector for one file.
+   * 
    * @param isDeclared whether the first row is a header; null: only if it is {@code key,value}
    */
   CsvHeader(@Nullable Boolean isDeclared, Warnings warnings) {
@@ -105,7 +108,9 @@ final class CsvHeader {
     }
   }
 
-  /** To be called after the last row. */
+  /**
+   * Reports warnings that depend on the whole file. Call it after the last row.
+   */
   void finish() {
     if (header.isEmpty() && rows >= ENOUGH_ROWS && (isWordAboveNumbers || isSetApart)) {
       warnOfFirst();

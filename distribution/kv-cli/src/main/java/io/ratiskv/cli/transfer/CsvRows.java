@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
 record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
   private static final int SAMPLE_ROWS = 1_000;
 
-  /** The largest value, even if every character is a doubled quote. */
+  /**
+   * Large enough for the largest value, even if every character is an escaped quote.
+   */
   private static final int MAX_ROW_CHARS = 3 * Limits.MAX_VALUE_BYTES;
 
   private static boolean hasTwoColumns(List<String> cells) {
@@ -43,7 +45,7 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
           }
         }
       } catch (CsvParseException e) {
-        // With the wrong delimiter, quotes are in the wrong places.
+        // A wrong delimiter can make quotes look misplaced; keep the count so far.
       }
       return count;
     }
@@ -86,7 +88,9 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
         && (isPadding(cell.charAt(0)) || isPadding(cell.charAt(cell.length() - 1)));
   }
 
-  /** A line break is deliberate, because it needs quotes. */
+  /**
+   * Returns whether the character is whitespace or invisible. Line breaks do not count: they require quotes, so they are deliberate.
+   */
   private static boolean isPadding(char c) {
     return c != '\n' && c != '\r' && TypedText.strip(String.valueOf(c)).isEmpty();
   }
@@ -124,7 +128,7 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
   private CsvReader<CsvRecord> open() throws IOException {
     Matcher declaration = CsvDelimiter.DECLARATION.matcher(file.start());
     Reader text = file.open(delimiter);
-    // The line break stays, so the line becomes a blank row.
+    // Skip the sep= line but not its line break, so that line numbers stay correct.
     long unused = text.skip(declaration.lookingAt() ? declaration.end() : 0);
     return CsvReader.builder()
         .fieldSeparator(delimiter)

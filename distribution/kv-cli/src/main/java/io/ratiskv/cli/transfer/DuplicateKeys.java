@@ -4,8 +4,7 @@ import java.util.Arrays;
 import org.apache.ratis.thirdparty.com.google.common.hash.Hashing;
 
 /**
- * Warns of keys that occur more than once. Remembers a million keys by their 64-bit hashes, in 16
- * MiB at most; a sorted file is checked completely at any size. For one thread.
+ * Warns about duplicate keys. Remembers up to a million keys as 64-bit hashes, in at most 16 MiB. A sorted file is checked completely at any size. Not thread-safe.
  */
 final class DuplicateKeys {
   private static final int MAX_KEYS = 1_000_000;

@@ -76,7 +76,9 @@ public final class ExportCommand extends DataCommand {
     return group;
   }
 
-  /** Servers before release 0.3.0 report no TTLs in a scan, so those are read separately. */
+  /**
+   * Returns the TTL of each entry. Servers before release 0.3.0 omit TTLs from scans, so for them the keys are read again.
+   */
   private static List<Optional<Duration>> ttls(KvClient kv, List<Entry> group) {
     return group.get(0).isExpiryKnown()
         ? group.stream().map(Entry::expiresAfter).toList()
@@ -85,7 +87,9 @@ public final class ExportCommand extends DataCommand {
             .toList();
   }
 
-  /** A key that has vanished since the scan started must not become permanent. */
+  /**
+   * Returns the key's TTL. A key that has disappeared since the scan started gets 1 ms, so that an import does not make it permanent.
+   */
   private static Optional<Duration> ttl(GetResult now) {
     return now.found() ? now.expiresAfter() : Optional.of(Duration.ofMillis(1));
   }

@@ -47,10 +47,14 @@ import picocli.CommandLine.Parameters;
       "  etcdctl get '' --prefix -w json | kv import -"
     })
 public final class ImportCommand extends DataCommand {
-  /** A CSV key may also start with a bracket, as in {@code {user}:1}. */
+  /**
+   * Matches the start of a JSON file. A bracket alone is not enough, because a CSV key such as {@code {user}:1} may start with one.
+   */
   private static final Pattern JSON_START = Pattern.compile("\\s*(\\{\\s*[\"}]|\\[\\s*[{\\]])");
 
-  /** The suffix of the key that holds back a job of a {@code KvWorkQueue}. */
+  /**
+   * The suffix of the key that delays a job of a {@code KvWorkQueue}.
+   */
   private static final byte[] DELAY_SUFFIX = "/worker".getBytes(UTF_8);
 
   @Parameters(paramLabel = "FILE", description = "The file; - for standard input.")
@@ -124,7 +128,9 @@ public final class ImportCommand extends DataCommand {
     return isStandardInput() ? "standard input" : path.toString();
   }
 
-  /** A pipe can be read only once, so it is copied to a file that only this user can read. */
+  /**
+   * Imports a pipe. The input is read twice, so it is first copied to a private temporary file.
+   */
   private void importStream(KvClient kv) throws IOException {
     Path copy = Files.createTempFile("kv-import-", ".tmp");
     copy.toFile().deleteOnExit();
@@ -192,7 +198,9 @@ public final class ImportCommand extends DataCommand {
     return new Contents(progress.count(), delays.get());
   }
 
-  /** Depends only on the key, so that the rows of one key keep their order. */
+  /**
+   * Returns whether the row is a work queue's delay key. This depends only on the key, so rows with the same key keep their order.
+   */
   private static boolean isDelay(Row row) {
     byte[] key = row.key();
     int start = key.length - DELAY_SUFFIX.length;
@@ -206,7 +214,7 @@ public final class ImportCommand extends DataCommand {
     SignalHook hook =
         new SignalHook("kv-import-end", () -> shell.note(stopped(progress, total, "interrupted")));
     try {
-      // A job without its delay would be delivered, so all delays are written before any job.
+      // Write all delay keys first: a queued job without its delay would be delivered immediately.
       if (contents.delays() > 0) {
         writeAll(source, ImportCommand::isDelay, writer);
       }

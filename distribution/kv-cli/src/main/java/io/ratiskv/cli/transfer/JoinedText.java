@@ -5,8 +5,7 @@ import java.io.Reader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drops the byte order mark at the start of every line, where it remains when files are joined. For
- * one thread.
+ * Drops a byte order mark at the start of any line, as left by concatenating files. Not thread-safe.
  */
 final class JoinedText extends Reader {
   static final char BOM = '\uFEFF';
@@ -16,11 +15,15 @@ final class JoinedText extends Reader {
   private boolean isLineStart = true;
   private boolean isQuoted;
 
-  /** Elsewhere in an unquoted cell, a quote is an ordinary character. */
+  /**
+   * True at the start of a cell or after a quote. Elsewhere a quote is an ordinary character.
+   */
   private boolean canOpenQuote = true;
 
   /**
-   * @param delimiter that of CSV, whose quoted cells are not changed; null for other text
+   * Wraps a reader.
+   * 
+   * @param delimiter the CSV delimiter, so that quoted cells stay unchanged; null for other text
    */
   JoinedText(Reader text, @Nullable Character delimiter) {
     this.text = text;

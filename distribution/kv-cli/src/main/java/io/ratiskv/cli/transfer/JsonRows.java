@@ -19,13 +19,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the three JSON formats, one entry at a time. Each top-level value shows which it is.
- *
- * <ul>
- *   <li>An object with {@code key} or {@code keyBase64} is a line of {@code kv export}.
- *   <li>An object with {@code header} or {@code kvs} is the output of {@code etcdctl get -w json}.
- *   <li>An array is the output of {@code consul kv export}.
- * </ul>
+ * Streams the entries of the three supported JSON formats. Each top-level value identifies its format: <ul> <li>An object with {@code key} or {@code keyBase64} is a line of {@code kv export}. <li>An object with {@code header} or {@code kvs} is the output of {@code etcdctl get -w json}. <li>An array is the output of {@code consul kv export}. </ul>
  */
 final class JsonRows {
   private static final JsonFactory JSON =
@@ -34,7 +28,9 @@ final class JsonRows {
               StreamReadConstraints.builder().maxStringLength(2 * Limits.MAX_VALUE_BYTES).build())
           .build();
 
-  /** The version is in the output of {@code kv scan --json}, and is ignored. */
+  /**
+   * The fields of {@code kv export}, plus {@code version} from {@code kv scan --json}, which is ignored.
+   */
   private static final Set<String> OWN_FIELDS =
       Set.of("key", "keyBase64", "value", "valueBase64", "expiresAfterMillis", "version");
 
@@ -71,7 +67,9 @@ final class JsonRows {
     }
   }
 
-  /** Jackson's own messages quote the input, which may be secret. */
+  /**
+   * Converts a parse error. Jackson's message is not used, because it quotes possibly secret input.
+   */
   private BadFileException syntaxError(JsonProcessingException e) {
     JsonLocation at = e.getLocation() == null ? parser.currentLocation() : e.getLocation();
     String cause;
@@ -121,7 +119,9 @@ final class JsonRows {
     }
   }
 
-  /** etcd omits an empty value, so only the absence of all values reveals a list of keys. */
+  /**
+   * Reads etcd's {@code kvs} array. etcd omits empty values, so {@code --keys-only} output is recognizable only by having no values at all.
+   */
   private void readEtcdEntries() throws IOException {
     require(JsonToken.START_ARRAY, "an array in \"kvs\"");
     long line = line();
@@ -241,7 +241,9 @@ final class JsonRows {
       return field != null && !field.text.equals("0");
     }
 
-    /** Returns an empty text for an absent field. */
+    /**
+     * Returns a string field, or an empty string if it is absent.
+     */
     String text(String name) {
       Field field = get(name);
       if (field != null && field.type != JsonToken.VALUE_STRING) {
@@ -250,7 +252,9 @@ final class JsonRows {
       return field == null ? "" : field.text;
     }
 
-    /** Returns 0 for an absent field. */
+    /**
+     * Returns an integer field, or 0 if it is absent.
+     */
     long number(String name) {
       Field field = get(name);
       try {

@@ -5,13 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ratiskv.protocol.Limits;
 
 /**
- * One key to import. The constructor throws a {@link BadFileException} if the store would reject
- * it.
- *
- * @param line where it starts in the file, from 1
+ * One key to import. The constructor throws a {@link BadFileException} if the store would reject it.
+ * 
+ * @param line the 1-based line on which the row starts
  * @param ttlMillis 0 if the key never expires
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
+@SuppressWarnings("ArrayRecordComponent") // Rows are never compared.
 record Row(long line, byte[] key, byte[] value, long ttlMillis) {
   Row {
     if (key.length == 0) {
@@ -28,7 +27,9 @@ record Row(long line, byte[] key, byte[] value, long ttlMillis) {
     }
   }
 
-  /** Encodes text that was parsed at a line. */
+  /**
+   * Encodes text as UTF-8, rejecting unpaired surrogates with an error for the given line.
+   */
   static byte[] utf8(long line, String text) {
     if (text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
       throw new BadFileException(line, "the text is not valid Unicode: unpaired surrogate");

@@ -21,15 +21,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /**
- * Writes rows, except over leased keys. Of several rows with one key, the last wins. Holds a few
- * megabytes of rows, and writes them as concurrent transactions.
- *
- * <p>Each put is conditional, so a key that gets a lease meanwhile is not replaced either. If a
- * transaction fails, its keys are read, and those without a lease are written again. Below feature
- * level 5 the condition is the key's version, which is first assumed to be 0.
- *
- * <p>The methods throw the {@link KvException} of a failed call, or a {@link CommandException}. For
- * one thread.
+ * Writes imported rows, skipping keys that have a lease. If several rows have the same key, the last wins. Buffers a few megabytes of rows, and writes them as concurrent transactions.
+ * 
+ * <p>Each put is conditional, so a key that acquires a lease during the import is not replaced either. If a condition fails, the transaction's keys are read, and those without a lease are retried. Below feature level 5 the condition is the key's version, which is first assumed to be 0.
+ * 
+ * <p>The methods throw the {@link KvException} of a failed call, or a {@link CommandException}. Not thread-safe.
  */
 final class RowWriter {
   /** A row takes up to three of a transaction's 1,024 parts: a condition, a put and a TTL. */
@@ -38,14 +34,18 @@ final class RowWriter {
   private static final int BATCH_BYTES = 256 << 10;
   private static final int MAX_BATCHES = 8;
 
-  /** A read returns the existing values, each of up to 1 MiB. */
+  /**
+   * Keys per read. The number is small because each returned value may be up to 1 MiB.
+   */
   private static final int READ_KEYS = 64;
 
   private static final int MAX_ATTEMPTS = 200;
 
   /**
-   * @param rows how many rows of the file it stands for
-   * @param version at which the key has no lease
+   * A pending write.
+   * 
+   * @param rows the number of rows with this key that it replaces, including its own
+   * @param version the key's version when it was last seen without a lease
    */
   private record Put(Row row, long rows, long version) {
     long bytes() {
@@ -62,6 +62,8 @@ final class RowWriter {
   private boolean hasLeaseCondition = true;
 
   /**
+   * Creates a writer.
+   * 
    * @param progress counts the rows that are acknowledged or skipped
    */
   RowWriter(KvClient kv, Progress progress) {
@@ -79,7 +81,9 @@ final class RowWriter {
     }
   }
 
-  /** Returns when all rows so far are acknowledged or skipped. */
+  /**
+   * Writes the buffered rows, and returns when all are acknowledged or skipped.
+   */
   void flush() {
     List<Put> left = List.copyOf(pending.values());
     pending.clear();
@@ -95,7 +99,7 @@ final class RowWriter {
       }
       left = withoutLeased(commit(batches(left, batchRows)));
       if (attempt > 1) {
-        // Separates a contended key from the others.
+        // Shrink the batches, so that one contended key stops failing the others.
         batchRows = Math.max(1, batchRows / 4);
       }
     }
@@ -127,7 +131,9 @@ final class RowWriter {
     return batches;
   }
 
-  /** Waits for all batches, even after a failure. Returns the puts of those whose guard failed. */
+  /**
+   * Commits the batches concurrently and waits for all, even after a failure. Returns the puts of the batches whose conditions failed.
+   */
   private List<Put> commit(List<List<Put>> batches) {
     List<CompletableFuture<TransactionResult>> results = new ArrayList<>();
     batches.forEach(batch -> results.add(kv.async().commit(transaction(batch))));

@@ -44,7 +44,7 @@ record TextFile(Path path, Charset charset) {
       throw new BadFileException(
           1, "the file is compressed or a workbook. Decompress it, or save it as CSV");
     }
-    // The mark of UTF-32LE starts with that of UTF-16LE.
+    // Check UTF-32LE before UTF-16LE: its byte order mark starts with the same two bytes.
     for (Charset charset : new Charset[] {UTF_8, UTF_32LE, UTF_16LE, UTF_16BE}) {
       byte[] mark = String.valueOf(JoinedText.BOM).getBytes(charset);
       if (Arrays.equals(mark, Arrays.copyOf(start, mark.length))) {
@@ -54,7 +54,7 @@ record TextFile(Path path, Charset charset) {
     if (given != null) {
       return given;
     }
-    // A line break has a zero byte in UTF-16, whatever the script.
+    // In UTF-16, line breaks reveal the byte order, whatever the language of the text.
     int little = countLineBreaks(new String(start, UTF_16LE));
     int big = countLineBreaks(new String(start, UTF_16BE));
     if (little != big) {
@@ -79,7 +79,9 @@ record TextFile(Path path, Charset charset) {
     return true;
   }
 
-  /** A reader decodes ahead, so its exception would not tell the line. */
+  /**
+   * Decodes the whole file to validate it. Uses a decoder directly, because a {@link Reader} decodes ahead and could not report the line of an error.
+   */
   private void checkEncoding(boolean allowsNul) throws IOException {
     CharsetDecoder decoder = charset.newDecoder();
     ByteBuffer bytes = ByteBuffer.allocate(BUFFER);

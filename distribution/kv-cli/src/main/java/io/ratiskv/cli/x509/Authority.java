@@ -31,10 +31,9 @@ import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * A certificate authority (CA). Makes certificates (X.509 version 3, RFC 5280) with keys on the
- * curve P-256.
- *
- * @param own its certificate and key
+ * A certificate authority (CA) that issues X.509 version 3 certificates (RFC 5280) with P-256 keys.
+ * 
+ * @param own the CA's certificate and private key
  */
 public record Authority(Certified own) {
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -48,7 +47,7 @@ public record Authority(Certified own) {
   private static final byte[] SERVER = oid("2b06010505070301");
   private static final byte[] CLIENT = oid("2b06010505070302");
 
-  // Extensions: the last number of their names, which begin with 2.5.29.
+  // Extension ids: the last component of each OID under 2.5.29.
   private static final int SUBJECT_KEY_ID = 14;
   private static final int KEY_USAGE = 15;
   private static final int ALTERNATIVE_NAMES = 17;
@@ -56,7 +55,9 @@ public record Authority(Certified own) {
   private static final int AUTHORITY_KEY_ID = 35;
   private static final int EXTENDED_KEY_USAGE = 37;
 
-  /** Makes a new CA. */
+  /**
+   * Creates a self-signed CA.
+   */
   public static Authority create(String name) {
     KeyPair keys = keys();
     return new Authority(
@@ -67,11 +68,13 @@ public record Authority(Certified own) {
             keys,
             VALIDITY,
             extension(BASIC_CONSTRAINTS, true, sequence(TRUE)),
-            // Bits 5 and 6: signs certificates and lists of revoked ones.
+            // Bits 5 and 6: keyCertSign and cRLSign.
             extension(KEY_USAGE, true, bits(1, (byte) 0x06))));
   }
 
-  /** Reads a CA whose key is on an elliptic curve, as that of {@link #create} is. */
+  /**
+   * Reads a CA from PEM files. Its key must be an elliptic-curve key, as {@link #create} generates.
+   */
   public static Authority read(Path certificate, Path key) throws IOException {
     Pem.Identity found = Pem.identity(certificate, key);
     if (!found.key().getAlgorithm().equals("EC")) {
@@ -81,11 +84,11 @@ public record Authority(Certified own) {
   }
 
   /**
-   * Makes a certificate that is valid from now on.
-   *
-   * @param uri with role and name
-   * @param hosts names and addresses of a server's host; empty for clients
-   * @param validity less than zero: it has expired
+   * Issues a certificate that is valid immediately.
+   * 
+   * @param uri the principal's role and name, as a URI
+   * @param hosts a server's host names and IP addresses; empty for clients
+   * @param validity the validity period; negative for a certificate that has already expired
    */
   public Certified certify(String name, String uri, List<String> hosts, Duration validity) {
     List<byte[]> names = new ArrayList<>();
@@ -98,7 +101,7 @@ public record Authority(Certified own) {
         keys(),
         validity,
         extension(BASIC_CONSTRAINTS, true, sequence()),
-        // Bit 0: signs.
+        // Bit 0: digitalSignature.
         extension(KEY_USAGE, true, bits(7, (byte) 0x80)),
         extension(
             EXTENDED_KEY_USAGE,
@@ -108,16 +111,20 @@ public record Authority(Certified own) {
         extension(AUTHORITY_KEY_ID, false, sequence(element(0x80, ownKeyId()))));
   }
 
-  /** As the own certificate has it: another program may have made it. */
+  /**
+   * Returns the subject key identifier of the CA certificate. It is read instead of recomputed, because another tool may have created the CA.
+   */
   private byte[] ownKeyId() {
     byte[] found = own.certificate().getExtensionValue("2.5.29." + SUBJECT_KEY_ID);
-    // It stands in octets within octets, each behind a tag and a length.
+    // The id is nested in two OCTET STRINGs, each with a one-byte tag and a one-byte length.
     return found == null
         ? keyId(own.certificate().getPublicKey())
         : Arrays.copyOfRange(found, 4, found.length);
   }
 
-  /** Any bytes that tell keys apart; these are of the length that most authorities use. */
+  /**
+   * Returns a key identifier. Any unique bytes will do; 20 is the customary length.
+   */
   private static byte[] keyId(PublicKey key) {
     byte[] encoded = key.getEncoded();
     return Arrays.copyOfRange(encoded, encoded.length - 20, encoded.length);
@@ -128,7 +135,7 @@ public record Authority(Certified own) {
       return element(0x82, host.getBytes(US_ASCII));
     }
     try {
-      // An address is only read here: no name is looked up.
+      // This only parses an IP literal; there is no DNS lookup.
       return element(0x87, InetAddress.getByName(host).getAddress());
     } catch (IOException e) {
       throw new IllegalArgumentException("'" + host + "' is not a valid IP address", e);
@@ -171,7 +178,7 @@ public record Authority(Certified own) {
             integer(new BigInteger(127, RANDOM).add(BigInteger.ONE)),
             ECDSA_WITH_SHA256,
             issuer,
-            // Clocks differ a little.
+            // Backdate the start by five minutes to tolerate clock skew.
             sequence(time(now.minus(Duration.ofMinutes(5))), time(now.plus(validity))),
             subject,
             keys.getPublic().getEncoded(),
@@ -191,9 +198,11 @@ public record Authority(Certified own) {
     }
   }
 
-  // The few things of DER (X.690) that a certificate consists of.
+  // The subset of DER (X.690) that certificates need.
 
-  /** A tag, the length, and what is in it. */
+  /**
+   * Encodes a DER element: tag, length and contents.
+   */
   static byte[] element(int tag, byte[]... parts) {
     int length = Arrays.stream(parts).mapToInt(part -> part.length).sum();
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -224,21 +233,27 @@ public record Authority(Certified own) {
     return element(0x04, bytes);
   }
 
-  /** The bits of whole bytes, but for the last few. */
+  /**
+   * Encodes a BIT STRING in which the last {@code unused} bits are padding.
+   */
   private static byte[] bits(int unused, byte... bytes) {
     return element(0x03, new byte[] {(byte) unused}, bytes);
   }
 
-  /** To the second. */
+  /**
+   * Encodes a time with a precision of one second.
+   */
   private static byte[] time(Instant time) {
-    // Up to 2049 a certificate has the short form, without the century.
+    // RFC 5280 requires UTCTime, which omits the century, through 2049.
     String text = TIME.format(time);
     return text.compareTo("2050") < 0
         ? element(0x17, text.substring(2).getBytes(US_ASCII))
         : element(0x18, text.getBytes(US_ASCII));
   }
 
-  /** The name of an algorithm or a field. */
+  /**
+   * Encodes an object identifier, given as the hex of its DER contents.
+   */
   static byte[] oid(String hex) {
     return element(0x06, HexFormat.of().parseHex(hex));
   }

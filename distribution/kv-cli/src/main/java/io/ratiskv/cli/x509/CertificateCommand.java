@@ -39,13 +39,13 @@ public final class CertificateCommand implements Callable<Integer> {
       paramLabel = "DIR",
       defaultValue = "certificates",
       description = "Output directory; created if it does not exist. Default: ${DEFAULT-VALUE}.")
-  private Path folder = Path.of("certificates");
+  private Path directory = Path.of("certificates");
 
   @Option(
       names = "--days",
       paramLabel = "NUMBER",
       defaultValue = "90",
-      description = "Validity period in days. Default: ${DEFAULT-VALUE}.")
+      description = "Validity period in days, from 1 to 36500. Default: ${DEFAULT-VALUE}.")
   private int days;
 
   @Parameters(
@@ -54,7 +54,7 @@ public final class CertificateCommand implements Callable<Integer> {
       description = "peer (a server), admin, client or read-only.")
   private String roleName = "";
 
-  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the server or the user.")
+  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the server or the user: 1 to 64 letters, digits, dots, hyphens or" + " underscores.")
   private String name = "";
 
   @Parameters(
@@ -85,14 +85,14 @@ public final class CertificateCommand implements Callable<Integer> {
       throw new CommandException(ExitCode.USAGE, "--days must be between 1 and 36500, got " + days);
     }
     try {
-      Files.createDirectories(folder);
-      Path certificate = folder.resolve("ca.crt");
-      Path key = folder.resolve("ca.key");
+      Files.createDirectories(directory);
+      Path certificate = directory.resolve("ca.crt");
+      Path key = directory.resolve("ca.key");
       if (!Files.exists(key)) {
         Authority.create("Ratis KV, for trying out").own().write(certificate, key);
         shell.say(certificate + ": created a new CA");
       }
-      Certified made =
+      Certified issued =
           Authority.read(certificate, key)
               .certify(
                   name,
@@ -100,9 +100,9 @@ public final class CertificateCommand implements Callable<Integer> {
                   role == Role.PEER ? hosts : List.of(),
                   Duration.ofDays(days));
       String file = role + "-" + name;
-      made.write(folder.resolve(file + ".crt"), folder.resolve(file + ".key"));
+      issued.write(directory.resolve(file + ".crt"), directory.resolve(file + ".key"));
       shell.say(
-          folder.resolve(file + ".crt") + ": " + role + "/" + name + " for " + days + " days");
+          directory.resolve(file + ".crt") + ": " + role + "/" + name + " for " + days + " days");
       return ExitCode.DONE.number();
     } catch (IOException e) {
       throw new CommandException(

@@ -14,7 +14,9 @@ import java.util.Base64;
 
 /** A certificate and its key. */
 public record Certified(X509Certificate certificate, PrivateKey key) {
-  /** Writes both in PEM, each atomically. Only the owner can read the key. */
+  /**
+   * Writes the certificate and the key as PEM files, each atomically. Only the owner can read the key.
+   */
   public void write(Path certificateFile, Path keyFile) throws IOException {
     try {
       replace(keyFile, pem("PRIVATE KEY", key.getEncoded()), "rw-------");
@@ -30,7 +32,7 @@ public record Certified(X509Certificate certificate, PrivateKey key) {
   }
 
   private static void replace(Path file, String text, String permissions) throws IOException {
-    // Only the owner can read a temporary file.
+    // A temporary file is created readable only by its owner, so the key is never exposed.
     Path temporary = Files.createTempFile(file.toAbsolutePath().getParent(), "pem", null);
     Files.write(temporary, text.getBytes(US_ASCII));
     if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {

@@ -1,4 +1,6 @@
-/** Makes certificates for trying things out, and for tests. */
+/**
+ * Issues TLS certificates for evaluation and tests.
+ */
 @NullMarked
 package io.ratiskv.cli.x509;
 

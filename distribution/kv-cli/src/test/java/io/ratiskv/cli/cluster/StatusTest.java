@@ -20,10 +20,10 @@ class StatusTest {
   @Test
   void theTableHasARowForEachServer() {
     List<String> lines =
-        ServerAnswer.table(
+        StatusResponse.table(
             List.of(
-                answer("n1", ServerStatus.Role.LEADER, "n1", 15, 0xabcL),
-                new ServerAnswer("h2:7001", null, "Connection refused")));
+                response("n1", ServerStatus.Role.LEADER, "n1", 15, 0xabcL),
+                new StatusResponse("h2:7001", null, "Connection refused")));
 
     assertThat(lines)
         .containsExactly(
@@ -35,8 +35,8 @@ class StatusTest {
   }
 
   @Test
-  void theJsonHasTheNamesOfTheServersOwnStatus() {
-    String json = answer("n1", ServerStatus.Role.LEADER, "n1", 15, -2).json().toString();
+  void theJsonUsesTheFieldNamesOfTheServerStatusMessage() {
+    String json = response("n1", ServerStatus.Role.LEADER, "n1", 15, -2).json().toString();
     Set<String> names =
         io.ratiskv.protocol.v1.ServerStatus.getDescriptor().getFields().stream()
             .map(FieldDescriptor::getJsonName)
@@ -47,31 +47,31 @@ class StatusTest {
         .contains("\"role\":\"leader\"", "\"digest\":\"fffffffffffffffe\"");
     assertThat(Pattern.compile("\"(\\w+)\":").matcher(json).results().skip(1))
         .allSatisfy(name -> assertThat(names).contains(name.group(1)));
-    assertThat(new ServerAnswer("h2:7001", null, "Connection refused").json())
+    assertThat(new StatusResponse("h2:7001", null, "Connection refused").json())
         .hasToString("{\"endpoint\":\"h2:7001\",\"error\":\"Connection refused\"}");
   }
 
   @Test
-  void isHealthyWhereAMajorityAgreesOnALeader() {
+  void aClusterIsHealthyWhenAMajorityAgreesOnALeader() {
     ClusterView view =
         ClusterView.of(
             List.of(
-                answer("n1", ServerStatus.Role.LEADER, "n1", 15, 1),
-                answer("n2", ServerStatus.Role.FOLLOWER, "n1", 14, 2),
-                new ServerAnswer("h3:7001", null, "Connection refused")));
+                response("n1", ServerStatus.Role.LEADER, "n1", 15, 1),
+                response("n2", ServerStatus.Role.FOLLOWER, "n1", 14, 2),
+                new StatusResponse("h3:7001", null, "Connection refused")));
 
     assertThat(view.isHealthy()).isTrue();
     assertThat(view.lines()).containsExactly("cluster dev: n1 leads; 2 of 3 servers answered");
   }
 
   @Test
-  void isNotHealthyWhereOnlyAMinorityAnswers() {
+  void aClusterIsUnhealthyWhenOnlyAMinorityResponds() {
     ClusterView view =
         ClusterView.of(
             List.of(
-                answer("n1", ServerStatus.Role.LEADER, "n1", 15, 1),
-                new ServerAnswer("h2:7001", null, "Connection refused"),
-                new ServerAnswer("h3:7001", null, "Connection refused")));
+                response("n1", ServerStatus.Role.LEADER, "n1", 15, 1),
+                new StatusResponse("h2:7001", null, "Connection refused"),
+                new StatusResponse("h3:7001", null, "Connection refused")));
 
     assertThat(view.isHealthy()).isFalse();
     assertThat(view.lines())
@@ -79,12 +79,12 @@ class StatusTest {
   }
 
   @Test
-  void isNotHealthyWhereNobodyKnowsALeader() {
+  void aClusterIsUnhealthyWhenNoServerKnowsALeader() {
     ClusterView view =
         ClusterView.of(
             List.of(
-                answer("n1", ServerStatus.Role.CANDIDATE, "", 15, 1),
-                answer("n2", ServerStatus.Role.FOLLOWER, "", 15, 1)));
+                response("n1", ServerStatus.Role.CANDIDATE, "", 15, 1),
+                response("n2", ServerStatus.Role.FOLLOWER, "", 15, 1)));
 
     assertThat(view.isHealthy()).isFalse();
     assertThat(view.lines())
@@ -95,13 +95,13 @@ class StatusTest {
   }
 
   @Test
-  void saysWhereDigestsDifferAtOneIndex() {
+  void statusReportsDigestsThatDifferAtTheSameIndex() {
     ClusterView view =
         ClusterView.of(
             List.of(
-                answer("n1", ServerStatus.Role.LEADER, "n1", 15, 1),
-                answer("n2", ServerStatus.Role.FOLLOWER, "n1", 15, 2),
-                answer("n3", ServerStatus.Role.FOLLOWER, "n1", 14, 3)));
+                response("n1", ServerStatus.Role.LEADER, "n1", 15, 1),
+                response("n2", ServerStatus.Role.FOLLOWER, "n1", 15, 2),
+                response("n3", ServerStatus.Role.FOLLOWER, "n1", 14, 3)));
 
     assertThat(view.isHealthy()).isFalse();
     assertThat(view.lines().get(1))
@@ -111,9 +111,9 @@ class StatusTest {
   }
 
   @Test
-  void saysIfAnOlderServerHoldsTheFeatureLevelDown() {
-    ServerAnswer old =
-        answer("n1", ServerStatus.Role.LEADER, "n1", 15, 1, 0, 0, Duration.ZERO, NEWEST - 1);
+  void statusReportsWhenAnOlderServerLimitsTheFeatureLevel() {
+    StatusResponse old =
+        response("n1", ServerStatus.Role.LEADER, "n1", 15, 1, 0, 0, Duration.ZERO, NEWEST - 1);
     assertThat(ClusterView.of(List.of(old)).lines())
         .containsExactly(
             "cluster dev: n1 leads; 1 of 1 servers answered",
@@ -125,30 +125,32 @@ class StatusTest {
   }
 
   @Test
-  void isCompleteWhereAllFollowOneLeaderAndNoneIsFarBehind() {
-    ServerAnswer leader = answer("n1", ServerStatus.Role.LEADER, "n1", 16, 1);
-    ServerAnswer follower = answer("n2", ServerStatus.Role.FOLLOWER, "n1", 15, 2);
+  void aClusterIsCompleteWhenAllServersFollowOneLeaderAndNoneLagsFarBehind() {
+    StatusResponse leader = response("n1", ServerStatus.Role.LEADER, "n1", 16, 1);
+    StatusResponse follower = response("n2", ServerStatus.Role.FOLLOWER, "n1", 15, 2);
     long farBehind = 16 - ClusterView.MAX_LAG_ENTRIES - 1;
 
     assertThat(complete(leader, follower)).isTrue();
-    assertThat(complete(leader, follower, new ServerAnswer("n3:7001", null, "gone"))).isFalse();
+    assertThat(complete(leader, follower, new StatusResponse("n3:7001", null, "gone"))).isFalse();
     assertThat(
             complete(
-                leader, follower, answer("n3", ServerStatus.Role.FOLLOWER, "n1", farBehind, 3)))
+                leader, follower, response("n3", ServerStatus.Role.FOLLOWER, "n1", farBehind, 3)))
         .isFalse();
-    assertThat(complete(leader, follower, answer("n3", ServerStatus.Role.CANDIDATE, "", 15, 2)))
+    assertThat(complete(leader, follower, response("n3", ServerStatus.Role.CANDIDATE, "", 15, 2)))
         .isFalse();
-    assertThat(complete(follower, answer("n3", ServerStatus.Role.FOLLOWER, "n1", 15, 2)))
+    assertThat(complete(follower, response("n3", ServerStatus.Role.FOLLOWER, "n1", 15, 2)))
         .as("a leader that is gone")
         .isFalse();
     assertThat(complete(leader, follower, added("n3"))).isFalse();
   }
 
-  /** A server that follows closely, but doesn't vote yet. */
-  private static ServerAnswer added(String id) {
-    ServerAnswer follower = answer(id, ServerStatus.Role.FOLLOWER, "n1", 15, 2);
+  /**
+   * Returns the response of a new member that has caught up but does not vote yet.
+   */
+  private static StatusResponse added(String id) {
+    StatusResponse follower = response(id, ServerStatus.Role.FOLLOWER, "n1", 15, 2);
     ServerStatus status = follower.status();
-    return new ServerAnswer(
+    return new StatusResponse(
         id + ":7001",
         new ServerStatus(
             status.cluster(),
@@ -164,28 +166,28 @@ class StatusTest {
         "");
   }
 
-  private static boolean complete(ServerAnswer... answers) {
-    return ClusterView.of(List.of(answers)).isComplete();
+  private static boolean complete(StatusResponse... responses) {
+    return ClusterView.of(List.of(responses)).isComplete();
   }
 
   @Test
-  void throughputIsWhatCameBetweenTwoLooks() {
+  void throughputIsComputedFromTwoConsecutiveStatuses() {
     Duration hour = Duration.ofHours(1);
     String first =
         throughput(
-            answer("n1", ServerStatus.Role.LEADER, "n1", 16, 1, 1_000, 50, hour),
-            answer("n2", ServerStatus.Role.FOLLOWER, "n1", 13, 1, 900, 0, hour));
+            response("n1", ServerStatus.Role.LEADER, "n1", 16, 1, 1_000, 50, hour),
+            response("n2", ServerStatus.Role.FOLLOWER, "n1", 13, 1, 900, 0, hour));
     String second =
         throughput(
-            answer("n1", ServerStatus.Role.LEADER, "n1", 16, 1, 4_000, 70, hour.plusSeconds(2)),
-            new ServerAnswer("n2:7001", null, "gone"));
+            response("n1", ServerStatus.Role.LEADER, "n1", 16, 1, 4_000, 70, hour.plusSeconds(2)),
+            new StatusResponse("n2:7001", null, "gone"));
 
     assertThat(first).isEmpty();
     assertThat(second).isEqualTo("1,500 writes/s, 10 keys read/s");
   }
 
   @Test
-  void countsThatBeganAnewAreNoThroughput() {
+  void noThroughputIsShownAfterTheCountersReset() {
     Duration hour = Duration.ofHours(1);
     throughput(leader(9_000, hour));
 
@@ -195,23 +197,23 @@ class StatusTest {
         .isEqualTo("30 writes/s, 0 keys read/s");
   }
 
-  private String throughput(ServerAnswer... answers) {
-    ClusterView view = ClusterView.of(List.of(answers));
+  private String throughput(StatusResponse... responses) {
+    ClusterView view = ClusterView.of(List.of(responses));
     String throughput = view.throughput(earlier);
     view.statuses().forEach(status -> earlier.put(status.server(), status));
     return throughput;
   }
 
-  private static ServerAnswer leader(long operations, Duration uptime) {
-    return answer("n1", ServerStatus.Role.LEADER, "n1", 16, 1, operations, 0, uptime);
+  private static StatusResponse leader(long operations, Duration uptime) {
+    return response("n1", ServerStatus.Role.LEADER, "n1", 16, 1, operations, 0, uptime);
   }
 
-  private static ServerAnswer answer(
+  private static StatusResponse response(
       String id, ServerStatus.Role role, String leader, long applied, long digest) {
-    return answer(id, role, leader, applied, digest, 0, 0, Duration.ZERO);
+    return response(id, role, leader, applied, digest, 0, 0, Duration.ZERO);
   }
 
-  private static ServerAnswer answer(
+  private static StatusResponse response(
       String id,
       ServerStatus.Role role,
       String leader,
@@ -220,10 +222,10 @@ class StatusTest {
       long operations,
       long reads,
       Duration uptime) {
-    return answer(id, role, leader, applied, digest, operations, reads, uptime, NEWEST);
+    return response(id, role, leader, applied, digest, operations, reads, uptime, NEWEST);
   }
 
-  private static ServerAnswer answer(
+  private static StatusResponse response(
       String id,
       ServerStatus.Role role,
       String leader,
@@ -233,7 +235,7 @@ class StatusTest {
       long reads,
       Duration uptime,
       int level) {
-    return new ServerAnswer(
+    return new StatusResponse(
         id + ":7001",
         new ServerStatus(
             "dev",

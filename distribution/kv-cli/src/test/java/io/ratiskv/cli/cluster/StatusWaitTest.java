@@ -20,13 +20,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code kv status --wait} with a cluster of n1, which leads, and n2. */
+/**
+ * Tests {@code kv status --wait} against two fake servers: the leader n1 and the follower n2.
+ */
 class StatusWaitTest {
   private final Server leader = serve("n1");
   private final Server follower = serve("n2");
   private String leaderAt = "";
   private String followerAt = "";
-  private volatile boolean takesWrites = true;
+  private volatile boolean acceptsWrites = true;
   private volatile long followerEpoch;
   private volatile String stall = "";
 
@@ -55,7 +57,7 @@ class StatusWaitTest {
   }
 
   @Test
-  void allMembersAreAskedWhicheverAreNamed() throws InterruptedException {
+  void waitQueriesAllMembersWhicheverEndpointsAreGiven() throws InterruptedException {
     Run one = status("30s", leaderAt);
     assertThat(one.exitCode()).as(one.err()).isZero();
     assertThat(one.out()).contains("2 of 2 servers answered", followerAt);
@@ -70,8 +72,8 @@ class StatusWaitTest {
   }
 
   @Test
-  void aLeaderThatCannotTellTheMembersIsWaitedFor() {
-    takesWrites = false;
+  void waitTimesOutIfTheLeaderCannotListTheMembers() {
+    acceptsWrites = false;
     Run run = status("300ms", leaderAt + "," + followerAt);
     assertThat(run.exitCode()).isEqualTo(6);
     assertThat(run.err()).contains("the leader does not accept writes: ").doesNotContain("[");
@@ -103,8 +105,8 @@ class StatusWaitTest {
     }
 
     @Override
-    public void getStatus(GetStatusRequest request, StreamObserver<ServerStatus> answer) {
-      answer.onNext(
+    public void getStatus(GetStatusRequest request, StreamObserver<ServerStatus> response) {
+      response.onNext(
           ServerStatus.newBuilder()
               .setServer(id)
               .setRole(id.equals("n1") ? ServerStatus.Role.LEADER : ServerStatus.Role.FOLLOWER)
@@ -114,21 +116,21 @@ class StatusWaitTest {
               .setReady(stall.isEmpty())
               .setReadiness(stall)
               .build());
-      answer.onCompleted();
+      response.onCompleted();
     }
 
     @Override
-    public void listMembers(ListMembersRequest request, StreamObserver<MemberList> answer) {
-      if (!takesWrites) {
-        answer.onError(Status.ABORTED.withDescription("not now").asRuntimeException());
+    public void listMembers(ListMembersRequest request, StreamObserver<MemberList> response) {
+      if (!acceptsWrites) {
+        response.onError(Status.ABORTED.withDescription("not now").asRuntimeException());
         return;
       }
-      answer.onNext(
+      response.onNext(
           MemberList.newBuilder()
               .addMembers(ClusterMember.newBuilder().setServer("n1").setEndpoint(leaderAt))
               .addMembers(ClusterMember.newBuilder().setServer("n2").setEndpoint(followerAt))
               .build());
-      answer.onCompleted();
+      response.onCompleted();
     }
   }
 }

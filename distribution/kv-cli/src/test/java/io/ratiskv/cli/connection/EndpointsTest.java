@@ -31,7 +31,7 @@ class EndpointsTest {
   }
 
   @Test
-  void theErrorForWrongEndpointsNamesTheVariable() {
+  void theErrorForInvalidEndpointsNamesTheEnvironmentVariable() {
     Run run = Run.kv(Map.of(Endpoints.VARIABLE, "a:1,b"), new byte[0], "get", "k");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).startsWith("error: KV_ENDPOINTS: ").contains("\"b\"");

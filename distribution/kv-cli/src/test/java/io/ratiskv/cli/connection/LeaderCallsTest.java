@@ -28,8 +28,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class LeaderCallsTest {
-  /** What the leader answers, in this order; then always that it isn't possible now. */
-  private final BlockingQueue<Status> answers = new LinkedBlockingQueue<>();
+  /**
+   * The leader's scripted responses, in order. After the last, it always responds with ABORTED.
+   */
+  private final BlockingQueue<Status> responses = new LinkedBlockingQueue<>();
 
   private Server server;
 
@@ -48,8 +50,8 @@ class LeaderCallsTest {
   }
 
   @Test
-  void anUnknownResultStaysUnknownIfARepetitionIsRefused() {
-    answers.addAll(List.of(Status.UNAVAILABLE, Status.ABORTED, Status.FAILED_PRECONDITION));
+  void anUnknownOutcomeStaysUnknownIfTheRetryIsRejected() {
+    responses.addAll(List.of(Status.UNAVAILABLE, Status.ABORTED, Status.FAILED_PRECONDITION));
     assertUnknown();
   }
 
@@ -60,38 +62,38 @@ class LeaderCallsTest {
   }
 
   @Test
-  void aRefusalOfTheFirstCallIsReported() {
-    answers.addAll(List.of(Status.ABORTED, Status.FAILED_PRECONDITION));
+  void aRejectionIsReportedIfNoEarlierAttemptHadAnUnknownOutcome() {
+    responses.addAll(List.of(Status.ABORTED, Status.FAILED_PRECONDITION));
     assertThatThrownBy(this::remove).isInstanceOf(RefusedException.class);
   }
 
   @Test
-  void aDeniedCallIsNotRepeated() {
-    answers.addAll(List.of(Status.PERMISSION_DENIED, Status.OK));
+  void aDeniedCallIsNotRetried() {
+    responses.addAll(List.of(Status.PERMISSION_DENIED, Status.OK));
     assertThatThrownBy(this::remove).isInstanceOf(AccessDeniedException.class);
-    assertThat(answers).containsExactly(Status.OK);
+    assertThat(responses).containsExactly(Status.OK);
   }
 
   @Test
-  void aRepetitionThatSucceedsReplacesAnUnknownResult() {
-    answers.addAll(List.of(Status.UNAVAILABLE, Status.OK));
+  void aSuccessfulRetryResolvesAnUnknownOutcome() {
+    responses.addAll(List.of(Status.UNAVAILABLE, Status.OK));
     remove();
-    assertThat(answers).isEmpty();
+    assertThat(responses).isEmpty();
   }
 
   @Test
-  void askOnceDoesNotRepeatACall() {
-    answers.addAll(List.of(Status.ABORTED, Status.OK));
+  void callOnceDoesNotRetry() {
+    responses.addAll(List.of(Status.ABORTED, Status.OK));
     try (LeaderCalls calls = calls()) {
-      assertThatThrownBy(() -> calls.askOnce((admin, leader) -> admin.removeMember(leader, "n1")))
+      assertThatThrownBy(() -> calls.callOnce((admin, leader) -> admin.removeMember(leader, "n1")))
           .isInstanceOf(UnavailableException.class);
     }
-    assertThat(answers).containsExactly(Status.OK);
+    assertThat(responses).containsExactly(Status.OK);
   }
 
   private void remove() {
     try (LeaderCalls calls = calls()) {
-      calls.ask((admin, endpoint) -> admin.removeMember(endpoint, "n1"));
+      calls.call((admin, endpoint) -> admin.removeMember(endpoint, "n1"));
     }
   }
 
@@ -108,12 +110,12 @@ class LeaderCallsTest {
 
     @Override
     public void removeMember(RemoveMemberRequest request, StreamObserver<MemberList> out) {
-      Status answer = answers.poll();
-      if (answer != null && answer.isOk()) {
+      Status response = responses.poll();
+      if (response != null && response.isOk()) {
         out.onNext(MemberList.getDefaultInstance());
         out.onCompleted();
       } else {
-        out.onError((answer == null ? Status.ABORTED : answer).asRuntimeException());
+        out.onError((response == null ? Status.ABORTED : response).asRuntimeException());
       }
     }
   }

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The commands reach the follower n2, whose leader's address leads to another cluster. */
+/**
+ * Tests commands that can reach only the follower n2, as through a tunnel. From here, the leader's advertised address leads to another cluster.
+ */
 class TunnelTest {
   private static final long REMOTE = 1;
 

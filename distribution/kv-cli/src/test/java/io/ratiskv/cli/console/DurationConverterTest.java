@@ -24,7 +24,7 @@ class DurationConverterTest {
   }
 
   @Test
-  void anyDurationHasFewEnoughNanosecondsForANumber() {
+  void aHugeDurationDoesNotOverflowWhenConvertedToNanoseconds() {
     assertThat(converter.convert("999999999w").toNanos()).isPositive();
   }
 
@@ -43,7 +43,7 @@ class DurationConverterTest {
         "1h30",
         "1h 30m"
       })
-  void otherTextIsNoDuration(String text) {
+  void anInvalidDurationIsRejected(String text) {
     assertThatThrownBy(() -> converter.convert(text))
         .isInstanceOf(TypeConversionException.class)
         .hasMessageContaining("'" + text + "'");

@@ -12,11 +12,11 @@ class PathConverterTest {
   private final PathConverter converter = new PathConverter();
 
   @Test
-  void aBlankThatNobodySeesIsNoPartOfAName(@TempDir Path folder) throws Exception {
-    assertThat(converter.convert("\u00A0" + folder + "/a\uFEFF")).isEqualTo(folder.resolve("a"));
-    assertThatThrownBy(() -> converter.convert(folder + "/a\u202Fb"))
+  void invisibleCharactersInAPathAreStrippedOrRejectedUnlessTheFileExists(@TempDir Path directory) throws Exception {
+    assertThat(converter.convert("\u00A0" + directory + "/a\uFEFF")).isEqualTo(directory.resolve("a"));
+    assertThatThrownBy(() -> converter.convert(directory + "/a\u202Fb"))
         .hasMessageContaining("U+202F");
-    Path odd = Files.createFile(folder.resolve("a\u202Fb"));
+    Path odd = Files.createFile(directory.resolve("a\u202Fb"));
     assertThat(converter.convert(odd.toString())).isEqualTo(odd);
   }
 }

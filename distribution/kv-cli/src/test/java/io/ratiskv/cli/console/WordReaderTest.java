@@ -25,9 +25,11 @@ class WordReaderTest {
     return commands;
   }
 
-  /** Reads random lines, and has the shell of this machine read them too. */
+  /**
+   * Parses random lines with both {@link WordReader} and this machine's {@code sh}, and compares.
+   */
   @Test
-  void theWordsAreThoseOfAPosixShell() throws Exception {
+  void wordsAreSplitAsInAPosixShell() throws Exception {
     long seed = TestSeed.next();
     System.out.println("-Dseed=" + seed);
     Random random = new Random(seed);
@@ -63,7 +65,7 @@ class WordReaderTest {
   }
 
   @Test
-  void aLineEndEndsACommandButNotInAQuoteOrAfterABackslash() throws IOException {
+  void aNewlineEndsACommandExceptInAQuoteOrAfterABackslash() throws IOException {
     assertThat(read("\uFEFFput a 'two\r\nlines'\r\n\n  \ntxn put a 1 \\\n  put b 2\r\nget a"))
         .containsExactly(
             List.of("put", "a", "two\r\nlines"),
@@ -72,7 +74,7 @@ class WordReaderTest {
   }
 
   @Test
-  void aCommentBeginsWithACommandOrBeforeABlank() throws IOException {
+  void aHashStartsACommentOnlyAtTheStartOfACommandOrBeforeWhitespace() throws IOException {
     assertThat(read("#put a 1\nput a 1 # it's one\nput color #ff0000\nget job#1 '#' #"))
         .containsExactly(
             List.of("put", "a", "1"),
@@ -89,7 +91,7 @@ class WordReaderTest {
         "$HOME",
         "a;b|c"
       })
-  void jsonAndWhatOtherShellsExpandAreTakenAsTyped(String word) throws IOException {
+  void jsonAndShellMetacharactersAreTakenLiterally(String word) throws IOException {
     assertThat(read("put a " + word + " x")).containsExactly(List.of("put", "a", word, "x"));
   }
 
@@ -107,7 +109,7 @@ class WordReaderTest {
   }
 
   @Test
-  void aQuoteThatNobodyClosesDoesNotTakeAllMemory() {
+  void anUnclosedQuoteDoesNotExhaustMemory() {
     assertThatThrownBy(() -> read("put a '" + "x".repeat(9 << 20)))
         .hasMessage("line 1: the command is longer than 8388608 characters");
   }

@@ -23,7 +23,7 @@ class ClientsTest {
   }
 
   @Test
-  void commandsWithTheSameSettingsHaveTheSameClient() {
+  void commandsWithTheSameSettingsShareAClient() {
     try (Clients clients = new Clients()) {
       KvClient first = run(clients);
       assertThat(run(clients)).isSameAs(first);

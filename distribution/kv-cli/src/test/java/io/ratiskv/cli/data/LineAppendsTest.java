@@ -55,7 +55,7 @@ class LineAppendsTest {
   }
 
   @Test
-  void aTooLongLineEndsTheInputButTheLinesBeforeItAreAppended() throws Exception {
+  void anOversizedLineStopsTheInputButEarlierLinesAreAppended() throws Exception {
     String longest = "x".repeat(Limits.MAX_VALUE_BYTES - 1) + "\n";
     int exitCode = append("a\n" + longest + "x" + longest + "c\n", this::applied);
 
@@ -75,7 +75,7 @@ class LineAppendsTest {
               CompletableFuture<AppendResult> result = new CompletableFuture<>();
               open.add(result);
               if (open.size() == 3) {
-                // The answers come when all three are under way.
+                // Complete the appends only once all three are in flight.
                 open.get(0).complete(new AppendResult(true, 10, 2));
                 open.get(1).completeExceptionally(refused().handle((none, why) -> why).join());
                 open.get(2).complete(new AppendResult(true, 12, 4));
@@ -92,7 +92,7 @@ class LineAppendsTest {
   }
 
   @Test
-  void anErrorOfTheClientLeavesTheLineUnknown() throws Exception {
+  void anUnexpectedClientErrorMakesTheOutcomeOfTheLineUnknown() throws Exception {
     int exitCode = append("a\n", line -> CompletableFuture.failedFuture(new OutOfMemoryError()));
 
     assertThat(exitCode).isEqualTo(4);
@@ -166,7 +166,9 @@ class LineAppendsTest {
     return CompletableFuture.completedFuture(new AppendResult(true, 10 + sent.size(), length));
   }
 
-  /** A failure as the client makes it. */
+  /**
+   * Returns a call that the real client has rejected as not applied.
+   */
   private static CompletableFuture<AppendResult> refused() {
     try (AsyncKvClient client = AsyncKvClient.builder().endpoints("127.0.0.1:1").buildAsync()) {
       return client.append(new byte[0], new byte[0]);

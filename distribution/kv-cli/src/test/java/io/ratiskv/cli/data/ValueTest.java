@@ -25,9 +25,9 @@ class ValueTest {
   }
 
   @Test
-  void aMissingValueIsReadFromAFileAndWithAWarningFromTheRestOfOne(@TempDir Path folder)
+  void anOmittedValueIsReadFromStandardInputWithAWarningIfThatWasPartlyRead(@TempDir Path directory)
       throws Exception {
-    Path list = Files.writeString(folder.resolve("list"), "a\nb 2\n");
+    Path list = Files.writeString(directory.resolve("list"), "a\nb 2\n");
     try (FileInputStream in = new FileInputStream(list.toFile())) {
       assertThat(WriteCommands.read(null, shell(in))).asString(UTF_8).isEqualTo("a\nb 2\n");
     }
@@ -42,16 +42,20 @@ class ValueTest {
     }
   }
 
-  /** A pipe doesn't tell whether others have read from it, so the value is taken. */
+  /**
+   * A pipe does not reveal whether it was partly read, so the value is accepted with a warning.
+   */
   @Test
-  void whoTakesTheRestOfALoopsInputFromAPipeIsTold() throws Exception {
+  void aCommandThatConsumesThePipeOfAnEnclosingLoopPrintsAWarning() throws Exception {
     assumeThat(Path.of("/proc/self/fd")).exists();
     String told = "VALUE is missing, so it was read from the rest of the script's input, 2 lines";
     assertThat(errors("printf 'a\\nb\\nc\\n' | while read -r key; do \"$@\"; done")).contains(told);
     assertThat(errors("printf 'a\\nb\\nc\\n' | \"$@\"")).doesNotContain("VALUE");
   }
 
-  /** What {@code kv put k} writes to standard error, as "$@" of a script; it reaches no server. */
+  /**
+   * Runs a script in which "$@" is {@code kv put k}, and returns its standard error. No server is listening.
+   */
   private static String errors(String script) throws IOException {
     Process process =
         new ProcessBuilder(

@@ -25,7 +25,7 @@ class BenchCommandTest {
         "--time 0s | '0s' is not a positive duration",
         "--endpoints nowhere | --endpoints"
       })
-  void benchRefusesImpossibleOptions(String options, String message) {
+  void benchRejectsInvalidOptions(String options, String message) {
     Run run = Run.kv(("bench " + options).split(" "));
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains(message);

@@ -15,7 +15,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** With the processes of Linux. */
+/**
+ * Tests process control and memory measurement, which need Linux's /proc.
+ */
 @Slow
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class BenchServersTest {
@@ -27,7 +29,7 @@ class BenchServersTest {
   }
 
   @Test
-  void aSlowServerIsStoppedAndContinuedUntilItIsClosed() throws Exception {
+  void aSlowedServerIsPausedAndResumedUntilTheSlowdownEnds() throws Exception {
     Process process = new ProcessBuilder("sleep", "60").start();
     try {
       Process slowing = BenchServers.slowDown(process.pid(), ProcessHandle.current().pid());

@@ -43,10 +43,10 @@ class DevClusterTest {
 
   private static final class Leader extends AdminGrpc.AdminImplBase {
     @Override
-    public void getStatus(GetStatusRequest request, StreamObserver<ServerStatus> answer) {
-      answer.onNext(
+    public void getStatus(GetStatusRequest request, StreamObserver<ServerStatus> response) {
+      response.onNext(
           ServerStatus.newBuilder().setRole(ServerStatus.Role.LEADER).setLeader("n2").build());
-      answer.onCompleted();
+      response.onCompleted();
     }
   }
 }

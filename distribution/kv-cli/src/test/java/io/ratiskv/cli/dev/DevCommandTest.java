@@ -14,8 +14,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow
 class DevCommandTest {
   @Test
-  void theUserIsToldAtOnceThatServersStart(@TempDir Path folder) throws IOException {
-    String file = Files.createFile(folder.resolve("file")).toString();
+  void devPrintsAProgressMessageBeforeStartingTheServers(@TempDir Path directory) throws IOException {
+    String file = Files.createFile(directory.resolve("file")).toString();
     Run run = Run.kv("dev", "--port", Integer.toString(FreePorts.next()), "--data", file);
     assertThat(run.exitCode()).isNotZero();
     assertThat(run.err()).startsWith("Starting three servers ... ");

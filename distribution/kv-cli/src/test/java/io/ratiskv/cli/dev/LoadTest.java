@@ -22,36 +22,40 @@ class LoadTest {
   private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-  /** For calls at a fixed rate. Goes on only where somebody waits, or where a test says so. */
+  /**
+   * A fake clock for fixed-rate loads. It advances only when the load waits or a test moves it.
+   */
   private long now = 5;
 
   private int calls;
 
   @Test
-  void inAClosedLoopEachAnswerMakesRoomForOneCall() throws InterruptedException {
+  void inAClosedLoopEachResponseTriggersOneCall() throws InterruptedException {
     Queue<CompletableFuture<Boolean>> calls = new ArrayDeque<>();
     Load load =
         start(
             3,
             kind -> {
-              CompletableFuture<Boolean> answer = new CompletableFuture<>();
-              calls.add(answer);
-              return answer;
+              CompletableFuture<Boolean> response = new CompletableFuture<>();
+              calls.add(response);
+              return response;
             });
     assertThat(calls).hasSize(3);
     calls.remove().complete(true);
     assertThat(calls).hasSize(3);
     assertThat(load.result.outstanding.get()).isEqualTo(3);
     load.stop(Duration.ofMillis(1));
-    calls.forEach(answer -> answer.complete(true));
+    calls.forEach(response -> response.complete(true));
     load.stop(Duration.ofSeconds(30));
     assertThat(load.result.succeeded.sum()).isEqualTo(4);
     assertThat(load.result.outstanding.get()).isZero();
   }
 
-  /** A call for each frame of a stack would overflow it. */
+  /**
+   * Issuing each of the million calls from the previous call's callback would overflow the stack.
+   */
   @Test
-  void aClosedLoopWithImmediateAnswersDoesNotOverflowTheStack() throws InterruptedException {
+  void aClosedLoopWithImmediateResponsesDoesNotOverflowTheStack() throws InterruptedException {
     AtomicInteger left = new AtomicInteger(1_000_000);
     CompletableFuture<Boolean> last = new CompletableFuture<>();
     Load load =
@@ -66,7 +70,7 @@ class LoadTest {
   }
 
   @Test
-  void aClosedLoopCountsFailuresAndGoesOn() throws InterruptedException {
+  void aClosedLoopCountsFailuresAndContinues() throws InterruptedException {
     AtomicInteger calls = new AtomicInteger();
     Load load =
         start(
@@ -95,7 +99,9 @@ class LoadTest {
     return load;
   }
 
-  /** Of 1000 calls, the 501st takes a second: those that were due meanwhile have waited too. */
+  /**
+   * The 501st call stalls for a second, which also delays the 1,000 calls that are due meanwhile.
+   */
   @Test
   void aStallCountsInTheLatencyOfAllCallsThatWereDueDuringIt() throws InterruptedException {
     Load load =
@@ -109,15 +115,17 @@ class LoadTest {
     load.makeCalls();
     Histogram latencies = puts(load).latencies();
     assertThat(latencies.getTotalCount()).isEqualTo(2000);
-    // Half of them: a client that waits for the stall to end would have one slow call in 1001.
+    // Half of the calls are slow. With coordinated omission, only one in 1,001 would be.
     assertThat(latencies.getCountBetweenValues(MILLI, 2 * SECOND)).isBetween(998L, 1001L);
     assertThat(latencies.getValueAtPercentile(75)).isBetween(480 * MILLI, 520 * MILLI);
     assertThat(latencies.getMaxValue()).isBetween(995 * MILLI, 1005 * MILLI);
   }
 
-  /** 100 calls are due in a second, and a call takes 20 ms: half of them are answered within it. */
+  /**
+   * 100 calls are due in one second and each takes 20 ms, so half complete within that second.
+   */
   @Test
-  void theThroughputOfASlowStoreIsWhatItAnsweredInTime() throws InterruptedException {
+  void theThroughputOfASlowStoreCountsOnlyCallsCompletedInTheWindow() throws InterruptedException {
     Load load =
         load(
             100,
@@ -148,9 +156,11 @@ class LoadTest {
     assertThat(calls).isEqualTo(250);
   }
 
-  /** Two places, and no answer ever: 98 of 100 calls can't be made. */
+  /**
+   * With two in-flight slots and no responses, 98 of the 100 calls are never sent.
+   */
   @Test
-  void callsThatWereDueButNeverMadeAreCounted() throws InterruptedException {
+  void callsThatWereDueButNeverSentAreCounted() throws InterruptedException {
     Load load = load(100, 1, kind -> new CompletableFuture<>());
     load.start();
     Awaitility.await()
@@ -165,7 +175,9 @@ class LoadTest {
     return load.result.calls().get("put");
   }
 
-  /** At a fixed rate, with the time of this test. */
+  /**
+   * Returns a fixed-rate load that runs on this test's fake clock.
+   */
   private Load load(int rate, int seconds, Load.Target target) {
     LoadOptions options = new LoadOptions();
     options.rate = rate;

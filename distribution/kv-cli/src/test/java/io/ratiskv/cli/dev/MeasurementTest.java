@@ -11,7 +11,7 @@ class MeasurementTest {
   private final Measurement tally = new Measurement(100, 200);
 
   @Test
-  void latenciesCountForCallsThatWereDueInTheMeasuredTime() {
+  void latenciesCoverCallsThatWereDueInTheMeasurementWindow() {
     tally.end(Kind.GET, 99, 150, null);
     tally.end(Kind.GET, 100, 150, null);
     tally.end(Kind.GET, 199, 5000, null);
@@ -21,9 +21,11 @@ class MeasurementTest {
     assertThat(tally.succeeded.sum()).isEqualTo(4);
   }
 
-  /** Else a store that falls behind, and answers at last, would have kept up with any rate. */
+  /**
+   * Otherwise a store that falls behind but eventually responds would seem to sustain any rate.
+   */
   @Test
-  void throughputCountsCallsThatWereAnsweredInTheMeasuredTime() {
+  void throughputCountsCallsThatCompletedInTheMeasurementWindow() {
     tally.end(Kind.GET, 50, 99, null);
     tally.end(Kind.GET, 50, 100, null);
     tally.end(Kind.GET, 50, 101, null);
@@ -37,7 +39,7 @@ class MeasurementTest {
   }
 
   @Test
-  void latenessCountsForCallsThatWereDueInTheMeasuredTime() {
+  void scheduleLagCoversCallsThatWereDueInTheMeasurementWindow() {
     tally.late(99, 5000);
     tally.late(100, 100);
     tally.late(199, 500);
@@ -77,7 +79,7 @@ class MeasurementTest {
   }
 
   @Test
-  void theJsonHasTheSameFigures() {
+  void theJsonResultHasTheSameFiguresAsTheTable() {
     assertThat(result(0, 0).json(Map.of("what", "a \"b\"\n")))
         .isEqualTo(
             "{\"what\":\"a \\\"b\\\"\\u000a\",\"seconds\":2.000,\"calls\":{"
@@ -99,7 +101,7 @@ class MeasurementTest {
   private static Measurement result(long unanswered, long neverMade) {
     Measurement result = new Measurement(0, 2_000_000_000);
     for (int i = 0; i < 100; i++) {
-      // The last ten are answered too late for the throughput.
+      // The last ten calls complete after the window, so they do not count for throughput.
       long due = i < 90 ? i : result.until - 1;
       result.end(Kind.PUT, due, due + 1_000_000, null);
       result.late(due, due + (i < 89 ? 1_000 : 4_000_000));

@@ -34,27 +34,27 @@ class WorkloadTest {
         "put=0,get=7 | get=7",
         "delete,increment=2,cas=3,scan=4 | delete=1,increment=2,cas=3,scan=4"
       })
-  void aMixIsReadFromItsText(String text, String meant) {
+  void anOperationMixIsParsed(String text, String meant) {
     assertThat(of(text)).hasToString(meant + " on 10 keys (uniform), values of 8 bytes");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "remove", "put=", "put=-1", "put=x", "put=10000000", "put=1,"})
-  void theErrorForAWrongMixNamesThePart(String text) {
+  void theErrorForAnInvalidMixQuotesTheInvalidPart(String text) {
     assertThatThrownBy(() -> of(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("'");
   }
 
   @Test
-  void aMixNeedsEachKindOnceAndAtLeastOne() {
+  void aMixWithADuplicateKindOrOnlyZeroWeightsIsRejected() {
     assertThatThrownBy(() -> of("put=1,put=2")).hasMessage("put is listed twice");
     assertThatThrownBy(() -> of("put=0"))
         .hasMessage("'put=0' has no operation with a weight above 0");
   }
 
   @Test
-  void kindsAreDrawnByTheirWeight() {
+  void operationsAreDrawnInProportionToTheirWeights() {
     Workload workload = of("put=50,get=40,append=10");
     Map<Kind, Integer> drawn = new EnumMap<>(Kind.class);
     for (int i = 0; i < DRAWS; i++) {
@@ -65,7 +65,9 @@ class WorkloadTest {
     assertThat(drawn.get(Kind.APPEND)).isBetween(90_000, 110_000);
   }
 
-  /** By the sum of r^-0.99 for r from 1 to n: 10.2247 for 10,000, and 5.2943 for 100. */
+  /**
+   * The expected shares use the sum of r^-0.99 over r = 1..n: 10.2247 for n = 10,000, 5.2943 for 100.
+   */
   @Test
   void theZipfianDistributionDrawsTheFirstKeysAsOftenAsYcsb() {
     int[] drawn = draw(10_000);

@@ -43,7 +43,7 @@ class MembersTest {
         "n 1=h:1/h:2",
         "n1=h:1/h:2,"
       })
-  void parseNamesTheServerThatIsWrong(String text) {
+  void aParseErrorNamesTheInvalidServer(String text) {
     String[] parts = text.split(",", -1);
     assertThatThrownBy(() -> parse(text))
         .isInstanceOf(CommandException.class)

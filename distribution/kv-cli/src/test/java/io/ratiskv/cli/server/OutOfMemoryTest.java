@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 @Slow
 class OutOfMemoryTest {
   private final List<Fatal.Reason> reasons = new ArrayList<>();
-  private final EndOfProcess.MemoryWatch watch =
-      new EndOfProcess.MemoryWatch((reason, message, cause) -> reasons.add(reason));
+  private final ProcessHalter.MemoryWatch watch =
+      new ProcessHalter.MemoryWatch((reason, message, cause) -> reasons.add(reason));
 
   private void log(Throwable failure) {
     Logger logger = (Logger) LoggerFactory.getLogger("ratis");
@@ -23,7 +23,7 @@ class OutOfMemoryTest {
   }
 
   @Test
-  void aServerEndsWhenALibraryLogsThatTheHeapIsFull() {
+  void aServerHaltsWhenALibraryLogsAnOutOfMemoryError() {
     log(new IllegalStateException("another fault"));
     assertThat(reasons).isEmpty();
     log(new IllegalStateException(new OutOfMemoryError("Java heap space")));

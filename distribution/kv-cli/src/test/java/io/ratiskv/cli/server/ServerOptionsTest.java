@@ -18,7 +18,7 @@ class ServerOptionsTest {
     List<String> names = new ArrayList<>();
     List<String> arguments = new ArrayList<>();
     for (OptionSpec option : new CommandLine(new ServerOptions()).getCommandSpec().options()) {
-      // The settings of the file are printed one by one.
+      // --config is never printed; the file's settings are printed as individual options.
       if (!option.longestName().equals("--config")) {
         names.add(option.longestName());
         arguments.add(option.longestName() + unusualValue(option, 7_300 + names.size()));
@@ -50,7 +50,7 @@ class ServerOptionsTest {
   }
 
   @Test
-  void aNewClusterTakesOverTheSettingsThatSuitEveryServer() {
+  void aNewClusterInheritsTheSettingsThatAreNotHostSpecific() {
     SharedSettings shared =
         SharedSettings.of(
             new Settings(

@@ -22,11 +22,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The files that clients and servers read for TLS. */
+/**
+ * Tests parsing of the PEM files that clients and servers use for TLS.
+ */
 class PemTest {
   private static final byte[] P256 = Authority.oid("2a8648ce3d030107");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final Authority authority = Authority.create("test");
   private final Certified own =
@@ -36,13 +38,13 @@ class PemTest {
 
   @BeforeEach
   void write() throws IOException {
-    certificate = folder.resolve("joe.crt");
-    key = folder.resolve("joe.key");
+    certificate = directory.resolve("joe.crt");
+    key = directory.resolve("joe.key");
     own.write(certificate, key);
   }
 
   private Path file(String name, String content) throws IOException {
-    return Files.writeString(folder.resolve(name), content, US_ASCII);
+    return Files.writeString(directory.resolve(name), content, US_ASCII);
   }
 
   private static String pem(String what, byte[] bytes) {
@@ -55,7 +57,9 @@ class PemTest {
         + "-----\n";
   }
 
-  /** What 'openssl ecparam -genkey' writes. */
+  /**
+   * Encodes the key in the SEC 1 format, as 'openssl ecparam -genkey' does.
+   */
   private static String oldFormat(ECPrivateKey key) {
     byte[] number = new byte[32];
     byte[] shorter = key.getS().toByteArray();
@@ -70,15 +74,17 @@ class PemTest {
   }
 
   @Test
-  void aKeyOfAnEllipticCurveIsReadInItsOlderFormat() throws IOException {
+  void anEcKeyInTheLegacySec1FormatIsRead() throws IOException {
     Path old = file("old.key", oldFormat((ECPrivateKey) own.key()));
     Pem.Identity read = Pem.identity(certificate, old);
     assertThat(((ECPrivateKey) read.key()).getS()).isEqualTo(((ECPrivateKey) own.key()).getS());
   }
 
-  /** What 'openssl genrsa -traditional' writes. The authority makes no certificates for RSA. */
+  /**
+   * Uses the PKCS #1 format of 'openssl genrsa -traditional'. {@link Authority} issues no RSA certificates, so the mismatch error is what shows that the key was parsed.
+   */
   @Test
-  void aKeyForRsaIsReadInItsOlderFormat() throws Exception {
+  void anRsaKeyInTheLegacyPkcs1FormatIsRead() throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
     generator.initialize(2048);
     KeyPair keys = generator.generateKeyPair();
@@ -123,10 +129,10 @@ class PemTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"PRIVATE KEY", "EC PRIVATE KEY", "RSA PRIVATE KEY"})
-  void aDamagedKeyIsRefused(String format) throws IOException {
-    Path damaged = file("damaged.key", pem(format, new byte[] {0x30, 5, 2, 1}));
-    assertThatThrownBy(() -> Pem.identity(certificate, damaged))
+  void aCorruptKeyIsRejected(String format) throws IOException {
+    Path corrupt = file("damaged.key", pem(format, new byte[] {0x30, 5, 2, 1}));
+    assertThatThrownBy(() -> Pem.identity(certificate, corrupt))
         .isInstanceOf(IOException.class)
-        .hasMessageStartingWith(damaged + " contains no valid private key");
+        .hasMessageStartingWith(corrupt + " contains no valid private key");
   }
 }

@@ -16,18 +16,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What keeps a server from starting and may pass by itself ends it with 5. After 2 and 7 the
- * service would never start it again.
+ * A startup failure that may be transient must exit with code 5, because the systemd service does not restart a server after code 2 or 7.
  */
-class PassingFaultsTest {
-  @TempDir Path folder;
+class TransientStartupFailureTest {
+  @TempDir Path directory;
 
   private final int port = FreePorts.next();
   private Path data;
 
   @BeforeEach
   void name() {
-    data = folder.resolve("data");
+    data = directory.resolve("data");
   }
 
   private void startFails(String host, String message, String... options) {
@@ -40,27 +39,29 @@ class PassingFaultsTest {
   }
 
   @Test
-  void aPortThatIsStillTaken() throws IOException {
+  void aPortInUseIsATransientStartupFailure() throws IOException {
     try (ServerSocket other = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       startFails("127.0.0.1", "can't listen on 127.0.0.1:" + other.getLocalPort());
     }
   }
 
   @Test
-  void aNameThatIsNotKnownYet() {
+  void anUnresolvableHostNameIsATransientStartupFailure() {
     startFails("kv-0.invalid", "cannot resolve the host name in kv-0.invalid:" + port);
   }
 
   @Test
-  void aCertificateThatIsNotMountedYet() {
-    String missing = folder.resolve("tls.pem").toString();
+  void aMissingCertificateFileIsATransientStartupFailure() {
+    String missing = directory.resolve("tls.pem").toString();
     startFails("127.0.0.1", missing, "--tls-cert", missing, "--tls-key", missing);
   }
 
-  /** Also a full disk, and one that is mounted to be read only. */
+  /**
+   * This case also stands for a full disk and a read-only mount.
+   */
   @Test
-  void aDataFolderThatCannotBeWritten() throws IOException {
-    data = Files.createFile(folder.resolve("file")).resolve("data");
+  void anUnwritableDataDirectoryIsATransientStartupFailure() throws IOException {
+    data = Files.createFile(directory.resolve("file")).resolve("data");
     startFails("127.0.0.1", "expected a directory that this server can read and write");
   }
 }

@@ -13,15 +13,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of asking one server.
- *
+ * The result of requesting one server's status.
+ * 
  * @param id the server's id; "?" if it is unknown
- * @param status null if it didn't answer
- * @param error why it didn't; else empty
+ * @param status null if the request failed
+ * @param error why the request failed; empty on success
  */
-record ServerAnswer(String id, String endpoint, @Nullable ServerStatus status, String error) {
-  /** Before what the operating system says, "Connection refused". */
-  private static final Pattern NETTYS_WORDS =
+record StatusResponse(String id, String endpoint, @Nullable ServerStatus status, String error) {
+  /**
+   * Netty's prefix before the operating system's message, such as "Connection refused".
+   */
+  private static final Pattern NETTY_PREFIX =
       Pattern.compile("^\\w+\\(\\.\\.\\) failed with error\\(-?\\d+\\): ");
 
   private static final List<String> TITLES =
@@ -30,38 +32,44 @@ record ServerAnswer(String id, String endpoint, @Nullable ServerStatus status, S
                   + "LOG BYTES,DIGEST")
               .split(",", -1));
 
-  /** Aligned to the left; all else are numbers. */
-  private static final Set<String> WORDS = Set.of("SERVER", "ENDPOINT", "ROLE", "DIGEST");
+  /**
+   * The left-aligned columns. All others are numeric and right-aligned.
+   */
+  private static final Set<String> LEFT_ALIGNED = Set.of("SERVER", "ENDPOINT", "ROLE", "DIGEST");
 
-  ServerAnswer(String endpoint, @Nullable ServerStatus status, String error) {
+  StatusResponse(String endpoint, @Nullable ServerStatus status, String error) {
     this(status == null ? "?" : status.server(), endpoint, status, error);
   }
 
-  static ServerAnswer ask(KvAdmin admin, String endpoint) {
+  static StatusResponse ask(KvAdmin admin, String endpoint) {
     try {
-      return new ServerAnswer(endpoint, admin.status(endpoint), "");
+      return new StatusResponse(endpoint, admin.status(endpoint), "");
     } catch (KvException e) {
       Throwable cause = e;
       while (cause.getCause() != null) {
         cause = cause.getCause();
       }
       String words = String.valueOf(cause.getMessage());
-      return new ServerAnswer(endpoint, null, NETTYS_WORDS.matcher(words).replaceFirst(""));
+      return new StatusResponse(endpoint, null, NETTY_PREFIX.matcher(words).replaceFirst(""));
     }
   }
 
-  /** Returns this answer, or an error if it is from another cluster. */
-  ServerAnswer within(ClusterIdentity cluster) {
+  /**
+   * Returns this response, or an error response if the server belongs to another cluster.
+   */
+  StatusResponse within(ClusterIdentity cluster) {
     return status == null || status.epoch() == 0 || ClusterIdentity.of(status).equals(cluster)
         ? this
-        : new ServerAnswer(endpoint, null, "the address leads to " + ClusterIdentity.of(status));
+        : new StatusResponse(endpoint, null, "the address leads to " + ClusterIdentity.of(status));
   }
 
   static String digest(ServerStatus status) {
     return String.format(Locale.ROOT, "%016x", status.data().digest());
   }
 
-  /** For programs, with the names that the server's own {@code /status} has. */
+  /**
+   * Returns the response as JSON, with the same field names as the server's {@code /status}.
+   */
   Json json() {
     Json json = new Json().put("endpoint", endpoint);
     if (status == null) {
@@ -100,10 +108,12 @@ record ServerAnswer(String id, String endpoint, @Nullable ServerStatus status, S
         .put("duplicates", status.sessions().duplicates());
   }
 
-  /** For people: a line for each server, below the titles. */
-  static List<String> table(List<ServerAnswer> answers) {
+  /**
+   * Formats the responses as a table with a header and one row per server.
+   */
+  static List<String> table(List<StatusResponse> responses) {
     List<List<String>> rows = new ArrayList<>(List.of(TITLES));
-    answers.forEach(answer -> rows.add(answer.row()));
+    responses.forEach(response -> rows.add(response.row()));
     int[] widths = new int[TITLES.size()];
     for (List<String> row : rows) {
       // The last cell of a short row is a message, which may be wider than its column.
@@ -143,9 +153,9 @@ record ServerAnswer(String id, String endpoint, @Nullable ServerStatus status, S
   private static String line(List<String> row, int[] widths) {
     StringBuilder line = new StringBuilder();
     for (int i = 0; i < row.size(); i++) {
-      String blanks = " ".repeat(Math.max(0, widths[i] - row.get(i).length()));
+      String padding = " ".repeat(Math.max(0, widths[i] - row.get(i).length()));
       line.append(i == 0 ? "" : "  ");
-      line.append(WORDS.contains(TITLES.get(i)) ? row.get(i) + blanks : blanks + row.get(i));
+      line.append(LEFT_ALIGNED.contains(TITLES.get(i)) ? row.get(i) + padding : padding + row.get(i));
     }
     return line.toString().stripTrailing();
   }

@@ -11,15 +11,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
-/** Ends the process at once when a server can't go on. */
-final class EndOfProcess implements Fatal {
-  /** For writing the message: standard error may be blocked. */
+/**
+ * Halts the process immediately after a fatal server error.
+ */
+final class ProcessHalter implements Fatal {
+  /**
+   * Bounds the wait for the final message, because standard error may be blocked.
+   */
   private static final long MESSAGE_TIMEOUT_MILLIS = 1_000;
 
   private final Shell shell;
   private final String server;
 
-  EndOfProcess(Shell shell, String server) {
+  ProcessHalter(Shell shell, String server) {
     this.shell = shell;
     this.server = server;
   }
@@ -46,12 +50,14 @@ final class EndOfProcess implements Fatal {
               + (Runtime.getRuntime().maxMemory() >> 20)
               + " MiB: increase it with -Xmx in KV_JAVA_OPTS");
     }
-    if (shell.debugs()) {
+    if (shell.isDebug()) {
       cause.printStackTrace(shell.err());
     }
   }
 
-  /** Whether a failure comes from a lack of memory. */
+  /**
+   * Returns whether the failure or one of its causes is an {@link OutOfMemoryError}.
+   */
   private static boolean isOutOfMemory(@Nullable Throwable failure) {
     Throwable cause = failure;
     while (cause != null && !(cause instanceof OutOfMemoryError)) {
@@ -61,9 +67,7 @@ final class EndOfProcess implements Fatal {
   }
 
   /**
-   * Ends the process when any of its threads runs out of memory. Ratis and gRPC log that error or
-   * let the thread end, and the server would go on without it: it doesn't work, and keeps its
-   * place.
+   * Halts the process when any thread runs out of memory. Ratis and gRPC only log the error or let the thread die, which would leave a broken server running as a member of the cluster.
    */
   void watchMemory() {
     MemoryWatch watch = new MemoryWatch(this);
@@ -83,7 +87,9 @@ final class EndOfProcess implements Fatal {
         });
   }
 
-  /** Sees all failures that are logged. */
+  /**
+   * A log filter that halts the process when an {@link OutOfMemoryError} is logged.
+   */
   static final class MemoryWatch extends TurboFilter {
     private final Fatal fatal;
 
