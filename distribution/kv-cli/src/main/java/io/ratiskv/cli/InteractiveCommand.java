@@ -50,7 +50,7 @@ import picocli.CommandLine.Model.OptionSpec;
       "Input is parsed as in a POSIX shell, but without expansions: quotes, backslash escapes,"
           + " quoted multi-line values, and comments after '# '. JSON without spaces needs no"
           + " quotes.",
-      "The options below apply to all commands. If standard input is not a terminal, its lines"
+      "The shell's options apply to all commands. If standard input is not a terminal, its lines"
           + " are run as a script, and the exit code is that of the last line that failed."
     },
     footer = {"", "Examples:", "  kv shell", "  kv shell < commands.txt"})
@@ -83,7 +83,8 @@ final class InteractiveCommand extends DataCommand {
   }
 
   /**
-   * Standard input for commands run by {@code kv shell}. Reading fails, because it would consume the shell's own input lines.
+   * Standard input for commands run by {@code kv shell}. Reading fails, because it would consume
+   * the shell's own input lines.
    */
   @SuppressWarnings("InputStreamSlowMultibyteRead") // Nothing is ever read.
   private static final class NoInput extends InputStream {
@@ -123,9 +124,7 @@ final class InteractiveCommand extends DataCommand {
     }
   }
 
-  /**
-   * Runs each command in the input, and returns the exit code of the last one that failed.
-   */
+  /** Runs each command in the input, and returns the exit code of the last one that failed. */
   private int run(Shell inner, Reader input) {
     int exitCode = ExitCode.DONE.number();
     WordReader reader = new WordReader(input);
@@ -158,9 +157,7 @@ final class InteractiveCommand extends DataCommand {
     }
   }
 
-  /**
-   * Completes command and option names, or keys if the command has no subcommands.
-   */
+  /** Completes command and option names, or keys if the command has no subcommands. */
   private void complete(ParsedLine line, List<Candidate> found) {
     CommandSpec command = spec.parent();
     for (String word : line.words().subList(0, line.wordIndex())) {
@@ -184,12 +181,11 @@ final class InteractiveCommand extends DataCommand {
   }
 
   /**
-   * A JLine parser that splits words as {@link WordReader} does. JLine uses it to check whether a line is complete, and to find the word before the cursor for tab completion.
+   * A JLine parser that splits words as {@link WordReader} does. JLine uses it to check whether a
+   * line is complete, and to find the word before the cursor for tab completion.
    */
   static final class TypedLine extends DefaultParser {
-    /**
-     * Marks the cursor position, so that a cursor after a space starts a new, empty word.
-     */
+    /** Marks the cursor position, so that a cursor after a space starts a new, empty word. */
     private static final String CURSOR = "\0";
 
     @Override

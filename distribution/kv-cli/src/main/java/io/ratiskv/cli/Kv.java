@@ -87,18 +87,14 @@ import picocli.CommandLine.UnmatchedArgumentException;
       "  KV_JAVA_OPTS   additional JVM flags, such as -Xmx4g"
     })
 public final class Kv implements IExecutionExceptionHandler, IParameterExceptionHandler {
-  /**
-   * Commands that list or run other commands, and so need all of them registered.
-   */
+  /** Commands that list or run other commands, and so need all of them registered. */
   private static final Set<String> NEED_ALL = Set.of("completion", "config", "help", "shell");
 
   private final Shell shell;
   private final Settings settings;
   private final Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
 
-  /**
-   * Creates the command tree for a single invocation.
-   */
+  /** Creates the command tree for a single invocation. */
   Kv(Shell shell, Clients clients) {
     this.shell = shell;
     settings = new Settings(shell.environment());
@@ -133,9 +129,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     commands.put("help", HelpCommand::new);
   }
 
-  /**
-   * Runs a command and exits with its exit code.
-   */
+  /** Runs a command and exits with its exit code. */
   public static void main(String[] arguments) {
     if (Boolean.getBoolean("kv.quick")) {
       new Thread(Kv::loadClient, "kv-load").start();
@@ -150,7 +144,8 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
   }
 
   /**
-   * Preloads the client's classes. Loading gRPC takes as long as loading picocli, so a second thread does it in parallel.
+   * Preloads the client's classes. Loading gRPC takes as long as loading picocli, so a second
+   * thread does it in parallel.
    */
   private static void loadClient() {
     KvClient.builder().endpoints(Endpoints.DEFAULT.split(",")).build().close();
@@ -165,15 +160,14 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     }
   }
 
-  /**
-   * Runs a command, reusing the client of an earlier command if its settings are the same.
-   */
+  /** Runs a command, reusing the client of an earlier command if its settings are the same. */
   static int run(Shell shell, Clients clients, String... arguments) {
     return new Kv(shell, clients).run(withNestedHelp(arguments));
   }
 
   /**
-   * Rewrites "help member add" to "member add --help", because picocli's help command supports only one level of subcommands.
+   * Rewrites "help member add" to "member add --help", because picocli's help command supports only
+   * one level of subcommands.
    */
   private static String[] withNestedHelp(String... arguments) {
     boolean isNested =

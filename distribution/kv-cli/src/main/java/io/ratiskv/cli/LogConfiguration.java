@@ -14,9 +14,11 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 import java.util.List;
 
 /**
- * Configures Logback, unless {@code -Dlogback.configurationFile} names a file. The configuration is code because parsing an XML file would take a tenth of a short command's run time.
- * 
- * <p>All logs go to standard error; standard output is for results. A system property, such as {@code -Dkv.log.level=DEBUG} in KV_JAVA_OPTS, overrides the level that a command sets.
+ * Configures Logback, unless {@code -Dlogback.configurationFile} names a file. The configuration is
+ * code because parsing an XML file would take a tenth of a short command's run time.
+ *
+ * <p>All logs go to standard error; standard output is for results. A system property, such as
+ * {@code -Dkv.log.level=DEBUG} in KV_JAVA_OPTS, overrides the level that a command sets.
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_TOP_PRIORITY)
 public final class LogConfiguration extends ContextAwareBase implements Configurator {
@@ -79,7 +81,8 @@ public final class LogConfiguration extends ContextAwareBase implements Configur
   }
 
   /**
-   * Returns an encoder that writes one JSON object per line, with the timestamp in epoch milliseconds, level, logger, message and throwable.
+   * Returns an encoder that writes one JSON object per line, with the timestamp in epoch
+   * milliseconds, level, logger, message and throwable.
    */
   private static Encoder<ILoggingEvent> json(LoggerContext context) {
     JsonEncoder json = new JsonEncoder();

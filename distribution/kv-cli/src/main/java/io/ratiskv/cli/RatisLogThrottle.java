@@ -12,7 +12,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
 /**
- * Limits each Ratis logger to {@value #LINES} lines per minute, and logs the number of suppressed lines in the next minute. Loggers with a level below WARN are not limited, because the user asked for detail. Logback instantiates this filter and calls it before formatting a message.
+ * Limits each Ratis logger to {@value #LINES} lines per minute, and logs the number of suppressed
+ * lines in the next minute. Loggers with a level below WARN are not limited, because the user asked
+ * for detail. Logback instantiates this filter and calls it before formatting a message.
  */
 public final class RatisLogThrottle extends TurboFilter {
   static final int LINES = 20;
@@ -21,9 +23,7 @@ public final class RatisLogThrottle extends TurboFilter {
 
   private final LongSupplier nanoTime;
 
-  /**
-   * The number of lines per logger in the current one-minute window.
-   */
+  /** The number of lines per logger in the current one-minute window. */
   private final Map<String, Integer> lines = new HashMap<>();
 
   private long windowStart;

@@ -43,7 +43,8 @@ final class SelfTestCommand implements Callable<Integer> {
     ServerLog.useErrorLevel();
     try {
       Path directory = Path.of(System.getProperty("java.io.tmpdir"));
-      DevCluster cluster = DevCluster.temporary(directory, SERVERS, ServiceLimits.forEachOf(SERVERS));
+      DevCluster cluster =
+          DevCluster.temporary(directory, SERVERS, ServiceLimits.forEachOf(SERVERS));
       String endpoints = String.join(",", cluster.endpoints());
       try {
         Servers servers = LocalServers.start(shell, cluster.servers());

@@ -47,7 +47,8 @@ class CertificateTest {
                 Files.getPosixFilePermissions(directory.resolve("tls/client-billing.key"))))
         .isEqualTo("rw-------");
     Authority read = Authority.read(authority, directory.resolve("tls/ca.key"));
-    assertThat(Files.readString(directory.resolve("tls/peer-n1.crt"))).startsWith("-----BEGIN CERT");
+    assertThat(Files.readString(directory.resolve("tls/peer-n1.crt")))
+        .startsWith("-----BEGIN CERT");
     assertThat(read.own().certificate().getBasicConstraints()).isNotNegative();
   }
 
@@ -91,9 +92,7 @@ class CertificateTest {
     assertThat(Principal.of(issued.certificate())).contains(new Principal(Role.CLIENT, "billing"));
   }
 
-  /**
-   * Python 3.13 verifies certificates strictly by default.
-   */
+  /** Python 3.13 verifies certificates strictly by default. */
   @Slow
   @ParameterizedTest
   @ValueSource(strings = {"peer-n1.crt", "client-billing.crt"})

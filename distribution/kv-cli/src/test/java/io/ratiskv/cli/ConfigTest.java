@@ -97,9 +97,7 @@ class ConfigTest {
         .startsWith("error: KV_ENDPOINT: unknown setting 'endpoint'; did you mean 'endpoints'?\n");
   }
 
-  /**
-   * The variables injected for services named kv and kv-client, and for a linked container.
-   */
+  /** The variables injected for services named kv and kv-client, and for a linked container. */
   @ParameterizedTest
   @CsvSource({
     "KV_SERVICE_HOST, 10.0.0.1",
@@ -145,9 +143,7 @@ class ConfigTest {
     assertThat(run.err()).startsWith("error: KV_DATA: the value of data is [/data # the disk]");
   }
 
-  /**
-   * Iterates over all path settings, so that a new one is covered automatically.
-   */
+  /** Iterates over all path settings, so that a new one is covered automatically. */
   @Slow
   @Test
   void everyPathSettingRejectsUnexpandedShellSyntax() {
@@ -164,9 +160,7 @@ class ConfigTest {
     }
   }
 
-  /**
-   * Such characters come from pasting from a web page, or from a French keyboard layout.
-   */
+  /** Such characters come from pasting from a web page, or from a French keyboard layout. */
   @Test
   void invisibleCharactersAroundAValueAreStripped() throws IOException {
     String file = file("\u200Bid\u00A0= n1", "data =\u00A0/srv/kv\u202F").toString();
@@ -209,9 +203,7 @@ class ConfigTest {
     assertThat(run.err()).contains("'config' cannot be set in the configuration file");
   }
 
-  /**
-   * A data directory that was created with such a name must remain usable.
-   */
+  /** A data directory that was created with such a name must remain usable. */
   @Test
   void anExistingDirectoryWithAnInvisibleCharacterInItsNameIsAccepted() throws IOException {
     String data = Files.createDirectory(directory.resolve("kv\u00A0")).toString();

@@ -27,9 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests conditions, deletes, increments, scans and transactions against a single server.
- */
+/** Tests conditions, deletes, increments, scans and transactions against a single server. */
 class DataCommandsTest {
   private static final String VERSION = "\"version\":\\d+";
 
@@ -136,9 +134,7 @@ class DataCommandsTest {
     assertThat(kv("delete", "--all").out()).isEqualTo("2 keys deleted\n");
   }
 
-  /**
-   * An empty prefix typically comes from {@code kv delete --prefix "$UNSET"} in a script.
-   */
+  /** An empty prefix typically comes from {@code kv delete --prefix "$UNSET"} in a script. */
   @Test
   void deleteRejectsAnEmptyPrefix() {
     kv("put", "k", "x");
@@ -257,9 +253,7 @@ class DataCommandsTest {
         .contains("failed: none");
   }
 
-  /**
-   * Returns the key's version, parsed from {@code kv get --json} as a script would.
-   */
+  /** Returns the key's version, parsed from {@code kv get --json} as a script would. */
   private static String version(String key) {
     return kv("get", "--json", key).out().replaceFirst(".*\"version\":(\\d+).*\n", "$1");
   }

@@ -32,9 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests a server whose data has reached the {@code max-data} limit.
- */
+/** Tests a server whose data has reached the {@code max-data} limit. */
 @Slow
 class DataLimitTest {
   private static final long LIMIT = 1_000_000;

@@ -14,13 +14,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Checks the Kubernetes and Compose files statically, because tests cannot run containers.
- */
+/** Checks the Kubernetes and Compose files statically, because tests cannot run containers. */
 class DeploymentFilesTest {
-  /**
-   * Matches a {@code KV_} environment variable, or a line of a settings file.
-   */
+  /** Matches a {@code KV_} environment variable, or a line of a settings file. */
   private static final Pattern SETTING = Pattern.compile("\\bKV_([A-Z_]+)|(?m)^ +([a-z-]+) = ");
 
   private static final List<String> OF_THE_LAUNCHER = List.of("config", "java-opts");

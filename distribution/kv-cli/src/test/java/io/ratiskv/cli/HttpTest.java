@@ -29,9 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the HTTP monitoring endpoints of a three-server cluster in this JVM.
- */
+/** Tests the HTTP monitoring endpoints of a three-server cluster in this JVM. */
 @Slow
 class HttpTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -163,7 +161,8 @@ class HttpTest {
 
   private void assertDashboardAndAlertsUseExistingMetrics() throws IOException {
     // Micrometer's names for two JVM metrics, which the dashboard uses for embedded members.
-    Set<String> exported = new TreeSet<>(Set.of("jvm_gc_pause_seconds", "process_cpu_time_ns_total"));
+    Set<String> exported =
+        new TreeSet<>(Set.of("jvm_gc_pause_seconds", "process_cpu_time_ns_total"));
     for (int i = 0; i < 3; i++) {
       body(i, "/metrics")
           .lines()

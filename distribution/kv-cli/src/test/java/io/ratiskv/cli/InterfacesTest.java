@@ -46,7 +46,10 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * Checks that scripts, settings, dashboards and Redis clients written for an earlier release keep working. Each release has a list with one line per command, option, metric or other interface; an old name may become an alias. This version's list is written to {@code target/interfaces.txt} for the next release.
+ * Checks that scripts, settings, dashboards and Redis clients written for an earlier release keep
+ * working. Each release has a list with one line per command, option, metric or other interface; an
+ * old name may become an alias. This version's list is written to {@code target/interfaces.txt} for
+ * the next release.
  */
 @Slow
 class InterfacesTest {
@@ -62,14 +65,10 @@ class InterfacesTest {
           "kv");
   private static final Pattern JSON_NAME = Pattern.compile("\"(\\w+)\":");
 
-  /**
-   * Matches a command's name and arity in the reply to the Redis command COMMAND.
-   */
+  /** Matches a command's name and arity in the reply to the Redis command COMMAND. */
   private static final Pattern REDIS_COMMAND = Pattern.compile("\\$\\d+\r\n([\\w|]+)\r\n:-?\\d");
 
-  /**
-   * More arguments than any command takes, except for commands that take any number.
-   */
+  /** More arguments than any command takes, except for commands that take any number. */
   private static final int MANY = 3;
 
   private static final Path RELEASES = Path.of("../../integration-tests/releases");
@@ -98,9 +97,7 @@ class InterfacesTest {
     Files.write(Path.of("target", "interfaces.txt"), FOUND);
   }
 
-  /**
-   * Returns the lines of a release's list that start with {@code kind}.
-   */
+  /** Returns the lines of a release's list that start with {@code kind}. */
   private static List<String> promised(String release, String kind) throws IOException {
     return Files.readAllLines(RELEASES.resolve(release).resolve("interfaces.txt")).stream()
         .filter(line -> line.startsWith(kind + " "))

@@ -28,9 +28,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the client commands against three servers in this JVM.
- */
+/** Tests the client commands against three servers in this JVM. */
 @Slow
 class KvClusterTest {
   private static LocalServers servers;
@@ -161,9 +159,7 @@ class KvClusterTest {
     }
   }
 
-  /**
-   * Returns the value of a numeric JSON field for each server.
-   */
+  /** Returns the value of a numeric JSON field for each server. */
   private static List<Long> numbers(Result json, String name) {
     return Pattern.compile("\"" + name + "\":(\\d+)")
         .matcher(json.out())
@@ -230,7 +226,8 @@ class KvClusterTest {
         .extracting(Result::err)
         .asString()
         .contains("expected a data directory that no other server uses");
-    assertThat(kv("offline", "verify", directory.resolve("none").toString()).exitCode()).isEqualTo(7);
+    assertThat(kv("offline", "verify", directory.resolve("none").toString()).exitCode())
+        .isEqualTo(7);
     assertThat(
             kv(
                 "restore",
@@ -245,7 +242,13 @@ class KvClusterTest {
         .contains("there is no file");
     String nobody = "127.0.0.1:" + FreePorts.next();
     Result unreached =
-        kv("backup", directory.resolve("b").toString(), "--endpoints", nobody, "--timeout", "200ms");
+        kv(
+            "backup",
+            directory.resolve("b").toString(),
+            "--endpoints",
+            nobody,
+            "--timeout",
+            "200ms");
     assertThat(unreached.exitCode()).isEqualTo(3);
     assertThat(directory.resolve("b")).doesNotExist();
   }
@@ -269,6 +272,7 @@ class KvClusterTest {
   }
 
   private static ServerConfig config(Member member, List<Member> members, Path directory) {
-    return ServerConfig.builder("test", member.id(), members, directory.resolve(member.id())).build();
+    return ServerConfig.builder("test", member.id(), members, directory.resolve(member.id()))
+        .build();
   }
 }

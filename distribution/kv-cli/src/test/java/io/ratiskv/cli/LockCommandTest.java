@@ -23,17 +23,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests when {@code kv lock} terminates its command and the command's descendants.
- */
+/** Tests when {@code kv lock} terminates its command and the command's descendants. */
 @Slow
 @ExtendWith(KvClusterExtension.class)
 class LockCommandTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /**
-   * Starts three descendants: a pipeline, an orphan, and a daemon in a separate session.
-   */
+  /** Starts three descendants: a pipeline, an orphan, and a daemon in a separate session. */
   private static final String CHILDREN =
       """
       work() { while sleep 0.1; do echo; done; }
@@ -45,9 +41,7 @@ class LockCommandTest {
 
   private static final String STUBBORN = "(trap '' TERM; work > /dev/null) & echo $! >> pids\n";
 
-  /**
-   * Runs until SIGTERM, and then creates the file "ended".
-   */
+  /** Runs until SIGTERM, and then creates the file "ended". */
   private static final String FOREVER =
       """
       trap 'touch ended; exit 5' TERM
@@ -85,9 +79,7 @@ class LockCommandTest {
     await().atMost(TIMEOUT).until(() -> Files.exists(directory.resolve(name)));
   }
 
-  /**
-   * Returns the pids of the script's live children. Zombies are excluded: they have no command.
-   */
+  /** Returns the pids of the script's live children. Zombies are excluded: they have no command. */
   private List<String> children() throws IOException {
     return Files.readAllLines(directory.resolve("pids")).stream()
         .filter(

@@ -14,9 +14,7 @@ import ch.qos.logback.core.joran.spi.JoranException;
 import ch.qos.logback.core.status.Status;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the built-in logging configuration.
- */
+/** Tests the built-in logging configuration. */
 class LogFormatTest {
   @Test
   void theDefaultLogIsText() {
@@ -41,9 +39,7 @@ class LogFormatTest {
         .isEqualTo(Level.WARN);
   }
 
-  /**
-   * The package has an editable logback.xml, which must repeat the levels of LogConfiguration.
-   */
+  /** The package has an editable logback.xml, which must repeat the levels of LogConfiguration. */
   @Test
   void theDebianPackageUsesTheSameLogLevelsAsTheCommand() throws JoranException {
     LoggerContext service = new LoggerContext();

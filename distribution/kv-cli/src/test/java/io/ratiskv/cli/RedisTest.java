@@ -26,9 +26,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the Redis port of a server and of {@code kv redis}.
- */
+/** Tests the Redis port of a server and of {@code kv redis}. */
 @Slow
 class RedisTest {
   private static final List<Integer> PORTS = FreePorts.next(5);
@@ -66,9 +64,7 @@ class RedisTest {
     server.close();
   }
 
-  /**
-   * Sends an inline Redis command followed by QUIT, and returns the raw replies.
-   */
+  /** Sends an inline Redis command followed by QUIT, and returns the raw replies. */
   private static String send(int port, String command) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), PORTS.get(port))) {
       socket.getOutputStream().write((command + "\r\nQUIT\r\n").getBytes(US_ASCII));

@@ -8,9 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.Map;
 
-/**
- * The exit code and output of running {@code kv} in this JVM.
- */
+/** The exit code and output of running {@code kv} in this JVM. */
 public final class Run {
   private final int exitCode;
   private final byte[] out;
@@ -32,9 +30,7 @@ public final class Run {
     return new Run(run.exitCode, out.toByteArray(), run.err);
   }
 
-  /**
-   * Runs {@code kv} with the given stream as its standard output.
-   */
+  /** Runs {@code kv} with the given stream as its standard output. */
   static Run kv(PrintStream out, String... arguments) {
     return kv(Map.of(), new byte[0], out, arguments);
   }

@@ -21,9 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests stale reads after both servers of a cluster crash and only one restarts.
- */
+/** Tests stale reads after both servers of a cluster crash and only one restarts. */
 @Slow
 class StaleAfterRestartTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);

@@ -23,9 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests {@code kv watch} against a fake server that sends a few changes and then an error.
- */
+/** Tests {@code kv watch} against a fake server that sends a few changes and then an error. */
 class WatchCommandTest {
   private Server server;
 
@@ -80,9 +78,7 @@ class WatchCommandTest {
   }
 
   private static final class Leader extends KvGrpc.KvImplBase {
-    /**
-     * Announces itself as the leader, and ignores all further messages.
-     */
+    /** Announces itself as the leader, and ignores all further messages. */
     @Override
     public StreamObserver<ClientMessage> connect(StreamObserver<ServerMessage> out) {
       Welcome.Builder welcome = Welcome.newBuilder().setProtocolVersion(1).setServer("n1");

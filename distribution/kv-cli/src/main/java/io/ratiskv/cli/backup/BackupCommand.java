@@ -64,7 +64,8 @@ public final class BackupCommand implements Callable<Integer> {
   public Integer call() {
     try (LeaderCalls leader = new LeaderCalls(connection.endpoints(), timeout, connection.tls())) {
       BackupFile.refuseExisting(file);
-      SnapshotSummary summary = stale ? leader.callFirst(this::writeStale) : leader.call(this::write);
+      SnapshotSummary summary =
+          stale ? leader.callFirst(this::writeStale) : leader.call(this::write);
       shell.say(
           json
               ? OfflineReport.json(file, summary).toString()

@@ -26,9 +26,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/**
- * The options of all commands that create the data directories of a new cluster.
- */
+/** The options of all commands that create the data directories of a new cluster. */
 final class NewClusterOptions {
   @Setting
   @Option(
@@ -64,7 +62,7 @@ final class NewClusterOptions {
 
   /**
    * Validates the options before the data is read, which may take a long time.
-   * 
+   *
    * @throws CommandException if an option is invalid
    * @throws IOException if the target directory is not empty
    */
@@ -86,9 +84,7 @@ final class NewClusterOptions {
         .build();
   }
 
-  /**
-   * Creates the data directories, and prints the commands that start the servers.
-   */
+  /** Creates the data directories, and prints the commands that start the servers. */
   void create(Shell shell, SnapshotSource data, String cluster) throws IOException {
     List<Member> members = Members.parse(servers, "--servers");
     SnapshotSource kept = endsLeases ? data.withoutLeases() : data;

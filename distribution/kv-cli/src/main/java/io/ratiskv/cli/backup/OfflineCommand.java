@@ -114,7 +114,7 @@ public final class OfflineCommand {
 
   /**
    * The data directory of a surviving server, and the position of its last log entry.
-   * 
+   *
    * @param term the term of the last entry; -1 if there is none
    * @param index the index of the last entry; -1 if there is none
    */
@@ -124,9 +124,7 @@ public final class OfflineCommand {
     }
   }
 
-  /**
-   * Returns the survivor with the most up-to-date log, and prints each survivor's last entry.
-   */
+  /** Returns the survivor with the most up-to-date log, and prints each survivor's last entry. */
   private Survivor mostAdvanced(List<Path> directories) throws IOException {
     List<Survivor> survivors = new ArrayList<>();
     for (Path path : directories) {
@@ -170,9 +168,7 @@ public final class OfflineCommand {
     return best;
   }
 
-  /**
-   * Inspects or verifies each path, continuing after a failure. Returns the highest exit code.
-   */
+  /** Inspects or verifies each path, continuing after a failure. Returns the highest exit code. */
   private int examine(List<Path> paths, boolean verifies, boolean json) {
     ExitCode worst = ExitCode.DONE;
     for (Path path : paths) {
@@ -213,7 +209,11 @@ public final class OfflineCommand {
         say(
             json,
             OfflineReport.json(path, state),
-            path + ": whole, " + directory.incarnation().server() + ", " + OfflineReport.words(state));
+            path
+                + ": whole, "
+                + directory.incarnation().server()
+                + ", "
+                + OfflineReport.words(state));
       } else {
         say(
             json,

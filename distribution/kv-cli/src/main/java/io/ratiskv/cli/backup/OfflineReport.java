@@ -19,15 +19,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Formats descriptions of backups and data directories, and of errors in reading them.
- */
+/** Formats descriptions of backups and data directories, and of errors in reading them. */
 final class OfflineReport {
   private OfflineReport() {}
 
   /**
    * Returns the exception for an offline command that failed without changing anything.
-   * 
+   *
    * @param what the start of the message, such as "nothing was restored" or a file name
    */
   static CommandException failure(String what, IOException cause) {
@@ -45,7 +43,8 @@ final class OfflineReport {
   }
 
   /**
-   * Returns the exception for a command that ran out of heap. Replaying a server's log needs as much heap as the server.
+   * Returns the exception for a command that ran out of heap. Replaying a server's log needs as
+   * much heap as the server.
    */
   static CommandException outOfMemory(String what, OutOfMemoryError cause) {
     return new CommandException(
@@ -57,9 +56,7 @@ final class OfflineReport {
         cause);
   }
 
-  /**
-   * Describes an I/O error. The message of a file system exception is often only the file name.
-   */
+  /** Describes an I/O error. The message of a file system exception is often only the file name. */
   private static String words(IOException cause) {
     if (cause instanceof NoSuchFileException missing && missing.getReason() == null) {
       return "there is no file " + missing.getFile();
@@ -93,9 +90,7 @@ final class OfflineReport {
         .put("digest", String.format("%016x", summary.digest().digest()));
   }
 
-  /**
-   * Describes a data directory as one JSON object.
-   */
+  /** Describes a data directory as one JSON object. */
   static Json json(Path typed, OfflineData directory, OfflineData.Contents contents) {
     RaftLog log = contents.log();
     return new Json()
@@ -121,7 +116,7 @@ final class OfflineReport {
 
   /**
    * Describes a data directory in several lines of text.
-   * 
+   *
    * @param typed the path as the user typed it
    */
   static String words(Path typed, OfflineData directory, OfflineData.Contents contents) {

@@ -9,9 +9,7 @@ import java.io.OutputStream;
 
 /** Reports on standard error how much of a large backup has been copied. Not thread-safe. */
 final class RestoreProgress implements SnapshotSource {
-  /**
-   * The number of bytes between progress reports. Smaller backups are restored silently.
-   */
+  /** The number of bytes between progress reports. Smaller backups are restored silently. */
   static final long STEP_BYTES = 128L << 20;
 
   private final SnapshotSource backup;

@@ -14,14 +14,12 @@ import java.util.stream.Collectors;
 
 /**
  * The state of a cluster, derived from the statuses of its servers.
- * 
+ *
  * @param asked the number of servers that were queried
  * @param statuses the statuses of the servers that responded
  */
 record ClusterView(int asked, List<ServerStatus> statuses) {
-  /**
-   * The tolerated follower lag, the same as for {@code /readyz}. Some lag is normal under load.
-   */
+  /** The tolerated follower lag, the same as for {@code /readyz}. Some lag is normal under load. */
   static final long MAX_LAG_ENTRIES = 1_000;
 
   private static final double ALMOST_FULL = 0.9;
@@ -33,7 +31,8 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
   }
 
   /**
-   * Returns whether a majority of the queried servers agrees on a leader that is not stalled, and no two servers differ in digest or epoch.
+   * Returns whether a majority of the queried servers agrees on a leader that is not stalled, and
+   * no two servers differ in digest or epoch.
    */
   boolean isHealthy() {
     return oneOfMajority().isPresent()
@@ -43,7 +42,8 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
   }
 
   /**
-   * Returns whether the agreed leader reports that it is not ready. Servers of release 0.1.0 do not report readiness.
+   * Returns whether the agreed leader reports that it is not ready. Servers of release 0.1.0 do not
+   * report readiness.
    */
   boolean isLeaderStalled() {
     String leader = oneOfMajority().map(one -> one.raft().leader()).orElse("");
@@ -53,7 +53,8 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
   }
 
   /**
-   * Returns whether servers have the same cluster name but different epochs, which makes them separate clusters.
+   * Returns whether servers have the same cluster name but different epochs, which makes them
+   * separate clusters.
    */
   boolean isSplit() {
     return statuses.stream()
@@ -63,18 +64,14 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
         > statuses.stream().map(ServerStatus::cluster).distinct().count();
   }
 
-  /**
-   * Returns a server from the majority that agrees on a leader; empty if no majority agrees.
-   */
+  /** Returns a server from the majority that agrees on a leader; empty if no majority agrees. */
   private Optional<ServerStatus> oneOfMajority() {
     return statuses.stream()
         .filter(one -> !one.raft().leader().isEmpty() && countAgreeing(one) > asked / 2)
         .findFirst();
   }
 
-  /**
-   * Counts the servers with the same cluster, epoch and leader as the given server.
-   */
+  /** Counts the servers with the same cluster, epoch and leader as the given server. */
   private long countAgreeing(ServerStatus one) {
     return statuses.stream()
         .filter(other -> other.cluster().equals(one.cluster()) && other.epoch() == one.epoch())
@@ -83,7 +80,8 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
   }
 
   /**
-   * Returns whether the cluster is healthy, and all queried servers are ready, follow the same leader, and lag by at most {@link #MAX_LAG_ENTRIES}. The leader must be among them.
+   * Returns whether the cluster is healthy, and all queried servers are ready, follow the same
+   * leader, and lag by at most {@link #MAX_LAG_ENTRIES}. The leader must be among them.
    */
   boolean isComplete() {
     return isHealthy()
@@ -104,9 +102,7 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
         && leader.raft().commitIndex() - status.raft().appliedIndex() <= MAX_LAG_ENTRIES;
   }
 
-  /**
-   * Returns a summary line that names the leader, followed by one line per problem.
-   */
+  /** Returns a summary line that names the leader, followed by one line per problem. */
   List<String> lines() {
     List<String> lines = new ArrayList<>();
     lines.add(
@@ -158,9 +154,7 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
     return lines;
   }
 
-  /**
-   * Describes digests that differ at the same log index. Any result means diverged replicas.
-   */
+  /** Describes digests that differ at the same log index. Any result means diverged replicas. */
   private List<String> differences() {
     if (isSplit()) {
       return List.of();
@@ -187,8 +181,9 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
   }
 
   /**
-   * Formats the leader's throughput since its previous status, or returns an empty string if there is none. Uses the leader's clock, so that response delays do not distort the rates.
-   * 
+   * Formats the leader's throughput since its previous status, or returns an empty string if there
+   * is none. Uses the leader's clock, so that response delays do not distort the rates.
+   *
    * @param earlier the previous status of each server, by server id
    */
   String throughput(Map<String, ServerStatus> earlier) {

@@ -43,9 +43,7 @@ public final class MemberCommand {
     this.shell = shell;
   }
 
-  /**
-   * The options shared by the {@code member} subcommands.
-   */
+  /** The options shared by the {@code member} subcommands. */
   static final class Options {
     @Mixin private ConnectionOptions connection = new ConnectionOptions();
 

@@ -110,9 +110,7 @@ public final class StatusCommand implements Callable<Integer> {
     return (period == null ? showCluster(ask(servers), "") : watch(servers, period)).number();
   }
 
-  /**
-   * Polls until all members are ready or the wait times out, then prints the last responses.
-   */
+  /** Polls until all members are ready or the wait times out, then prints the last responses. */
   private ExitCode await(List<String> servers, Duration wait) {
     long start = System.nanoTime();
     while (true) {
@@ -148,17 +146,20 @@ public final class StatusCommand implements Callable<Integer> {
   /** Returns the server that knows the leader of the latest term; null if none knows a leader. */
   private static @Nullable StatusResponse bestInformed(List<StatusResponse> responses) {
     return responses.stream()
-        .filter(response -> response.status() != null && !response.status().raft().leader().isEmpty())
+        .filter(
+            response -> response.status() != null && !response.status().raft().leader().isEmpty())
         .max(Comparator.comparingLong(response -> requireNonNull(response.status()).raft().term()))
         .orElse(null);
   }
 
   /**
-   * Requests the status of every member of {@code via}'s cluster. If a member's advertised address is unreachable from here or leads to another cluster, {@code via} relays the request.
-   * 
+   * Requests the status of every member of {@code via}'s cluster. If a member's advertised address
+   * is unreachable from here or leads to another cluster, {@code via} relays the request.
+   *
    * @throws KvException if the leader does not accept writes
    */
-  private List<StatusResponse> askMembers(KvAdmin admin, List<StatusResponse> named, StatusResponse via) {
+  private List<StatusResponse> askMembers(
+      KvAdmin admin, List<StatusResponse> named, StatusResponse via) {
     ServerStatus known = requireNonNull(via.status());
     ClusterIdentity cluster = ClusterIdentity.of(known);
     String leader = at(named, known.raft().leader(), known.raft().leaderEndpoint());
@@ -179,9 +180,7 @@ public final class StatusCommand implements Callable<Integer> {
     return responses;
   }
 
-  /**
-   * Returns the endpoint at which the server has responded, or {@code otherwise} if it has not.
-   */
+  /** Returns the endpoint at which the server has responded, or {@code otherwise} if it has not. */
   private static String at(List<StatusResponse> responses, String server, String otherwise) {
     return responses.stream()
         .filter(response -> response.status() != null && response.status().server().equals(server))
@@ -190,9 +189,7 @@ public final class StatusCommand implements Callable<Integer> {
         .orElse(otherwise);
   }
 
-  /**
-   * Prints the status repeatedly, until the thread is interrupted.
-   */
+  /** Prints the status repeatedly, until the thread is interrupted. */
   private ExitCode watch(List<String> servers, Duration pause) {
     Map<String, ServerStatus> earlier = new HashMap<>();
     while (true) {
@@ -212,9 +209,7 @@ public final class StatusCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Sleeps for the given time. Returns false immediately if the thread is interrupted.
-   */
+  /** Sleeps for the given time. Returns false immediately if the thread is interrupted. */
   private static boolean pause(Duration pause) {
     try {
       Thread.sleep(pause.toMillis());
@@ -225,9 +220,7 @@ public final class StatusCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Prints the servers of {@code --endpoints}. The table also includes the other members.
-   */
+  /** Prints the servers of {@code --endpoints}. The table also includes the other members. */
   private ExitCode showCluster(List<StatusResponse> named, String footer) {
     List<StatusResponse> all = new ArrayList<>(named);
     if (!json) {
@@ -280,9 +273,7 @@ public final class StatusCommand implements Callable<Integer> {
     return view.isHealthy() ? ExitCode.DONE : ExitCode.UNHEALTHY;
   }
 
-  /**
-   * Queries the servers concurrently, so that an unresponsive server does not delay the others.
-   */
+  /** Queries the servers concurrently, so that an unresponsive server does not delay the others. */
   private List<StatusResponse> ask(List<String> servers) {
     ExecutorService threads = Executors.newCachedThreadPool();
     try (KvAdmin admin = connection.admin(timeout)) {
@@ -290,7 +281,8 @@ public final class StatusCommand implements Callable<Integer> {
           servers.stream()
               .map(
                   server ->
-                      CompletableFuture.supplyAsync(() -> StatusResponse.ask(admin, server), threads))
+                      CompletableFuture.supplyAsync(
+                          () -> StatusResponse.ask(admin, server), threads))
               .toList();
       return responses.stream().map(CompletableFuture::join).toList();
     } finally {

@@ -14,15 +14,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The result of requesting one server's status.
- * 
+ *
  * @param id the server's id; "?" if it is unknown
  * @param status null if the request failed
  * @param error why the request failed; empty on success
  */
 record StatusResponse(String id, String endpoint, @Nullable ServerStatus status, String error) {
-  /**
-   * Netty's prefix before the operating system's message, such as "Connection refused".
-   */
+  /** Netty's prefix before the operating system's message, such as "Connection refused". */
   private static final Pattern NETTY_PREFIX =
       Pattern.compile("^\\w+\\(\\.\\.\\) failed with error\\(-?\\d+\\): ");
 
@@ -32,9 +30,7 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
                   + "LOG BYTES,DIGEST")
               .split(",", -1));
 
-  /**
-   * The left-aligned columns. All others are numeric and right-aligned.
-   */
+  /** The left-aligned columns. All others are numeric and right-aligned. */
   private static final Set<String> LEFT_ALIGNED = Set.of("SERVER", "ENDPOINT", "ROLE", "DIGEST");
 
   StatusResponse(String endpoint, @Nullable ServerStatus status, String error) {
@@ -54,9 +50,7 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
     }
   }
 
-  /**
-   * Returns this response, or an error response if the server belongs to another cluster.
-   */
+  /** Returns this response, or an error response if the server belongs to another cluster. */
   StatusResponse within(ClusterIdentity cluster) {
     return status == null || status.epoch() == 0 || ClusterIdentity.of(status).equals(cluster)
         ? this
@@ -67,9 +61,7 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
     return String.format(Locale.ROOT, "%016x", status.data().digest());
   }
 
-  /**
-   * Returns the response as JSON, with the same field names as the server's {@code /status}.
-   */
+  /** Returns the response as JSON, with the same field names as the server's {@code /status}. */
   Json json() {
     Json json = new Json().put("endpoint", endpoint);
     if (status == null) {
@@ -108,9 +100,7 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
         .put("duplicates", status.sessions().duplicates());
   }
 
-  /**
-   * Formats the responses as a table with a header and one row per server.
-   */
+  /** Formats the responses as a table with a header and one row per server. */
   static List<String> table(List<StatusResponse> responses) {
     List<List<String>> rows = new ArrayList<>(List.of(TITLES));
     responses.forEach(response -> rows.add(response.row()));
@@ -155,7 +145,8 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
     for (int i = 0; i < row.size(); i++) {
       String padding = " ".repeat(Math.max(0, widths[i] - row.get(i).length()));
       line.append(i == 0 ? "" : "  ");
-      line.append(LEFT_ALIGNED.contains(TITLES.get(i)) ? row.get(i) + padding : padding + row.get(i));
+      line.append(
+          LEFT_ALIGNED.contains(TITLES.get(i)) ? row.get(i) + padding : padding + row.get(i));
     }
     return line.toString().stripTrailing();
   }

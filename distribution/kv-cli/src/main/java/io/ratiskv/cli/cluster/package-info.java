@@ -1,6 +1,4 @@
-/**
- * The cluster administration commands: {@code status}, {@code member} and {@code snapshot}.
- */
+/** The cluster administration commands: {@code status}, {@code member} and {@code snapshot}. */
 @NullMarked
 package io.ratiskv.cli.cluster;
 

@@ -45,7 +45,8 @@ public final class ConfigCommand implements Callable<Integer> {
   }
 
   /**
-   * Adds the settings of all commands to {@code kv config} as options. If several commands have a setting with the same name, the option of {@code kv server} is used.
+   * Adds the settings of all commands to {@code kv config} as options. If several commands have a
+   * setting with the same name, the option of {@code kv server} is used.
    */
   public static void addSettings(CommandSpec config, CommandLine kv) {
     Map<String, OptionSpec> options =

@@ -4,7 +4,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The {@code --config} option of every command that has a {@link Setting}. {@link Settings} reads the file.
+ * The {@code --config} option of every command that has a {@link Setting}. {@link Settings} reads
+ * the file.
  */
 public final class FileOption {
   @Setting
@@ -13,6 +14,6 @@ public final class FileOption {
       paramLabel = "FILE",
       description =
           "Read settings from this file: one 'name = value' per line, without the leading hyphens"
- + " (see 'kv help config'). Default: $KV_CONFIG, or no file.")
+              + " (see 'kv help config'). Default: $KV_CONFIG, or no file.")
   @Nullable String file;
 }

@@ -24,7 +24,9 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
 /**
- * Resolves each {@link Setting} from the command line, then the environment, then the file named by {@code --config} or {@code KV_CONFIG}. Values that are not on the command line reach picocli as defaults. An empty variable counts as unset.
+ * Resolves each {@link Setting} from the command line, then the environment, then the file named by
+ * {@code --config} or {@code KV_CONFIG}. Values that are not on the command line reach picocli as
+ * defaults. An empty variable counts as unset.
  */
 public final class Settings implements IDefaultValueProvider {
   private static final String PREFIX = "KV_";
@@ -36,7 +38,8 @@ public final class Settings implements IDefaultValueProvider {
       Set.of("KV_DEBUG", "KV_JAVA_OPTS", "KV_LOCK_KEY", "KV_LOCK_TOKEN");
 
   /**
-   * Matches the {@code NAME=value} pairs that Kubernetes and Docker inject for a service or linked container named {@code kv} or {@code kv-*}. They are not settings.
+   * Matches the {@code NAME=value} pairs that Kubernetes and Docker inject for a service or linked
+   * container named {@code kv} or {@code kv-*}. They are not settings.
    */
   private static final Pattern LINK =
       Pattern.compile(
@@ -46,25 +49,19 @@ public final class Settings implements IDefaultValueProvider {
 
   private static final Pattern COMMENT = Pattern.compile("\\s#");
 
-  /**
-   * The values found so far, by setting name.
-   */
+  /** The values found so far, by setting name. */
   private final Map<String, Found> found = new TreeMap<>();
 
   private @Nullable String problem;
 
-  /**
-   * A setting's value and its source: an option, an environment variable or a file.
-   */
+  /** A setting's value and its source: an option, an environment variable or a file. */
   public record Found(String value, String origin) {
     public boolean isTyped() {
       return origin.startsWith("--");
     }
   }
 
-  /**
-   * Reads the settings in the environment. Errors are reported later, by {@link #check}.
-   */
+  /** Reads the settings in the environment. Errors are reported later, by {@link #check}. */
   public Settings(Map<String, String> environment) {
     environment.forEach(
         (variable, value) -> {
@@ -76,7 +73,8 @@ public final class Settings implements IDefaultValueProvider {
   }
 
   /**
-   * Reads the settings on the command line and in the settings file. Returns the arguments with each setting's value normalized.
+   * Reads the settings on the command line and in the settings file. Returns the arguments with
+   * each setting's value normalized.
    */
   public String[] read(CommandLine kv, String... arguments) {
     Map<String, OptionSpec> settings = of(kv);
@@ -131,9 +129,7 @@ public final class Settings implements IDefaultValueProvider {
     lines.stringPropertyNames().forEach(name -> add(name, lines.getProperty(name), file));
   }
 
-  /**
-   * Records a value, unless a source with higher precedence has already set it.
-   */
+  /** Records a value, unless a source with higher precedence has already set it. */
   private void add(String name, String value, String origin) {
     if (!found.containsKey(name)) {
       String normalized = normalized(origin, unquote(value));
@@ -145,9 +141,7 @@ public final class Settings implements IDefaultValueProvider {
     }
   }
 
-  /**
-   * Removes enclosing quotes, which {@code docker --env-file} and Java properties files keep.
-   */
+  /** Removes enclosing quotes, which {@code docker --env-file} and Java properties files keep. */
   private static String unquote(String value) {
     String text = value.strip();
     int last = text.length() - 1;
@@ -157,7 +151,8 @@ public final class Settings implements IDefaultValueProvider {
   }
 
   /**
-   * Strips whitespace and invisible characters from both ends of a value, unless the value names an existing file or directory.
+   * Strips whitespace and invisible characters from both ends of a value, unless the value names an
+   * existing file or directory.
    */
   private String normalized(String origin, String value) {
     if (value.contains("PRIVATE KEY-----")) {
@@ -169,7 +164,9 @@ public final class Settings implements IDefaultValueProvider {
   }
 
   /**
-   * Returns the value of a setting that the running command uses, and records an error for {@link #check} if it contains invisible characters. Unused settings are not checked, because they may name a directory on another machine.
+   * Returns the value of a setting that the running command uses, and records an error for {@link
+   * #check} if it contains invisible characters. Unused settings are not checked, because they may
+   * name a directory on another machine.
    */
   private String used(Found setting) {
     if (!new File(setting.value()).exists()) {
@@ -214,22 +211,19 @@ public final class Settings implements IDefaultValueProvider {
             || field.getDeclaringClass().isAnnotationPresent(Setting.class));
   }
 
-  /**
-   * Returns the setting's name in the settings file.
-   */
+  /** Returns the setting's name in the settings file. */
   public static String name(OptionSpec option) {
     return option.longestName().substring(2);
   }
 
-  /**
-   * Returns the name of the setting's environment variable.
-   */
+  /** Returns the name of the setting's environment variable. */
   public static String variable(OptionSpec option) {
     return PREFIX + name(option).toUpperCase(Locale.ROOT).replace('-', '_');
   }
 
   /**
-   * Returns the settings of a command and its subcommands, by name. If several have the same name, the first is used.
+   * Returns the settings of a command and its subcommands, by name. If several have the same name,
+   * the first is used.
    */
   public static Map<String, OptionSpec> of(CommandLine command) {
     Map<String, OptionSpec> settings = new TreeMap<>();
@@ -241,8 +235,9 @@ public final class Settings implements IDefaultValueProvider {
   }
 
   /**
-   * Rejects an unreadable settings file, values that contain comments or invisible characters, and names that are not a setting of any command.
-   * 
+   * Rejects an unreadable settings file, values that contain comments or invisible characters, and
+   * names that are not a setting of any command.
+   *
    * @param command the invoked command
    * @param all supplies the full command tree, which is slow to build
    * @throws ParameterException naming the problem and, for an unknown setting, a similar name

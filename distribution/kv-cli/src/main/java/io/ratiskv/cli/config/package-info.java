@@ -1,5 +1,6 @@
 /**
- * Settings: options that may also come from the environment or a file, under the same name. {@link io.ratiskv.cli.config.Setting} marks an option as a setting.
+ * Settings: options that may also come from the environment or a file, under the same name. {@link
+ * io.ratiskv.cli.config.Setting} marks an option as a setting.
  */
 @NullMarked
 package io.ratiskv.cli.config;

@@ -12,9 +12,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The options of all commands that read or write keys.
- */
+/** The options of all commands that read or write keys. */
 public final class ClientOptions {
   @Mixin private ConnectionOptions connection = new ConnectionOptions();
 
@@ -42,9 +40,7 @@ public final class ClientOptions {
     return timeout == null ? otherwise : timeout;
   }
 
-  /**
-   * Returns the values that configure a client. Commands with equal lists can share a client.
-   */
+  /** Returns the values that configure a client. Commands with equal lists can share a client. */
   public List<?> settings() {
     return Arrays.asList(endpoints(), cluster, timeout, connection.tls());
   }

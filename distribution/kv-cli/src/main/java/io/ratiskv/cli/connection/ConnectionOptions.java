@@ -34,9 +34,7 @@ public final class ConnectionOptions {
 
   @Mixin private TlsOptions tls = new TlsOptions();
 
-  /**
-   * Returns the TLS configuration, or null for plaintext.
-   */
+  /** Returns the TLS configuration, or null for plaintext. */
   public @Nullable Tls tls() {
     if (tls.authorities() == null && tls.certificate() == null && tls.key() == null) {
       return null;

@@ -14,22 +14,19 @@ import picocli.CommandLine.TypeConversionException;
 public record Endpoints(List<String> list) {
   public static final String VARIABLE = "KV_ENDPOINTS";
 
-  /**
-   * The client addresses of {@code kv dev}.
-   */
+  /** The client addresses of {@code kv dev}. */
   public static final String DEFAULT = "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003";
 
   /**
-   * Returns the command-line form. Picocli calls this at every start, and the first call of a record's generated {@code toString} is slow.
+   * Returns the command-line form. Picocli calls this at every start, and the first call of a
+   * record's generated {@code toString} is slow.
    */
   @Override
   public String toString() {
     return String.join(",", list);
   }
 
-  /**
-   * Parses {@code host:port,host:port}. An error names the invalid endpoint.
-   */
+  /** Parses {@code host:port,host:port}. An error names the invalid endpoint. */
   static final class Converter implements ITypeConverter<Endpoints> {
     @Override
     public Endpoints convert(String text) {

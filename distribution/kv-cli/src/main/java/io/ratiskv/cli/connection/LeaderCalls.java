@@ -19,7 +19,8 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the leader and sends it admin calls, retrying idempotent calls until the timeout. All calls go to the one cluster that the endpoints belong to. Not thread-safe.
+ * Finds the leader and sends it admin calls, retrying idempotent calls until the timeout. All calls
+ * go to the one cluster that the endpoints belong to. Not thread-safe.
  */
 public final class LeaderCalls implements AutoCloseable {
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
@@ -30,16 +31,12 @@ public final class LeaderCalls implements AutoCloseable {
   private final KvAdmin admin;
   private final KvAdmin quick;
 
-  /**
-   * The cluster of the first endpoint that knew a leader. {@code clusterAt} is that endpoint.
-   */
+  /** The cluster of the first endpoint that knew a leader. {@code clusterAt} is that endpoint. */
   private @Nullable ClusterIdentity cluster;
 
   private String clusterAt = "";
 
-  /**
-   * Creates a caller that connects with TLS, or in plaintext if {@code tls} is null.
-   */
+  /** Creates a caller that connects with TLS, or in plaintext if {@code tls} is null. */
   public LeaderCalls(Collection<String> endpoints, Duration timeout, @Nullable Tls tls) {
     this.endpoints = endpoints;
     this.timeout = timeout;
@@ -49,19 +46,21 @@ public final class LeaderCalls implements AutoCloseable {
 
   /**
    * Calls the leader, retrying until the timeout.
-   * 
+   *
    * @param request the call to make, given an admin client and the leader's endpoint
    * @throws RefusedException if the leader rejects the call
    * @throws AccessDeniedException if the caller lacks permission
    * @throws KvException the last failure, once the timeout has expired
-   * @throws CommandException with {@link ExitCode#UNKNOWN} if an earlier attempt had an unknown outcome, because a rejected retry does not reveal whether that attempt was applied
+   * @throws CommandException with {@link ExitCode#UNKNOWN} if an earlier attempt had an unknown
+   *     outcome, because a rejected retry does not reveal whether that attempt was applied
    */
   public <R> R call(BiFunction<KvAdmin, String, R> request) {
     return call(request, true);
   }
 
   /**
-   * Waits until a leader is found, then calls it once without retrying. Use this for calls that disrupt clients on every attempt, such as a leadership transfer.
+   * Waits until a leader is found, then calls it once without retrying. Use this for calls that
+   * disrupt clients on every attempt, such as a leadership transfer.
    */
   public <R> R callOnce(BiFunction<KvAdmin, String, R> request) {
     return call(request, false);
@@ -134,9 +133,7 @@ public final class LeaderCalls implements AutoCloseable {
     return leader != null ? leader : through(followers);
   }
 
-  /**
-   * Returns the leader named by a follower, or else a follower that can relay, or else null.
-   */
+  /** Returns the leader named by a follower, or else a follower that can relay, or else null. */
   private @Nullable String through(Map<String, ServerStatus> followers) {
     Set<String> asked = new HashSet<>(endpoints);
     for (ServerStatus follower : followers.values()) {
@@ -171,9 +168,7 @@ public final class LeaderCalls implements AutoCloseable {
     return status.raft().role() == ServerStatus.Role.LEADER;
   }
 
-  /**
-   * Returns the server's status, or null if it does not respond.
-   */
+  /** Returns the server's status, or null if it does not respond. */
   private @Nullable ServerStatus status(String endpoint) {
     try {
       return quick.status(endpoint);
@@ -183,7 +178,8 @@ public final class LeaderCalls implements AutoCloseable {
   }
 
   /**
-   * Returns whether the follower can relay calls. Tests this with a read-only call, because a follower may still name a leader that has just failed.
+   * Returns whether the follower can relay calls. Tests this with a read-only call, because a
+   * follower may still name a leader that has just failed.
    */
   private boolean relays(String follower) {
     try {

@@ -8,9 +8,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * The TLS options for the client port, used by both clients and servers.
- */
+/** The TLS options for the client port, used by both clients and servers. */
 public final class TlsOptions {
   @Setting
   @Option(
@@ -47,9 +45,7 @@ public final class TlsOptions {
     return authorities;
   }
 
-  /**
-   * Returns a server's TLS files for the options with this prefix, or null if none is set.
-   */
+  /** Returns a server's TLS files for the options with this prefix, or null if none is set. */
   public static @Nullable TlsFiles files(
       String prefix, @Nullable Path certificate, @Nullable Path key, @Nullable Path authorities) {
     if (certificate == null && key == null && authorities == null) {

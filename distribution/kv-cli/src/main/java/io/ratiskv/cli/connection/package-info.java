@@ -1,6 +1,4 @@
-/**
- * How commands connect to servers: endpoints, TLS options and leader discovery.
- */
+/** How commands connect to servers: endpoints, TLS options and leader discovery. */
 @NullMarked
 package io.ratiskv.cli.connection;
 

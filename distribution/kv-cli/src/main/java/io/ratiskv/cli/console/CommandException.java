@@ -4,9 +4,7 @@ import io.ratiskv.client.KvException;
 import io.ratiskv.client.Outcome;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Aborts a command with a message for the user and an exit code.
- */
+/** Aborts a command with a message for the user and an exit code. */
 public final class CommandException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -21,9 +19,7 @@ public final class CommandException extends RuntimeException {
     this.exitCode = exitCode;
   }
 
-  /**
-   * Converts a failed call to an exception whose message ends with the outcome in plain words.
-   */
+  /** Converts a failed call to an exception whose message ends with the outcome in plain words. */
   public static CommandException of(KvException failure) {
     return failure.outcome() == Outcome.UNKNOWN
         ? new CommandException(
@@ -31,9 +27,7 @@ public final class CommandException extends RuntimeException {
         : new CommandException(ExitCode.NOT_APPLIED, reason(failure) + " (not applied)", failure);
   }
 
-  /**
-   * Returns the failure's message without its outcome suffix, such as {@code [NOT_APPLIED]}.
-   */
+  /** Returns the failure's message without its outcome suffix, such as {@code [NOT_APPLIED]}. */
   public static String reason(KvException failure) {
     return String.valueOf(failure.getMessage()).replaceFirst(" \\[" + failure.outcome() + "]$", "");
   }

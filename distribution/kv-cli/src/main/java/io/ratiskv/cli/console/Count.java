@@ -1,8 +1,6 @@
 package io.ratiskv.cli.console;
 
-/**
- * Formats a count with a singular or plural noun, such as "1 key" or "2 keys".
- */
+/** Formats a count with a singular or plural noun, such as "1 key" or "2 keys". */
 public final class Count {
   private Count() {}
 

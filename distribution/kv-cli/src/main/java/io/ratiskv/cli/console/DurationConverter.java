@@ -11,16 +11,15 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Parses a positive duration of one or more parts, such as {@code 500ms}, {@code 1h30m} or {@code 7d}. The result is capped at 36,501 days.
+ * Parses a positive duration of one or more parts, such as {@code 500ms}, {@code 1h30m} or {@code
+ * 7d}. The result is capped at 36,501 days.
  */
 public final class DurationConverter implements ITypeConverter<Duration> {
   private static final Pattern PART = Pattern.compile("\\G(\\d{1,9})(ms|s|m|h|d|w)");
   private static final Map<String, Integer> MILLIS =
       Map.of("ms", 1, "s", 1000, "m", 60_000, "h", 3_600_000, "d", 86_400_000, "w", 604_800_000);
 
-  /**
-   * Longer than the maximum TTL, yet short enough that its nanoseconds fit in a {@code long}.
-   */
+  /** Longer than the maximum TTL, yet short enough that its nanoseconds fit in a {@code long}. */
   private static final Duration LONGEST = Duration.ofDays(36_501);
 
   @Override

@@ -4,7 +4,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The exit codes of {@code kv}. They never change, because scripts depend on them. Codes 20 to 26 match {@code io.ratiskv.statemachine.Fatal.Reason}.
+ * The exit codes of {@code kv}. They never change, because scripts depend on them. Codes 20 to 26
+ * match {@code io.ratiskv.statemachine.Fatal.Reason}.
  */
 public enum ExitCode {
   DONE(0, "Success."),
@@ -45,9 +46,7 @@ public enum ExitCode {
     return number;
   }
 
-  /**
-   * Returns the description of each exit code for the help text, in ascending order.
-   */
+  /** Returns the description of each exit code for the help text, in ascending order. */
   public static Map<String, String> descriptions() {
     Map<String, String> descriptions = new LinkedHashMap<>();
     for (ExitCode code : values()) {

@@ -8,7 +8,8 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Parses a path. Rejects unexpanded shell syntax ({@code ~}, {@code $} and quotes), which would otherwise become part of the file name.
+ * Parses a path. Rejects unexpanded shell syntax ({@code ~}, {@code $} and quotes), which would
+ * otherwise become part of the file name.
  */
 public final class PathConverter implements ITypeConverter<Path> {
   private static final Pattern FOR_SHELLS = Pattern.compile("[~$\"'].*|.*[\"']", Pattern.DOTALL);

@@ -15,7 +15,7 @@ import java.util.Map;
 
 /**
  * A command's view of its process: the standard streams and the environment.
- * 
+ *
  * @param in standard input
  * @param out standard output, for the result; buffered
  * @param err standard error, for everything else
@@ -34,7 +34,8 @@ public record Shell(
     String kv) {
 
   /**
-   * Returns the shell of this process. The launcher passes what Java cannot detect, such as terminals, in system properties.
+   * Returns the shell of this process. The launcher passes what Java cannot detect, such as
+   * terminals, in system properties.
    */
   public static Shell ofProcess() {
     return new Shell(
@@ -47,9 +48,7 @@ public record Shell(
         System.getProperty("kv.command", "kv"));
   }
 
-  /**
-   * Returns whether commands and their child processes may read this process's standard input.
-   */
+  /** Returns whether commands and their child processes may read this process's standard input. */
   public boolean hasInput() {
     return in instanceof FileInputStream;
   }
@@ -68,8 +67,9 @@ public record Shell(
 
   /**
    * Flushes standard output.
-   * 
-   * @throws CommandException if writing fails. Its exit code is {@link ExitCode#DONE} if the reader closed the pipe, as {@code head} does once it has read enough
+   *
+   * @throws CommandException if writing fails. Its exit code is {@link ExitCode#DONE} if the reader
+   *     closed the pipe, as {@code head} does once it has read enough
    */
   public void flush() {
     if (out.checkError()) {
@@ -80,15 +80,14 @@ public record Shell(
     }
   }
 
-  /**
-   * Returns whether {@code KV_DEBUG=1} is set, which enables stack traces.
-   */
+  /** Returns whether {@code KV_DEBUG=1} is set, which enables stack traces. */
   public boolean isDebug() {
     return "1".equals(environment.get("KV_DEBUG"));
   }
 
   /**
-   * Buffered standard output that distinguishes a broken pipe from other errors, such as a full disk.
+   * Buffered standard output that distinguishes a broken pipe from other errors, such as a full
+   * disk.
    */
   public static final class Output extends PrintStream {
     private final Target target;

@@ -4,9 +4,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * Formats command lines that can be pasted into a POSIX shell.
- */
+/** Formats command lines that can be pasted into a POSIX shell. */
 public final class ShellWords {
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_./:=,@%+-]+");
 
@@ -16,9 +14,7 @@ public final class ShellWords {
     return words.stream().map(ShellWords::quote).collect(Collectors.joining(" "));
   }
 
-  /**
-   * Quotes a word if necessary, so that a shell or {@link WordReader} reads it back unchanged.
-   */
+  /** Quotes a word if necessary, so that a shell or {@link WordReader} reads it back unchanged. */
   public static String quote(String word) {
     return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
   }

@@ -7,12 +7,11 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Parses a size in bytes, such as {@code 65536}, {@code 64KiB}, {@code 256MiB} or {@code 1GiB}, or -1.
+ * Parses a size in bytes, such as {@code 65536}, {@code 64KiB}, {@code 256MiB} or {@code 1GiB}, or
+ * -1.
  */
 public final class SizeConverter implements ITypeConverter<Long> {
-  /**
-   * Limits the number of digits, so that no unit can overflow a {@code long}.
-   */
+  /** Limits the number of digits, so that no unit can overflow a {@code long}. */
   private static final Pattern FORM = Pattern.compile("(-1|\\d{1,12})|(\\d{1,9})([KMG])iB");
 
   @Override

@@ -8,13 +8,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jline.utils.Levenshtein;
 
-/**
- * Suggests the intended name for a mistyped command, option or setting.
- */
+/** Suggests the intended name for a mistyped command, option or setting. */
 public final class Suggestion {
-  /**
-   * Each set holds one of our commands and the names that other tools use for it.
-   */
+  /** Each set holds one of our commands and the names that other tools use for it. */
   private static final List<Set<String>> SYNONYMS =
       List.of(
           Set.of("get", "read", "cat", "mget", "show", "exists"),
@@ -29,7 +25,8 @@ public final class Suggestion {
   private Suggestion() {}
 
   /**
-   * Returns the name that the word abbreviates, is a synonym of, or differs from by one typo (two for words of five or more letters). Empty if no name or several names match.
+   * Returns the name that the word abbreviates, is a synonym of, or differs from by one typo (two
+   * for words of five or more letters). Empty if no name or several names match.
    */
   public static Optional<String> of(String word, Collection<String> names) {
     Stream<Predicate<String>> ways =
@@ -46,7 +43,9 @@ public final class Suggestion {
   }
 
   /**
-   * Returns the edit distance, counting insertions, deletions, substitutions and transpositions. The name must start with one of the word's first two letters, so that {@code set} is not taken for a typo of {@code get}.
+   * Returns the edit distance, counting insertions, deletions, substitutions and transpositions.
+   * The name must start with one of the word's first two letters, so that {@code set} is not taken
+   * for a typo of {@code get}.
    */
   private static int editDistance(String word, String name) {
     int begin = word.indexOf(name.charAt(0));

@@ -9,14 +9,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits input into commands and words as a POSIX shell does, with single quotes, double quotes and backslash escapes. A newline ends a command, except inside quotes or after a backslash. Nothing is expanded: {@code $}, {@code *} and {@code ;} are ordinary characters.
- * 
- * <p>Two rules differ from a shell, so that common values need no quotes. A word that starts with a brace or a square bracket is JSON, and keeps its quotes and backslashes. A {@code #} starts a comment only at the start of a command or before whitespace, so {@code #ff0000} is a word.
+ * Splits input into commands and words as a POSIX shell does, with single quotes, double quotes and
+ * backslash escapes. A newline ends a command, except inside quotes or after a backslash. Nothing
+ * is expanded: {@code $}, {@code *} and {@code ;} are ordinary characters.
+ *
+ * <p>Two rules differ from a shell, so that common values need no quotes. A word that starts with a
+ * brace or a square bracket is JSON, and keeps its quotes and backslashes. A {@code #} starts a
+ * comment only at the start of a command or before whitespace, so {@code #ff0000} is a word.
  */
 public final class WordReader {
-  /**
-   * The maximum command length in characters, so that an unclosed quote cannot exhaust memory.
-   */
+  /** The maximum command length in characters, so that an unclosed quote cannot exhaust memory. */
   private static final int LONGEST_COMMAND = 8 << 20;
 
   private static final int END = -1;
@@ -40,7 +42,8 @@ public final class WordReader {
   private long wordStart;
 
   /**
-   * Thrown if a line has an apostrophe inside a word and no closing quote. Reading can continue on the next line.
+   * Thrown if a line has an apostrophe inside a word and no closing quote. Reading can continue on
+   * the next line.
    */
   public static final class StrayApostropheException extends IOException {
     private static final long serialVersionUID = 1;
@@ -83,16 +86,12 @@ public final class WordReader {
     return words.isEmpty() ? null : words;
   }
 
-  /**
-   * Returns the offset at which the last word starts, including any opening quote.
-   */
+  /** Returns the offset at which the last word starts, including any opening quote. */
   public int wordStart() {
     return Math.toIntExact(wordStart);
   }
 
-  /**
-   * Reads a word up to the next unquoted whitespace.
-   */
+  /** Reads a word up to the next unquoted whitespace. */
   private String word(int first) throws IOException {
     wordStart = position - 1;
     isJson = first == '{' || first == '[';
@@ -139,9 +138,7 @@ public final class WordReader {
     word.append(kept);
   }
 
-  /**
-   * Reads the next character inside a quote that was opened on line {@code opened}.
-   */
+  /** Reads the next character inside a quote that was opened on line {@code opened}. */
   private int inside(int opened) throws IOException {
     int c = read();
     if (c == END) {
@@ -172,9 +169,7 @@ public final class WordReader {
     return c;
   }
 
-  /**
-   * Skips a following LF or CRLF, and returns whether there was one.
-   */
+  /** Skips a following LF or CRLF, and returns whether there was one. */
   private boolean skipsLineEnd() throws IOException {
     in.mark(2);
     int c = in.read();

@@ -1,6 +1,4 @@
-/**
- * Code shared by all commands: standard streams, exit codes, and parsers for option values.
- */
+/** Code shared by all commands: standard streams, exit codes, and parsers for option values. */
 @NullMarked
 package io.ratiskv.cli.console;
 

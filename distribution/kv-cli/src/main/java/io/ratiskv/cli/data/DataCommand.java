@@ -31,18 +31,14 @@ public abstract class DataCommand implements Callable<Integer> {
   @SuppressWarnings("NullAway.Init")
   protected Clients clients;
 
-  /**
-   * Sets the shell and the client cache that the command uses, and returns this command.
-   */
+  /** Sets the shell and the client cache that the command uses, and returns this command. */
   public final DataCommand in(Shell shell, Clients clients) {
     this.shell = shell;
     this.clients = clients;
     return this;
   }
 
-  /**
-   * Runs the command and returns its exit code.
-   */
+  /** Runs the command and returns its exit code. */
   protected abstract int run(KvClient kv) throws IOException, InterruptedException;
 
   @Override
@@ -61,9 +57,7 @@ public abstract class DataCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Returns the arguments that must be valid UTF-8.
-   */
+  /** Returns the arguments that must be valid UTF-8. */
   List<String> texts() {
     return spec.commandLine().getParseResult().originalArgs();
   }
@@ -78,7 +72,8 @@ public abstract class DataCommand implements Callable<Integer> {
   }
 
   /**
-   * Reports a failed condition with the key's current version, where 0 means that the key does not exist. Returns the exit code.
+   * Reports a failed condition with the key's current version, where 0 means that the key does not
+   * exist. Returns the exit code.
    */
   int conditionFailed(String key, long version) {
     String present = version == 0 ? "no such key: " + key : key + " has version " + version;
@@ -90,26 +85,26 @@ public abstract class DataCommand implements Callable<Integer> {
     return new CommandException(ExitCode.USAGE, message);
   }
 
-  /**
-   * The {@code --from} and {@code --to} options, which select a key range.
-   */
+  /** The {@code --from} and {@code --to} options, which select a key range. */
   static final class Range {
     @Option(
         names = "--from",
         paramLabel = "KEY",
-        description = "Start of the range, inclusive. Keys are sorted by their bytes. Default: the first key.")
+        description =
+            "Start of the range, inclusive. Keys are sorted by their bytes. Default: the first key.")
     private @Nullable String from;
 
-    @Option(names = "--to", paramLabel = "KEY", description = "End of the range, exclusive. Default: no upper bound.")
+    @Option(
+        names = "--to",
+        paramLabel = "KEY",
+        description = "End of the range, exclusive. Default: no upper bound.")
     private @Nullable String to;
 
     boolean isGiven() {
       return from != null || to != null;
     }
 
-    /**
-     * Returns the range for the prefix or these options, or all keys if neither is given.
-     */
+    /** Returns the range for the prefix or these options, or all keys if neither is given. */
     KeyRange with(@Nullable String prefix) {
       if (prefix != null && isGiven()) {
         throw usage("a prefix cannot be combined with --from or --to");
@@ -125,7 +120,8 @@ public abstract class DataCommand implements Callable<Integer> {
   }
 
   /**
-   * Caches the client across consecutive commands, such as the lines of {@code kv shell}. Its creator closes it; commands do not. Not thread-safe.
+   * Caches the client across consecutive commands, such as the lines of {@code kv shell}. Its
+   * creator closes it; commands do not. Not thread-safe.
    */
   public static final class Clients implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -133,9 +129,7 @@ public abstract class DataCommand implements Callable<Integer> {
     private List<?> settings = List.of();
     private @Nullable KvClient client;
 
-    /**
-     * Returns the cached client if the settings are unchanged; otherwise replaces it.
-     */
+    /** Returns the cached client if the settings are unchanged; otherwise replaces it. */
     KvClient connect(ClientOptions options) {
       if (client == null || !settings.equals(options.settings())) {
         close();

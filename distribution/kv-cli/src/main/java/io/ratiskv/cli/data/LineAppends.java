@@ -18,17 +18,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends the lines of standard input, with many appends in flight. After a failure it stops sending and waits for the appends in flight, since each may still be applied. Single-use.
+ * Appends the lines of standard input, with many appends in flight. After a failure it stops
+ * sending and waits for the appends in flight, since each may still be applied. Single-use.
  */
 final class LineAppends {
   /**
-   * The byte budget for lines in flight. It keeps them below the client's limits (16,384 calls, 64 MiB), so the client rejects none.
+   * The byte budget for lines in flight. It keeps them below the client's limits (16,384 calls, 64
+   * MiB), so the client rejects none.
    */
   private static final int BUDGET_BYTES = 16 << 20;
 
-  /**
-   * The budget charged per line in addition to its length; this bounds the number of calls.
-   */
+  /** The budget charged per line in addition to its length; this bounds the number of calls. */
   private static final int LINE_OVERHEAD_BYTES = 4096;
 
   private final Function<byte[], ? extends CompletableFuture<AppendResult>> append;
@@ -45,16 +45,14 @@ final class LineAppends {
 
   /**
    * Creates an appender.
-   * 
+   *
    * @param append called once per line, in order, with the line including its line feed
    */
   LineAppends(Function<byte[], ? extends CompletableFuture<AppendResult>> append) {
     this.append = append;
   }
 
-  /**
-   * Appends all lines, prints a summary, and returns the exit code.
-   */
+  /** Appends all lines, prints a summary, and returns the exit code. */
   int run(Shell shell) throws InterruptedException {
     ExitCode exitCode = ExitCode.DONE;
     try {
@@ -122,7 +120,8 @@ final class LineAppends {
   }
 
   /**
-   * Returns the next line as soon as it is complete, or an empty array at the end of the input. The last line may lack a line feed.
+   * Returns the next line as soon as it is complete, or an empty array at the end of the input. The
+   * last line may lack a line feed.
    */
   private byte[] next(InputStream in) throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();

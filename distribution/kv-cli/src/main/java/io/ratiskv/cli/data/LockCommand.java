@@ -39,7 +39,8 @@ import picocli.CommandLine.Parameters;
     })
 public final class LockCommand extends DataCommand {
   /**
-   * The environment variable that holds the lock's key. Descendants inherit it, so it also identifies the command's processes.
+   * The environment variable that holds the lock's key. Descendants inherit it, so it also
+   * identifies the command's processes.
    */
   private static final String VARIABLE = "KV_LOCK_KEY";
 
@@ -50,7 +51,9 @@ public final class LockCommand extends DataCommand {
   private static final long SHORTEST_PAUSE_MILLIS = 10;
 
   /**
-   * A watchdog script that terminates the command's processes if this JVM is killed. It waits for EOF on its input, then signals every process whose environment contains the mark ($1): first SIGTERM, then SIGKILL, $2 seconds apart. Does nothing on systems without {@code /proc}.
+   * A watchdog script that terminates the command's processes if this JVM is killed. It waits for
+   * EOF on its input, then signals every process whose environment contains the mark ($1): first
+   * SIGTERM, then SIGKILL, $2 seconds apart. Does nothing on systems without {@code /proc}.
    */
   private static final String GUARD =
       """
@@ -78,7 +81,8 @@ public final class LockCommand extends DataCommand {
       names = "--wait",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "How long to wait for the lock. Waiters are served in order. Default: do not wait.")
+      description =
+          "How long to wait for the lock. Waiters are served in order. Default: do not wait.")
   private @Nullable Duration wait;
 
   @Parameters(index = "0", paramLabel = "NAME", description = "The name of the lock, without #.")
@@ -91,19 +95,13 @@ public final class LockCommand extends DataCommand {
       description = "The command to run, after --.")
   private List<String> command = List.of();
 
-  /**
-   * The running command, once started. Guarded by {@code this}.
-   */
+  /** The running command, once started. Guarded by {@code this}. */
   private @Nullable Running running;
 
-  /**
-   * Set when a signal arrives. Written while holding the monitor of {@code this}.
-   */
+  /** Set when a signal arrives. Written while holding the monitor of {@code this}. */
   private volatile boolean isShuttingDown;
 
-  /**
-   * Exempts all arguments from the UTF-8 check, because the child command may accept any bytes.
-   */
+  /** Exempts all arguments from the UTF-8 check, because the child command may accept any bytes. */
   @Override
   List<String> texts() {
     return List.of();
@@ -161,9 +159,7 @@ public final class LockCommand extends DataCommand {
     return running;
   }
 
-  /**
-   * Terminates the command or prevents its start, then closes the client. Runs after a signal.
-   */
+  /** Terminates the command or prevents its start, then closes the client. Runs after a signal. */
   private void release(KvClient kv) {
     Running last;
     synchronized (this) {
@@ -177,7 +173,9 @@ public final class LockCommand extends DataCommand {
   }
 
   /**
-   * The running command and all its descendants. On Linux, descendants are found by the mark in their environment, even if they were orphaned. Elsewhere an orphan is known only if it was seen before its parent exited.
+   * The running command and all its descendants. On Linux, descendants are found by the mark in
+   * their environment, even if they were orphaned. Elsewhere an orphan is known only if it was seen
+   * before its parent exited.
    */
   private final class Running {
     private final KvLock.Held held;
@@ -185,9 +183,7 @@ public final class LockCommand extends DataCommand {
     private final Process process;
     private final Set<ProcessHandle> known = new HashSet<>();
 
-    /**
-     * How long before the lock expires the processes are terminated.
-     */
+    /** How long before the lock expires the processes are terminated. */
     private final long marginMillis = Math.min(ttl.toMillis() / 4, LONGEST_MARGIN_MILLIS);
 
     Running(KvLock.Held held, String mark) throws IOException {
@@ -205,7 +201,9 @@ public final class LockCommand extends DataCommand {
     }
 
     /**
-     * Waits until the command and all its descendants except daemons have exited, and returns the command's exit code. Terminates them if the lock is about to expire or the thread is interrupted.
+     * Waits until the command and all its descendants except daemons have exited, and returns the
+     * command's exit code. Terminates them if the lock is about to expire or the thread is
+     * interrupted.
      */
     int await() throws InterruptedException {
       long longest = Math.min(LONGEST_PAUSE_MILLIS, marginMillis / 5);
@@ -234,9 +232,7 @@ public final class LockCommand extends DataCommand {
       }
     }
 
-    /**
-     * Terminates all processes if renewal is failing, while the lock is still certainly held.
-     */
+    /** Terminates all processes if renewal is failing, while the lock is still certainly held. */
     private void terminateIfExpiring() {
       if (held.remaining().toMillis() < marginMillis) {
         shell.note("error: the lock cannot be renewed; terminating " + command.get(0));
@@ -247,7 +243,8 @@ public final class LockCommand extends DataCommand {
     }
 
     /**
-     * Sends SIGTERM to the command, waits for it to exit, then terminates its remaining descendants.
+     * Sends SIGTERM to the command, waits for it to exit, then terminates its remaining
+     * descendants.
      */
     void end() {
       terminate(GRACE_MILLIS);
@@ -258,9 +255,7 @@ public final class LockCommand extends DataCommand {
       terminateDescendants(GRACE_MILLIS);
     }
 
-    /**
-     * Sends SIGTERM only to the command, so that it can stop its children in an orderly way.
-     */
+    /** Sends SIGTERM only to the command, so that it can stop its children in an orderly way. */
     private void terminate(long graceMillis) {
       liveDescendants();
       process.destroy();
@@ -268,12 +263,15 @@ public final class LockCommand extends DataCommand {
     }
 
     /**
-     * Sends SIGTERM to the remaining descendants, and SIGKILL after the grace period. Returns when all have exited.
+     * Sends SIGTERM to the remaining descendants, and SIGKILL after the grace period. Returns when
+     * all have exited.
      */
     private void terminateDescendants(long graceMillis) {
       long start = System.nanoTime();
       Set<ProcessHandle> asked = new HashSet<>();
-      for (List<ProcessHandle> left = liveDescendants(); !left.isEmpty(); left = liveDescendants()) {
+      for (List<ProcessHandle> left = liveDescendants();
+          !left.isEmpty();
+          left = liveDescendants()) {
         if (System.nanoTime() - start > MILLISECONDS.toNanos(graceMillis)) {
           left.forEach(ProcessHandle::destroyForcibly);
         } else {
@@ -287,16 +285,17 @@ public final class LockCommand extends DataCommand {
     }
 
     /**
-     * Returns the descendants to wait for. Daemons, which run in a separate POSIX session, are meant to outlive the command and are included only after a signal.
+     * Returns the descendants to wait for. Daemons, which run in a separate POSIX session, are
+     * meant to outlive the command and are included only after a signal.
      */
     private List<ProcessHandle> workers() {
       String session = stat(ProcessHandle.current(), 3);
-      return liveDescendants().stream().filter(one -> isShuttingDown || stat(one, 3).equals(session)).toList();
+      return liveDescendants().stream()
+          .filter(one -> isShuttingDown || stat(one, 3).equals(session))
+          .toList();
     }
 
-    /**
-     * Returns the command's live descendants, excluding the command itself.
-     */
+    /** Returns the command's live descendants, excluding the command itself. */
     private synchronized List<ProcessHandle> liveDescendants() {
       process.descendants().forEach(known::add);
       if (HAS_PROC) {
@@ -312,7 +311,8 @@ public final class LockCommand extends DataCommand {
   }
 
   /**
-   * Returns a field of Linux's /proc/PID/stat, where 0 is the state and 3 the session. Returns an empty string on other systems.
+   * Returns a field of Linux's /proc/PID/stat, where 0 is the state and 3 the session. Returns an
+   * empty string on other systems.
    */
   private static String stat(ProcessHandle process, int field) {
     String stat = read(process, "stat");

@@ -34,9 +34,7 @@ import picocli.CommandLine.Parameters;
 
 /** The commands {@code get}, {@code scan} and {@code watch}. */
 public final class ReadCommands {
-  /**
-   * Output is flushed periodically, because only a flush detects that the reader has exited.
-   */
+  /** Output is flushed periodically, because only a flush detects that the reader has exited. */
   private static final int LINES_BETWEEN_FLUSHES = 1000;
 
   private static final String STALE =
@@ -70,8 +68,9 @@ public final class ReadCommands {
     }
 
     /**
-     * Prints one line: a JSON object, or the raw key and value separated by a tab. The caller must flush after the last line.
-     * 
+     * Prints one line: a JSON object, or the raw key and value separated by a tab. The caller must
+     * flush after the last line.
+     *
      * @param value null to print only the key
      * @param more adds further fields to the JSON object
      */
@@ -199,7 +198,10 @@ public final class ReadCommands {
     @Option(names = "--count", description = "Print only the number of keys.")
     private boolean count;
 
-    @Option(names = "--limit", paramLabel = "NUMBER", description = "Print at most this many keys; at least 1. Default: no limit.")
+    @Option(
+        names = "--limit",
+        paramLabel = "NUMBER",
+        description = "Print at most this many keys; at least 1. Default: no limit.")
     private @Nullable Long limit;
 
     @Option(names = "--descending", description = "Start with the last key.")
@@ -259,9 +261,7 @@ public final class ReadCommands {
               + " object has \"expired\":true if the key's TTL or lease ran out. Runs until it is interrupted, even across failovers.",
       footer = {"", "Examples:", "  kv watch config/", "  kv watch --json --from a --to b"})
   public static final class WatchCommand extends PrintingCommand implements WatchListener {
-    /**
-     * Only ever completes exceptionally, because a watch runs until it fails.
-     */
+    /** Only ever completes exceptionally, because a watch runs until it fails. */
     private final CompletableFuture<Integer> end = new CompletableFuture<>();
 
     private boolean hasState;

@@ -142,9 +142,7 @@ public final class TxnCommand extends ReadCommands.PrintingCommand {
     return last;
   }
 
-  /**
-   * Consumes the next word as the key of an operation, records the step, and returns the key.
-   */
+  /** Consumes the next word as the key of an operation, records the step, and returns the key. */
   private String key(String operation) {
     steps.add(new Step(operation, next()));
     return last;

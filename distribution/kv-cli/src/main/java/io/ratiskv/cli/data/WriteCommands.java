@@ -41,9 +41,7 @@ public final class WriteCommands {
 
   private WriteCommands() {}
 
-  /**
-   * The options that make a write conditional.
-   */
+  /** The options that make a write conditional. */
   private static final class Conditions {
     @Option(
         names = "--if-version",
@@ -67,9 +65,7 @@ public final class WriteCommands {
     }
   }
 
-  /**
-   * The options and output shared by {@code put} and {@code append}.
-   */
+  /** The options and output shared by {@code put} and {@code append}. */
   private abstract static class ValueCommand extends DataCommand {
     @Mixin final Conditions conditions = new Conditions();
 
@@ -141,7 +137,8 @@ public final class WriteCommands {
   }
 
   /**
-   * Returns whether standard input is a file that was already partly read, as in a {@code while read} loop. The value would then be all remaining lines. Always false for a pipe.
+   * Returns whether standard input is a file that was already partly read, as in a {@code while
+   * read} loop. The value would then be all remaining lines. Always false for a pipe.
    */
   private static boolean isPartlyRead(InputStream in) {
     try {
@@ -152,7 +149,8 @@ public final class WriteCommands {
   }
 
   /**
-   * Returns whether the parent process has the same pipe as its standard input, as in a {@code while read} loop. Detectable only on Linux.
+   * Returns whether the parent process has the same pipe as its standard input, as in a {@code
+   * while read} loop. Detectable only on Linux.
    */
   private static boolean isShared() {
     try {
@@ -187,7 +185,8 @@ public final class WriteCommands {
         names = "--ttl",
         paramLabel = "TIME",
         converter = DurationConverter.class,
-        description = "Time to live, such as 10s, 1h30m or 7d; at most 36500d. Default: never expires.")
+        description =
+            "Time to live, such as 10s, 1h30m or 7d; at most 36500d. Default: never expires.")
     private @Nullable Duration ttl;
 
     @Override

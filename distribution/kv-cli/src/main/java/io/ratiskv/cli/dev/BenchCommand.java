@@ -46,9 +46,7 @@ public final class BenchCommand implements Callable<Integer> {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
-  /**
-   * The upper limit for {@code --server-count}.
-   */
+  /** The upper limit for {@code --server-count}. */
   private static final int MAX_SERVERS = 9;
 
   private final Shell shell;
@@ -157,7 +155,8 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns the highest count of deduplicated batches that any server reports since its start, or -1 if no server responds.
+   * Returns the highest count of deduplicated batches that any server reports since its start, or
+   * -1 if no server responds.
    */
   private static long duplicates(KvAdmin admin, List<String> endpoints) {
     long most = -1;

@@ -15,11 +15,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server processes of one benchmark run. Closing stops them and deletes their temporary directory.
+ * The server processes of one benchmark run. Closing stops them and deletes their temporary
+ * directory.
  */
 final class BenchServers implements AutoCloseable {
   /**
-   * A script that alternately sends SIGSTOP and SIGCONT to process $0, until $0 or $1 exits or the script receives SIGTERM. Each pause is shorter than the election timeout.
+   * A script that alternately sends SIGSTOP and SIGCONT to process $0, until $0 or $1 exits or the
+   * script receives SIGTERM. Each pause is shorter than the election timeout.
    */
   private static final String SLOW_DOWN =
       "trap 'kill -CONT $0; exit' TERM;"
@@ -36,7 +38,7 @@ final class BenchServers implements AutoCloseable {
 
   /**
    * Starts the servers and waits until they have a leader.
-   * 
+   *
    * @param parent where to create the temporary directory
    * @param slowFollower whether to slow down one follower
    * @throws CommandException if the servers cannot be started
@@ -70,8 +72,9 @@ final class BenchServers implements AutoCloseable {
   }
 
   /**
-   * Slows a process to a tenth of its speed, to simulate an overloaded machine or a stalling disk. Destroying the returned process ends the slowdown.
-   * 
+   * Slows a process to a tenth of its speed, to simulate an overloaded machine or a stalling disk.
+   * Destroying the returned process ends the slowdown.
+   *
    * @param during the pid of a process whose exit also ends the slowdown
    * @throws CommandException if {@code sh} cannot be started
    */
@@ -86,9 +89,7 @@ final class BenchServers implements AutoCloseable {
     }
   }
 
-  /**
-   * Describes the data directory's file system, with a warning for tmpfs, where fsync is free.
-   */
+  /** Describes the data directory's file system, with a warning for tmpfs, where fsync is free. */
   private String disk() {
     try {
       String type = Files.getFileStore(cluster.data()).type();
@@ -107,7 +108,8 @@ final class BenchServers implements AutoCloseable {
   }
 
   /**
-   * Returns the total resident memory of the processes in MiB. Empty if there are none, one has exited, or this is not Linux.
+   * Returns the total resident memory of the processes in MiB. Empty if there are none, one has
+   * exited, or this is not Linux.
    */
   static OptionalLong mebibytes(List<ProcessHandle> processes) {
     long kibibytes = 0;
@@ -126,9 +128,7 @@ final class BenchServers implements AutoCloseable {
     return processes.isEmpty() ? OptionalLong.empty() : OptionalLong.of(kibibytes / 1024);
   }
 
-  /**
-   * Throws a {@link CommandException} if a server has exited.
-   */
+  /** Throws a {@link CommandException} if a server has exited. */
   void requireAllRunning() {
     String end = servers.firstExit().getNow("");
     if (!end.isEmpty()) {

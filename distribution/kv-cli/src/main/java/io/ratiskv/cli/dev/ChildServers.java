@@ -25,7 +25,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * Servers in child processes. Each exits on EOF on its standard input, so none outlives this process, even if it is killed.
+ * Servers in child processes. Each exits on EOF on its standard input, so none outlives this
+ * process, even if it is killed.
  */
 final class ChildServers implements Servers {
   private static final String MAIN_CLASS = "io.ratiskv.cli.Kv";
@@ -34,7 +35,7 @@ final class ChildServers implements Servers {
 
   /**
    * A server process.
-   * 
+   *
    * @param words the command that starts it
    * @param logStart the offset in the log file at which this process's output starts
    */
@@ -46,7 +47,7 @@ final class ChildServers implements Servers {
 
   /**
    * Starts the processes without waiting for the servers to become ready.
-   * 
+   *
    * @throws CommandException if a process cannot be started; the others are then stopped
    */
   ChildServers(Shell shell, DevCluster cluster) {
@@ -64,9 +65,7 @@ final class ChildServers implements Servers {
     }
   }
 
-  /**
-   * Starts a server process with this JVM's executable, flags and class path.
-   */
+  /** Starts a server process with this JVM's executable, flags and class path. */
   private static Child start(List<String> words, Path log) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -90,9 +89,7 @@ final class ChildServers implements Servers {
     return children.values().stream().map(child -> child.process().toHandle()).toList();
   }
 
-  /**
-   * Calls the action whenever a server exits, with a description of its exit status.
-   */
+  /** Calls the action whenever a server exits, with a description of its exit status. */
   private void onExit(BiConsumer<Child, String> action) {
     children.forEach(
         (server, child) -> {
@@ -117,9 +114,7 @@ final class ChildServers implements Servers {
     return first;
   }
 
-  /**
-   * Returns the tail of the server's log.
-   */
+  /** Returns the tail of the server's log. */
   private static String logTail(Child child) {
     try (RandomAccessFile file = new RandomAccessFile(child.log().toFile(), "r")) {
       long start = Math.max(child.logStart(), file.length() - LOG_TAIL_BYTES);

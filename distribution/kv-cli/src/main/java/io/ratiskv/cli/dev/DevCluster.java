@@ -21,8 +21,9 @@ import java.util.function.IntBinaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * The local servers that {@code kv dev}, {@code kv bench} and {@code kv selftest} start. Each also has an HTTP port and a Redis port.
- * 
+ * The local servers that {@code kv dev}, {@code kv bench} and {@code kv selftest} start. Each also
+ * has an HTTP port and a Redis port.
+ *
  * @param data the absolute path of the directory that holds each server's data directory
  */
 public record DevCluster(Path data, List<ServerConfig> servers) {
@@ -31,17 +32,16 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
   private static final Duration READY = Duration.ofSeconds(60);
 
   /**
-   * Returns three servers on fixed ports. The client ports start at {@code port}; the peer ports are 100 higher, the HTTP ports 200 higher and the Redis ports 300 higher.
-   * 
+   * Returns three servers on fixed ports. The client ports start at {@code port}; the peer ports
+   * are 100 higher, the HTTP ports 200 higher and the Redis ports 300 higher.
+   *
    * @throws IllegalArgumentException if a port is out of range
    */
   static DevCluster at(Path data, int port, ServiceLimits limits) {
     return of(data, 3, limits, (server, kind) -> port + server + 100 * kind);
   }
 
-  /**
-   * Returns servers on free ports, with a new temporary directory in {@code parent}.
-   */
+  /** Returns servers on free ports, with a new temporary directory in {@code parent}. */
   public static DevCluster temporary(Path parent, int count, ServiceLimits limits)
       throws IOException {
     Files.createDirectories(parent);
@@ -52,7 +52,7 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
 
   /**
    * Configures the servers.
-   * 
+   *
    * @param ports maps a server index and a port kind (0 client, 1 peer, 2 HTTP, 3 Redis) to a port
    */
   private static DevCluster of(
@@ -80,16 +80,14 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
     return new Member.Endpoint("127.0.0.1", ports.applyAsInt(server, kind));
   }
 
-  /**
-   * Returns the client addresses.
-   */
+  /** Returns the client addresses. */
   public List<String> endpoints() {
     return servers.stream().map(server -> server.self().client().toString()).toList();
   }
 
   /**
    * Waits until newly started servers serve a read, which requires a leader that can commit.
-   * 
+   *
    * @return the leader's id
    * @throws CommandException if a server exits first, or there is no leader after a minute
    */
@@ -110,7 +108,8 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
   }
 
   /**
-   * Returns the leader's id, as reported by the leader. A server that was not needed for the election may not be listening yet.
+   * Returns the leader's id, as reported by the leader. A server that was not needed for the
+   * election may not be listening yet.
    */
   static String leader(List<String> endpoints) {
     try (LeaderCalls calls = new LeaderCalls(endpoints, READY, null)) {

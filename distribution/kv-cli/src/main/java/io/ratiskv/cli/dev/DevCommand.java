@@ -46,7 +46,9 @@ public final class DevCommand implements Callable<Integer> {
   @Option(
       names = "--port",
       paramLabel = "PORT",
-      description = "The first of three consecutive client ports. The peer, HTTP and Redis ports are" + " 100, 200 and 300 higher. Default: ${DEFAULT-VALUE}.")
+      description =
+          "The first of three consecutive client ports. The peer, HTTP and Redis ports are"
+              + " 100, 200 and 300 higher. Default: ${DEFAULT-VALUE}.")
   private int port = PORT;
 
   @Option(
@@ -78,9 +80,7 @@ public final class DevCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Starts the servers, waits for a leader, and prints how to use them.
-   */
+  /** Starts the servers, waits for a leader, and prints how to use them. */
   private Servers start(DevCluster cluster, long startNanos) {
     Servers servers =
         processes ? new ChildServers(shell, cluster) : LocalServers.start(shell, cluster.servers());

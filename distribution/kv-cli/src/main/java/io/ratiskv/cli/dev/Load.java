@@ -15,24 +15,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Generates load for a fixed time and measures it. In a closed loop, each response triggers the next call.
- * 
- * <p>At a fixed rate (open loop), calls are due at equal intervals, as if they came from many independent users. Latency is measured from the due time, so time spent queued while the cluster or this process stalls is included. This avoids coordinated omission.
+ * Generates load for a fixed time and measures it. In a closed loop, each response triggers the
+ * next call.
+ *
+ * <p>At a fixed rate (open loop), calls are due at equal intervals, as if they came from many
+ * independent users. Latency is measured from the due time, so time spent queued while the cluster
+ * or this process stalls is included. This avoids coordinated omission.
  */
 class Load {
-  /**
-   * One client connection that receives load.
-   */
+  /** One client connection that receives load. */
   interface Target {
-    /**
-     * Starts a call without waiting for its response. Must be thread-safe.
-     */
+    /** Starts a call without waiting for its response. Must be thread-safe. */
     CompletableFuture<?> call(Kind kind);
   }
 
-  /**
-   * How long to wait for the last responses; longer than a call's timeout.
-   */
+  /** How long to wait for the last responses; longer than a call's timeout. */
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(15);
 
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
@@ -51,9 +48,7 @@ class Load {
   private final long begin;
   final Measurement result;
 
-  /**
-   * Free in-flight slots. In a closed loop, each caller releases its slot only when it stops.
-   */
+  /** Free in-flight slots. In a closed loop, each caller releases its slot only when it stops. */
   private final Semaphore free;
 
   private final Thread pacer = new Thread(this::pace, "bench-pace");
@@ -62,7 +57,7 @@ class Load {
 
   /**
    * Creates a load generator.
-   * 
+   *
    * @param mix supplies the kind of each call
    * @param begin when the first call is due, as a {@link System#nanoTime} value
    */
@@ -80,7 +75,7 @@ class Load {
 
   /**
    * Warms up, measures, and waits for the last responses.
-   * 
+   *
    * @param servers the processes whose CPU time is measured; may be empty
    * @param progress receives a progress line every second
    */
@@ -103,9 +98,7 @@ class Load {
     }
   }
 
-  /**
-   * Returns the total CPU time of the processes so far. An exited process counts as zero.
-   */
+  /** Returns the total CPU time of the processes so far. An exited process counts as zero. */
   private static double cpuSeconds(List<ProcessHandle> processes) {
     return processes.stream()
         .mapToDouble(
@@ -135,16 +128,12 @@ class Load {
     }
   }
 
-  /**
-   * Returns {@link System#nanoTime}. Tests override this with a fake clock.
-   */
+  /** Returns {@link System#nanoTime}. Tests override this with a fake clock. */
   long nanos() {
     return System.nanoTime();
   }
 
-  /**
-   * Blocks until the deadline; returns immediately if it has passed.
-   */
+  /** Blocks until the deadline; returns immediately if it has passed. */
   void awaitUntil(long deadline) throws InterruptedException {
     for (long left = deadline - nanos(); left > 0; left = deadline - nanos()) {
       if (Thread.interrupted()) {
@@ -173,9 +162,7 @@ class Load {
     }
   }
 
-  /**
-   * Issues calls at the fixed rate, and returns when all scheduled calls have been sent.
-   */
+  /** Issues calls at the fixed rate, and returns when all scheduled calls have been sent. */
   void makeCalls() throws InterruptedException {
     for (long due = begin; due - result.until < 0; due = begin + (long) (made * nanosBetween)) {
       awaitUntil(due);
@@ -216,7 +203,7 @@ class Load {
 
   /**
    * Stops issuing calls and waits for the outstanding responses.
-   * 
+   *
    * @param limit how long overdue calls may still be sent, and then how long to wait for responses
    */
   void stop(Duration limit) throws InterruptedException {

@@ -9,13 +9,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * The options of {@code kv bench} that define the workload, its rate and its duration.
- */
+/** The options of {@code kv bench} that define the workload, its rate and its duration. */
 final class LoadOptions {
-  /**
-   * Bounded because the workload needs a few bytes of memory per key.
-   */
+  /** Bounded because the workload needs a few bytes of memory per key. */
   private static final int MAX_KEYS = 100_000_000;
 
   @Option(
@@ -29,7 +25,9 @@ final class LoadOptions {
   @Option(
       names = "--keys",
       paramLabel = "NUMBER",
-      description = "Number of keys, from 1 to 100000000. They are preloaded if the mix includes gets" + " or scans. Default: 10000.")
+      description =
+          "Number of keys, from 1 to 100000000. They are preloaded if the mix includes gets"
+              + " or scans. Default: 10000.")
   int keys = 10_000;
 
   @Option(
@@ -46,19 +44,25 @@ final class LoadOptions {
   @Option(
       names = "--connections",
       paramLabel = "NUMBER",
-      description = "Number of clients, each with its own session and connection; from 1 to 10000." + " Default: ${DEFAULT-VALUE}.")
+      description =
+          "Number of clients, each with its own session and connection; from 1 to 10000."
+              + " Default: ${DEFAULT-VALUE}.")
   int connections = 3;
 
   @Option(
       names = "--outstanding",
       paramLabel = "NUMBER",
-      description = "Maximum calls in flight per client, from 1 to 16384. Default: 16, or 4096 with" + " --rate, where further calls are queued.")
+      description =
+          "Maximum calls in flight per client, from 1 to 16384. Default: 16, or 4096 with"
+              + " --rate, where further calls are queued.")
   @Nullable Integer outstanding;
 
   @Option(
       names = "--rate",
       paramLabel = "NUMBER",
-      description = "Target operations per second across all clients, from 1 to 10000000. Default:" + " closed loop.")
+      description =
+          "Target operations per second across all clients, from 1 to 10000000. Default:"
+              + " closed loop.")
   @Nullable Integer rate;
 
   @Option(
@@ -81,7 +85,7 @@ final class LoadOptions {
 
   /**
    * Validates the options and returns the workload that they define.
-   * 
+   *
    * @throws CommandException naming the invalid option
    */
   Workload workload() {
@@ -105,9 +109,7 @@ final class LoadOptions {
     }
   }
 
-  /**
-   * Describes the concurrency or the fixed rate.
-   */
+  /** Describes the concurrency or the fixed rate. */
   @Override
   public String toString() {
     return rate == null

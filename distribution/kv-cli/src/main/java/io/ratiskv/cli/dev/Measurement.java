@@ -19,7 +19,9 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records and reports the results of benchmark calls. Latencies cover the calls that were due in the measurement window, even if they complete later, so that a call that hangs at the end counts. Throughput covers the calls that completed in the window, whenever they were due. Thread-safe.
+ * Records and reports the results of benchmark calls. Latencies cover the calls that were due in
+ * the measurement window, even if they complete later, so that a call that hangs at the end counts.
+ * Throughput covers the calls that completed in the window, whenever they were due. Thread-safe.
  */
 final class Measurement {
   private static final String TITLES =
@@ -31,7 +33,7 @@ final class Measurement {
 
   /**
    * Statistics of successful calls.
-   * 
+   *
    * @param done the number of calls that completed in the measurement window
    * @param latencies in nanoseconds, of the calls that were due in the window
    */
@@ -41,9 +43,7 @@ final class Measurement {
     }
   }
 
-  /**
-   * The measurement window, as {@link System#nanoTime} values.
-   */
+  /** The measurement window, as {@link System#nanoTime} values. */
   final long from;
 
   final long until;
@@ -53,51 +53,38 @@ final class Measurement {
    */
   final Histogram lateness = new ConcurrentHistogram(LONGEST, DIGITS);
 
-  /**
-   * The number of successful calls, including those outside the measurement window.
-   */
+  /** The number of successful calls, including those outside the measurement window. */
   final LongAdder succeeded = new LongAdder();
 
-  /**
-   * The number of failed calls, including those outside the measurement window.
-   */
+  /** The number of failed calls, including those outside the measurement window. */
   final LongAdder failed = new LongAdder();
 
-  /**
-   * The number of calls in flight.
-   */
+  /** The number of calls in flight. */
   final AtomicLong outstanding = new AtomicLong();
 
-  /**
-   * Failure counts by exception name, for calls that were due in the measurement window.
-   */
+  /** Failure counts by exception name, for calls that were due in the measurement window. */
   final Map<String, LongAdder> failures = new ConcurrentSkipListMap<>();
 
   /**
-   * The number of fixed-rate calls that were due but never sent, because too many were in flight. If it is positive, the latencies are understated.
+   * The number of fixed-rate calls that were due but never sent, because too many were in flight.
+   * If it is positive, the latencies are understated.
    */
   volatile long neverMade;
 
-  /**
-   * The CPU time in the measurement window, of this process and of the servers that it started.
-   */
+  /** The CPU time in the measurement window, of this process and of the servers that it started. */
   double clientSeconds;
 
   double serverSeconds;
 
   private final Map<Kind, Calls> calls = new ConcurrentSkipListMap<>();
 
-  /**
-   * Creates a measurement for the window from {@code from} (inclusive) to {@code until}.
-   */
+  /** Creates a measurement for the window from {@code from} (inclusive) to {@code until}. */
   Measurement(long from, long until) {
     this.from = from;
     this.until = until;
   }
 
-  /**
-   * Records how long after its due time a call starts.
-   */
+  /** Records how long after its due time a call starts. */
   void late(long due, long now) {
     record(lateness, due, now);
   }
@@ -130,9 +117,7 @@ final class Measurement {
     return time - from >= 0 && time - until < 0;
   }
 
-  /**
-   * Returns the exception's class name without the suffix "Exception".
-   */
+  /** Returns the exception's class name without the suffix "Exception". */
   private static String name(Throwable failure) {
     Throwable cause = failure.getCause();
     return (failure instanceof CompletionException && cause != null ? cause : failure)
@@ -141,9 +126,7 @@ final class Measurement {
         .replaceFirst("Exception$", "");
   }
 
-  /**
-   * Returns the statistics of each kind of call that occurred, then the total as {@link #ALL}.
-   */
+  /** Returns the statistics of each kind of call that occurred, then the total as {@link #ALL}. */
   Map<String, Calls> calls() {
     Map<String, Calls> named = new LinkedHashMap<>();
     Calls all = new Calls();
@@ -163,15 +146,14 @@ final class Measurement {
     return (until - from) / 1e9;
   }
 
-  /**
-   * Returns whether no call that was due in the measurement window has succeeded.
-   */
+  /** Returns whether no call that was due in the measurement window has succeeded. */
   boolean isEmpty() {
     return calls().size() == 1;
   }
 
   /**
-   * Formats the result as text: one row per kind of call, with latencies in milliseconds, followed by schedule lag, failures and CPU time.
+   * Formats the result as text: one row per kind of call, with latencies in milliseconds, followed
+   * by schedule lag, failures and CPU time.
    */
   List<String> lines() {
     Map<String, Calls> calls = calls();
@@ -244,8 +226,10 @@ final class Measurement {
   }
 
   /**
-   * Formats the result as a one-line JSON object, with latencies in microseconds. {@code done} is the number of calls that completed in the measurement window. {@code due} is the number of successful calls that were due in it, which the latencies describe.
-   * 
+   * Formats the result as a one-line JSON object, with latencies in microseconds. {@code done} is
+   * the number of calls that completed in the measurement window. {@code due} is the number of
+   * successful calls that were due in it, which the latencies describe.
+   *
    * @param labels additional string fields that describe the run
    */
   String json(Map<String, String> labels) {

@@ -26,7 +26,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Chooses the kind, key and value of each benchmark call. Appends use separate keys, and move on to a new key when a value has grown too large. Thread-safe.
+ * Chooses the kind, key and value of each benchmark call. Appends use separate keys, and move on to
+ * a new key when a value has grown too large. Thread-safe.
  */
 final class Workload {
   /** The kinds of calls. */
@@ -36,24 +37,18 @@ final class Workload {
     APPEND,
     DELETE,
     INCREMENT,
-    /**
-     * Compare-and-set: a get, then a put that is conditional on the version read.
-     */
+    /** Compare-and-set: a get, then a put that is conditional on the version read. */
     CAS,
     SCAN;
 
-    /**
-     * Returns the name used on the command line.
-     */
+    /** Returns the name used on the command line. */
     @Override
     public String toString() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /**
-   * Thrown if a get does not find a key that was preloaded.
-   */
+  /** Thrown if a get does not find a key that was preloaded. */
   static final class MissingKeyException extends RuntimeException {
     private static final long serialVersionUID = 1;
   }
@@ -85,7 +80,7 @@ final class Workload {
 
   /**
    * Creates a workload.
-   * 
+   *
    * @param mix weights such as {@code put=50,get=40,append=10}; the default weight is 1
    * @param isZipfian whether keys follow a Zipfian distribution instead of a uniform one
    * @throws IllegalArgumentException naming the invalid part of the mix
@@ -111,9 +106,7 @@ final class Workload {
             valueBytes);
   }
 
-  /**
-   * Parses the relative weight of each kind of call.
-   */
+  /** Parses the relative weight of each kind of call. */
   private static Map<Kind, Integer> weights(String mix) {
     Map<Kind, Integer> weights = new EnumMap<>(Kind.class);
     for (String part : mix.split(",", -1)) {
@@ -135,9 +128,7 @@ final class Workload {
     return weights;
   }
 
-  /**
-   * Returns a sampler that draws each index in proportion to its weight. Overwrites the array.
-   */
+  /** Returns a sampler that draws each index in proportion to its weight. Overwrites the array. */
   private static ToIntFunction<RandomGenerator> weighted(double[] upTo) {
     Arrays.parallelPrefix(upTo, Double::sum);
     int last = upTo.length - 1;
@@ -148,7 +139,8 @@ final class Workload {
   }
 
   /**
-   * Returns a sampler that draws index r in proportion to (r + 1)<sup>-0.99</sup>, as YCSB does. With 10,000 keys, the first key gets a tenth of the calls.
+   * Returns a sampler that draws index r in proportion to (r + 1)<sup>-0.99</sup>, as YCSB does.
+   * With 10,000 keys, the first key gets a tenth of the calls.
    */
   static ToIntFunction<RandomGenerator> zipfian(int keys) {
     return weighted(IntStream.rangeClosed(1, keys).mapToDouble(r -> Math.pow(r, -0.99)).toArray());
@@ -160,7 +152,7 @@ final class Workload {
 
   /**
    * Preloads all keys, so that reads find them.
-   * 
+   *
    * @throws java.util.concurrent.CompletionException if a write fails
    */
   void load(List<AsyncKvClient> clients) {
@@ -178,9 +170,7 @@ final class Workload {
     return kinds.get(kindChoice.applyAsInt(ThreadLocalRandom.current()));
   }
 
-  /**
-   * Starts a call. For a write, the future completes once the write is committed.
-   */
+  /** Starts a call. For a write, the future completes once the write is committed. */
   CompletableFuture<?> call(Kind kind, AsyncKvClient client) {
     RandomGenerator random = ThreadLocalRandom.current();
     int number = keyChoice.applyAsInt(random);

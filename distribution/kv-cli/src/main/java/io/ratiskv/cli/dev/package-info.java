@@ -1,6 +1,4 @@
-/**
- * Local development clusters ({@code kv dev}) and the load generator ({@code kv bench}).
- */
+/** Local development clusters ({@code kv dev}) and the load generator ({@code kv bench}). */
 @NullMarked
 package io.ratiskv.cli.dev;
 

@@ -13,7 +13,8 @@ public final class Foreground {
   private Foreground() {}
 
   /**
-   * Blocks until the thread is interrupted or all servers have exited, then returns an exit code. After a signal it never returns: the servers are stopped and the process exits with code 0.
+   * Blocks until the thread is interrupted or all servers have exited, then returns an exit code.
+   * After a signal it never returns: the servers are stopped and the process exits with code 0.
    */
   public static int run(Shell shell, Servers servers) {
     SignalHook hook = new SignalHook("kv-stop", () -> stopAndHalt(shell, servers));
@@ -33,7 +34,8 @@ public final class Foreground {
   }
 
   /**
-   * Stops the servers and halts. Exits with 0 after a clean stop, because the JVM's default after SIGTERM, 143, would look like a failure.
+   * Stops the servers and halts. Exits with 0 after a clean stop, because the JVM's default after
+   * SIGTERM, 143, would look like a failure.
    */
   private static void stopAndHalt(Shell shell, Servers servers) {
     Thread stop = new Thread(servers::close, "kv-stop-servers");

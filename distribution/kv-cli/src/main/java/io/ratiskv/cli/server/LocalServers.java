@@ -37,7 +37,7 @@ public final class LocalServers implements Servers {
 
   /**
    * Starts the servers, and returns when all of them listen.
-   * 
+   *
    * @throws CommandException if a server cannot be started; the others are then stopped
    */
   public static LocalServers start(Shell shell, List<ServerConfig> configs) {
@@ -57,9 +57,7 @@ public final class LocalServers implements Servers {
     }
   }
 
-  /**
-   * Starts the servers concurrently, because the servers of a new cluster wait for each other.
-   */
+  /** Starts the servers concurrently, because the servers of a new cluster wait for each other. */
   private void startAll(List<ServerConfig> configs) {
     ExecutorService threads = Executors.newFixedThreadPool(count);
     CompletionService<Running> starts = new ExecutorCompletionService<>(threads);

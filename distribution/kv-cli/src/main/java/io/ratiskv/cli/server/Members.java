@@ -8,15 +8,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/**
- * Parses and formats member lists in the command-line syntax.
- */
+/** Parses and formats member lists in the command-line syntax. */
 public final class Members {
   private Members() {}
 
   /**
    * Parses {@code id=host:port/host:port,...}, with the client address before the peer address.
-   * 
+   *
    * @throws CommandException naming the option and the invalid part
    */
   public static List<Member> parse(String text, String option) {
@@ -27,16 +25,12 @@ public final class Members {
     }
   }
 
-  /**
-   * Formats members in the syntax that {@link #parse} accepts.
-   */
+  /** Formats members in the syntax that {@link #parse} accepts. */
   public static String format(List<Member> members) {
     return members.stream().map(Member::toString).collect(Collectors.joining(","));
   }
 
-  /**
-   * Converts a member to the client API's type.
-   */
+  /** Converts a member to the client API's type. */
   public static ClusterMembers.Member ofClient(Member member) {
     return new ClusterMembers.Member(
         member.id(), member.client().toString(), member.raft().toString());

@@ -11,13 +11,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
-/**
- * Halts the process immediately after a fatal server error.
- */
+/** Halts the process immediately after a fatal server error. */
 final class ProcessHalter implements Fatal {
-  /**
-   * Bounds the wait for the final message, because standard error may be blocked.
-   */
+  /** Bounds the wait for the final message, because standard error may be blocked. */
   private static final long MESSAGE_TIMEOUT_MILLIS = 1_000;
 
   private final Shell shell;
@@ -55,9 +51,7 @@ final class ProcessHalter implements Fatal {
     }
   }
 
-  /**
-   * Returns whether the failure or one of its causes is an {@link OutOfMemoryError}.
-   */
+  /** Returns whether the failure or one of its causes is an {@link OutOfMemoryError}. */
   private static boolean isOutOfMemory(@Nullable Throwable failure) {
     Throwable cause = failure;
     while (cause != null && !(cause instanceof OutOfMemoryError)) {
@@ -67,7 +61,8 @@ final class ProcessHalter implements Fatal {
   }
 
   /**
-   * Halts the process when any thread runs out of memory. Ratis and gRPC only log the error or let the thread die, which would leave a broken server running as a member of the cluster.
+   * Halts the process when any thread runs out of memory. Ratis and gRPC only log the error or let
+   * the thread die, which would leave a broken server running as a member of the cluster.
    */
   void watchMemory() {
     MemoryWatch watch = new MemoryWatch(this);
@@ -87,9 +82,7 @@ final class ProcessHalter implements Fatal {
         });
   }
 
-  /**
-   * A log filter that halts the process when an {@link OutOfMemoryError} is logged.
-   */
+  /** A log filter that halts the process when an {@link OutOfMemoryError} is logged. */
   static final class MemoryWatch extends TurboFilter {
     private final Fatal fatal;
 

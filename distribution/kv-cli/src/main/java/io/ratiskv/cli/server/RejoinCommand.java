@@ -21,7 +21,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The command {@code rejoin}. Each step is idempotent, so the command can be rerun after any interruption.
+ * The command {@code rejoin}. Each step is idempotent, so the command can be rerun after any
+ * interruption.
  */
 @Command(
     name = "rejoin",
@@ -116,9 +117,7 @@ public final class RejoinCommand implements Callable<Integer> {
     return failure instanceof DataFolderException ? ExitCode.DATA_UNUSABLE : ExitCode.NOT_STARTED;
   }
 
-  /**
-   * Returns the next id in the sequence n1, n1-2, n1-3, and so on.
-   */
+  /** Returns the next id in the sequence n1, n1-2, n1-3, and so on. */
   static String next(String id) {
     Matcher numbered = NUMBERED.matcher(id);
     return numbered.matches()

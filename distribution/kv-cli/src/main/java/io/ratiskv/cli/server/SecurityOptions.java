@@ -11,9 +11,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * A server's options for TLS, access rules and client limits.
- */
+/** A server's options for TLS, access rules and client limits. */
 @Setting
 final class SecurityOptions {
   @Mixin private TlsOptions clients = new TlsOptions();
@@ -53,26 +51,31 @@ final class SecurityOptions {
       names = "--max-connections",
       paramLabel = "NUMBER",
       defaultValue = "10000",
-      description = "Maximum number of client connections, from 1 to 1000000. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Maximum number of client connections, from 1 to 1000000. Default: ${DEFAULT-VALUE}.")
   private int connections;
 
   @Option(
       names = "--max-clients-per-principal",
       paramLabel = "NUMBER",
       defaultValue = "1000",
-      description = "Maximum number of clients per principal (the role and name in a certificate)," + " from 1 to 1000000. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Maximum number of clients per principal (the role and name in a certificate),"
+              + " from 1 to 1000000. Default: ${DEFAULT-VALUE}.")
   private int clientsPerPrincipal;
 
   @Option(
       names = "--max-requests-per-second",
       paramLabel = "NUMBER",
       defaultValue = "0",
-      description = "Maximum requests per second per principal, up to 1000000; a batch counts as one" + " request. 0 means unlimited. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Maximum requests per second per principal, up to 1000000; a batch counts as one"
+              + " request. 0 means unlimited. Default: ${DEFAULT-VALUE}.")
   private int requestsPerSecond;
 
   /**
    * Returns the security configuration.
-   * 
+   *
    * @throws IllegalArgumentException if the options are inconsistent or out of range
    */
   SecurityConfig config() {
@@ -87,9 +90,7 @@ final class SecurityOptions {
         new ClientLimits(connections, clientsPerPrincipal, requestsPerSecond));
   }
 
-  /**
-   * Appends the command-line options that reproduce this security configuration.
-   */
+  /** Appends the command-line options that reproduce this security configuration. */
   static void addWords(List<String> words, SecurityConfig security) {
     add(words, "--tls", security.clients());
     add(words, "--peer-tls", security.peers());

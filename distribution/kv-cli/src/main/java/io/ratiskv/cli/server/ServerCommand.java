@@ -71,9 +71,7 @@ public final class ServerCommand implements Callable<Integer> {
     return Foreground.run(shell, start(shell, options, config));
   }
 
-  /**
-   * Exits the process at EOF on standard input, which means that the parent process is gone.
-   */
+  /** Exits the process at EOF on standard input, which means that the parent process is gone. */
   private void exitAtEndOfInput() {
     try {
       shell.in().transferTo(OutputStream.nullOutputStream());

@@ -20,9 +20,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The options of all commands that start a cluster member.
- */
+/** The options of all commands that start a cluster member. */
 @Setting
 public final class ServerOptions {
   public static final String CLUSTER = "kv";
@@ -32,13 +30,18 @@ public final class ServerOptions {
   @Option(
       names = "--id",
       paramLabel = "ID",
-      description = "This server's id: 1 to 64 letters, digits, dots, hyphens or underscores." + " Required, and must be listed in --servers.")
+      description =
+          "This server's id: 1 to 64 letters, digits, dots, hyphens or underscores."
+              + " Required, and must be listed in --servers.")
   String id = "";
 
   @Option(
       names = "--servers",
       paramLabel = "ID=HOST:PORT/HOST:PORT,...",
-      description = "All servers in the cluster, each with its client address and peer address. If" + " the peer address is omitted, it is the client address with a port 100 higher." + " Required.")
+      description =
+          "All servers in the cluster, each with its client address and peer address. If"
+              + " the peer address is omitted, it is the client address with a port 100 higher."
+              + " Required.")
   String servers = "";
 
   @Option(
@@ -80,7 +83,9 @@ public final class ServerOptions {
       names = "--snapshot-entries",
       paramLabel = "NUMBER",
       defaultValue = SNAPSHOT_ENTRIES,
-      description = "Take a snapshot and compact the log after this many log entries; at least 1. -1" + " disables this trigger. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Take a snapshot and compact the log after this many log entries; at least 1. -1"
+              + " disables this trigger. Default: ${DEFAULT-VALUE}.")
   long snapshotEntries;
 
   @Option(
@@ -162,7 +167,7 @@ public final class ServerOptions {
 
   /**
    * Returns the server configuration that these options define.
-   * 
+   *
    * @param joins whether the server waits to be added to a running cluster
    * @throws CommandException if an option is invalid or a required option is missing
    */
@@ -210,9 +215,7 @@ public final class ServerOptions {
     return value == null ? null : Member.Endpoint.parse(value);
   }
 
-  /**
-   * Sets the log level and format. Must be called before anything is logged.
-   */
+  /** Sets the log level and format. Must be called before anything is logged. */
   void configureLog() {
     ServerLog.useInfoLevel();
     if (logJson) {
@@ -221,7 +224,8 @@ public final class ServerOptions {
   }
 
   /**
-   * Returns {@link #words} plus the options that {@link ServerConfig} does not hold. {@code ServerOptionsTest} fails if any option of this class is missing.
+   * Returns {@link #words} plus the options that {@link ServerConfig} does not hold. {@code
+   * ServerOptionsTest} fails if any option of this class is missing.
    */
   List<String> allWords(String kv, String command, ServerConfig config) {
     List<String> words = new ArrayList<>(words(kv, command, config));
@@ -231,9 +235,7 @@ public final class ServerOptions {
     return words;
   }
 
-  /**
-   * Returns the command line that starts a server with this configuration, without log options.
-   */
+  /** Returns the command line that starts a server with this configuration, without log options. */
   public static List<String> words(String kv, String command, ServerConfig config) {
     List<String> words = new ArrayList<>(List.of(kv, command, "--id", config.id()));
     SnapshotPolicy snapshots = config.snapshots();
@@ -261,9 +263,7 @@ public final class ServerOptions {
     return words;
   }
 
-  /**
-   * Adds an option, unless its value is null or the default.
-   */
+  /** Adds an option, unless its value is null or the default. */
   static void add(List<String> words, String option, @Nullable Object value, Object usual) {
     if (value != null && !value.equals(usual)) {
       words.addAll(List.of(option, value.toString()));

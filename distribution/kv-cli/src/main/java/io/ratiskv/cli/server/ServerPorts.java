@@ -20,12 +20,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server's optional front ends: the HTTP API and the Redis port. Each acts as a client of the whole cluster.
+ * A server's optional front ends: the HTTP API and the Redis port. Each acts as a client of the
+ * whole cluster.
  */
 record ServerPorts(@Nullable DataPort http, @Nullable RedisServer redis) {
-  /**
-   * Opens the front ends that are configured.
-   */
+  /** Opens the front ends that are configured. */
   static ServerPorts open(ServerConfig config, KvServer server) throws IOException {
     RedisServer redis =
         config.redis() == null ? null : RedisServer.start(client(config), config.redis().address());
@@ -90,7 +89,8 @@ record ServerPorts(@Nullable DataPort http, @Nullable RedisServer redis) {
   }
 
   /**
-   * Returns the TLS configuration that servers also use to query each other's status, or null if clients use plaintext.
+   * Returns the TLS configuration that servers also use to query each other's status, or null if
+   * clients use plaintext.
    */
   private static @Nullable Tls tls(SecurityConfig security) {
     TlsFiles clients = security.clients();

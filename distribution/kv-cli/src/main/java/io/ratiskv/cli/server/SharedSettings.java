@@ -8,14 +8,16 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * The server settings from the settings file and the environment, for commands that print how to start a new cluster. Derived from {@link ServerOptions}, so it covers every option.
- * 
+ * The server settings from the settings file and the environment, for commands that print how to
+ * start a new cluster. Derived from {@link ServerOptions}, so it covers every option.
+ *
  * @param words the options and values that apply to every server
  * @param perHost the options that are set but host-specific, because they name a file or an address
  */
 public record SharedSettings(List<String> words, List<String> perHost) {
   /**
-   * Settings that are not copied. The command chooses the first four itself, and the contents of the {@code config} file are copied individually.
+   * Settings that are not copied. The command chooses the first four itself, and the contents of
+   * the {@code config} file are copied individually.
    */
   private static final Set<String> REPLACED = Set.of("id", "servers", "data", "cluster", "config");
 

@@ -1,5 +1,6 @@
 /**
- * The commands {@code server}, {@code rejoin} and {@code redis}, with their options, logging and shutdown.
+ * The commands {@code server}, {@code rejoin} and {@code redis}, with their options, logging and
+ * shutdown.
  */
 @NullMarked
 package io.ratiskv.cli.server;

@@ -10,7 +10,8 @@ import java.util.regex.Pattern;
 /** Detects the delimiter of a CSV file. An ambiguous file is rejected rather than guessed at. */
 final class CsvDelimiter {
   /**
-   * Matches Excel's {@code sep=} line, which declares the delimiter. Spreadsheets may pad or quote it.
+   * Matches Excel's {@code sep=} line, which declares the delimiter. Spreadsheets may pad or quote
+   * it.
    */
   static final Pattern DECLARATION =
       Pattern.compile("(?i)[ \\t]*\"?sep *= *([^\"\\r\\n])\"?[ \\t,;|]*(?=[\\r\\n]|\\z)");

@@ -7,7 +7,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects the header of one CSV file, and warns about data rows that look like a header or a title. Not thread-safe.
+ * Detects the header of one CSV file, and warns about data rows that look like a header or a title.
+ * Not thread-safe.
  */
 final class CsvHeader {
   private static final int MAX_NAME_CHARS = 40;
@@ -21,9 +22,7 @@ final class CsvHeader {
       Pattern.compile("(.*[ _-])?(data|text|content|description)");
   private static final Pattern NUMBER = Pattern.compile("\\s*[-+]?[0-9][0-9.,]*\\s*");
 
-  /**
-   * The minimum number of rows for warning that the first row differs from all others.
-   */
+  /** The minimum number of rows for warning that the first row differs from all others. */
   private static final int ENOUGH_ROWS = 4;
 
   private final @Nullable Boolean isDeclared;
@@ -37,7 +36,7 @@ final class CsvHeader {
 
   /**
    * Creates a detector for one file.
-   * 
+   *
    * @param isDeclared whether the first row is a header; null: only if it is {@code key,value}
    */
   CsvHeader(@Nullable Boolean isDeclared, Warnings warnings) {
@@ -49,7 +48,7 @@ final class CsvHeader {
     return keyColumn;
   }
 
-  /** Takes the next row that is not blank, and returns whether it is data. */
+  /** Classifies the next non-blank row, and returns whether it is data and not the header. */
   boolean isData(long line, List<String> cells, boolean followsBlankRow) {
     if (Boolean.FALSE.equals(isDeclared)) {
       return true;
@@ -108,9 +107,7 @@ final class CsvHeader {
     }
   }
 
-  /**
-   * Reports warnings that depend on the whole file. Call it after the last row.
-   */
+  /** Reports warnings that depend on the whole file. Call it after the last row. */
   void finish() {
     if (header.isEmpty() && rows >= ENOUGH_ROWS && (isWordAboveNumbers || isSetApart)) {
       warnOfFirst();

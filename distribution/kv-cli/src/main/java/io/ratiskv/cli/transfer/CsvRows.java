@@ -24,9 +24,7 @@ import org.jspecify.annotations.Nullable;
 record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
   private static final int SAMPLE_ROWS = 1_000;
 
-  /**
-   * Large enough for the largest value, even if every character is an escaped quote.
-   */
+  /** Large enough for the largest value, even if every character is an escaped quote. */
   private static final int MAX_ROW_CHARS = 3 * Limits.MAX_VALUE_BYTES;
 
   private static boolean hasTwoColumns(List<String> cells) {
@@ -89,7 +87,8 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
   }
 
   /**
-   * Returns whether the character is whitespace or invisible. Line breaks do not count: they require quotes, so they are deliberate.
+   * Returns whether the character is whitespace or invisible. Line breaks do not count: they
+   * require quotes, so they are deliberate.
    */
   private static boolean isPadding(char c) {
     return c != '\n' && c != '\r' && TypedText.strip(String.valueOf(c)).isEmpty();

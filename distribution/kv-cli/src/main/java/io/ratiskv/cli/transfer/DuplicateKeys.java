@@ -4,7 +4,8 @@ import java.util.Arrays;
 import org.apache.ratis.thirdparty.com.google.common.hash.Hashing;
 
 /**
- * Warns about duplicate keys. Remembers up to a million keys as 64-bit hashes, in at most 16 MiB. A sorted file is checked completely at any size. Not thread-safe.
+ * Warns about duplicate keys. Remembers up to a million keys as 64-bit hashes, in at most 16 MiB. A
+ * sorted file is checked completely at any size. Not thread-safe.
  */
 final class DuplicateKeys {
   private static final int MAX_KEYS = 1_000_000;

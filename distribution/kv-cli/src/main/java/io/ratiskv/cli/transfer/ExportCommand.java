@@ -77,7 +77,8 @@ public final class ExportCommand extends DataCommand {
   }
 
   /**
-   * Returns the TTL of each entry. Servers before release 0.3.0 omit TTLs from scans, so for them the keys are read again.
+   * Returns the TTL of each entry. Servers before release 0.3.0 omit TTLs from scans, so for them
+   * the keys are read again.
    */
   private static List<Optional<Duration>> ttls(KvClient kv, List<Entry> group) {
     return group.get(0).isExpiryKnown()
@@ -88,7 +89,8 @@ public final class ExportCommand extends DataCommand {
   }
 
   /**
-   * Returns the key's TTL. A key that has disappeared since the scan started gets 1 ms, so that an import does not make it permanent.
+   * Returns the key's TTL. A key that has disappeared since the scan started gets 1 ms, so that an
+   * import does not make it permanent.
    */
   private static Optional<Duration> ttl(GetResult now) {
     return now.found() ? now.expiresAfter() : Optional.of(Duration.ofMillis(1));

@@ -48,13 +48,12 @@ import picocli.CommandLine.Parameters;
     })
 public final class ImportCommand extends DataCommand {
   /**
-   * Matches the start of a JSON file. A bracket alone is not enough, because a CSV key such as {@code {user}:1} may start with one.
+   * Matches the start of a JSON file. A bracket alone is not enough, because a CSV key such as
+   * {@code {user}:1} may start with one.
    */
   private static final Pattern JSON_START = Pattern.compile("\\s*(\\{\\s*[\"}]|\\[\\s*[{\\]])");
 
-  /**
-   * The suffix of the key that delays a job of a {@code KvWorkQueue}.
-   */
+  /** The suffix of the key that delays a job of a {@code KvWorkQueue}. */
   private static final byte[] DELAY_SUFFIX = "/worker".getBytes(UTF_8);
 
   @Parameters(paramLabel = "FILE", description = "The file; - for standard input.")
@@ -128,9 +127,7 @@ public final class ImportCommand extends DataCommand {
     return isStandardInput() ? "standard input" : path.toString();
   }
 
-  /**
-   * Imports a pipe. The input is read twice, so it is first copied to a private temporary file.
-   */
+  /** Imports a pipe. The input is read twice, so it is first copied to a private temporary file. */
   private void importStream(KvClient kv) throws IOException {
     Path copy = Files.createTempFile("kv-import-", ".tmp");
     copy.toFile().deleteOnExit();
@@ -199,7 +196,8 @@ public final class ImportCommand extends DataCommand {
   }
 
   /**
-   * Returns whether the row is a work queue's delay key. This depends only on the key, so rows with the same key keep their order.
+   * Returns whether the row is a work queue's delay key. This depends only on the key, so rows with
+   * the same key keep their order.
    */
   private static boolean isDelay(Row row) {
     byte[] key = row.key();

@@ -5,7 +5,8 @@ import java.io.Reader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drops a byte order mark at the start of any line, as left by concatenating files. Not thread-safe.
+ * Drops a byte order mark at the start of any line, as left by concatenating files. Not
+ * thread-safe.
  */
 final class JoinedText extends Reader {
   static final char BOM = '\uFEFF';
@@ -15,14 +16,12 @@ final class JoinedText extends Reader {
   private boolean isLineStart = true;
   private boolean isQuoted;
 
-  /**
-   * True at the start of a cell or after a quote. Elsewhere a quote is an ordinary character.
-   */
+  /** True at the start of a cell or after a quote. Elsewhere a quote is an ordinary character. */
   private boolean canOpenQuote = true;
 
   /**
    * Wraps a reader.
-   * 
+   *
    * @param delimiter the CSV delimiter, so that quoted cells stay unchanged; null for other text
    */
   JoinedText(Reader text, @Nullable Character delimiter) {

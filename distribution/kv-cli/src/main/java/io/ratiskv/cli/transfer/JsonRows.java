@@ -19,7 +19,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams the entries of the three supported JSON formats. Each top-level value identifies its format: <ul> <li>An object with {@code key} or {@code keyBase64} is a line of {@code kv export}. <li>An object with {@code header} or {@code kvs} is the output of {@code etcdctl get -w json}. <li>An array is the output of {@code consul kv export}. </ul>
+ * Streams the entries of the three supported JSON formats. Each top-level value identifies its
+ * format:
+ *
+ * <ul>
+ *   <li>An object with {@code key} or {@code keyBase64} is a line of {@code kv export}.
+ *   <li>An object with {@code header} or {@code kvs} is the output of {@code etcdctl get -w json}.
+ *   <li>An array is the output of {@code consul kv export}.
+ * </ul>
  */
 final class JsonRows {
   private static final JsonFactory JSON =
@@ -29,7 +36,8 @@ final class JsonRows {
           .build();
 
   /**
-   * The fields of {@code kv export}, plus {@code version} from {@code kv scan --json}, which is ignored.
+   * The fields of {@code kv export}, plus {@code version} from {@code kv scan --json}, which is
+   * ignored.
    */
   private static final Set<String> OWN_FIELDS =
       Set.of("key", "keyBase64", "value", "valueBase64", "expiresAfterMillis", "version");
@@ -120,7 +128,8 @@ final class JsonRows {
   }
 
   /**
-   * Reads etcd's {@code kvs} array. etcd omits empty values, so {@code --keys-only} output is recognizable only by having no values at all.
+   * Reads etcd's {@code kvs} array. etcd omits empty values, so {@code --keys-only} output is
+   * recognizable only by having no values at all.
    */
   private void readEtcdEntries() throws IOException {
     require(JsonToken.START_ARRAY, "an array in \"kvs\"");
@@ -241,9 +250,7 @@ final class JsonRows {
       return field != null && !field.text.equals("0");
     }
 
-    /**
-     * Returns a string field, or an empty string if it is absent.
-     */
+    /** Returns a string field, or an empty string if it is absent. */
     String text(String name) {
       Field field = get(name);
       if (field != null && field.type != JsonToken.VALUE_STRING) {
@@ -252,9 +259,7 @@ final class JsonRows {
       return field == null ? "" : field.text;
     }
 
-    /**
-     * Returns an integer field, or 0 if it is absent.
-     */
+    /** Returns an integer field, or 0 if it is absent. */
     long number(String name) {
       Field field = get(name);
       try {

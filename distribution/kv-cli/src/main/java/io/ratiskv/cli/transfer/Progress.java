@@ -6,7 +6,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 
 /**
- * Counts keys, and reports the count on standard error every few seconds. Only one thread may add, but any thread may read the count.
+ * Counts keys, and reports the count on standard error every few seconds. Only one thread may add,
+ * but any thread may read the count.
  */
 final class Progress {
   private static final long PERIOD_NANOS = Duration.ofSeconds(2).toNanos();

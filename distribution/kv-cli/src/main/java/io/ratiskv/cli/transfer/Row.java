@@ -5,8 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ratiskv.protocol.Limits;
 
 /**
- * One key to import. The constructor throws a {@link BadFileException} if the store would reject it.
- * 
+ * One key to import. The constructor throws a {@link BadFileException} if the store would reject
+ * it.
+ *
  * @param line the 1-based line on which the row starts
  * @param ttlMillis 0 if the key never expires
  */
@@ -27,9 +28,7 @@ record Row(long line, byte[] key, byte[] value, long ttlMillis) {
     }
   }
 
-  /**
-   * Encodes text as UTF-8, rejecting unpaired surrogates with an error for the given line.
-   */
+  /** Encodes text as UTF-8, rejecting unpaired surrogates with an error for the given line. */
   static byte[] utf8(long line, String text) {
     if (text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
       throw new BadFileException(line, "the text is not valid Unicode: unpaired surrogate");

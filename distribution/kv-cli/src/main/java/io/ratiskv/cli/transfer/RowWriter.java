@@ -21,11 +21,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /**
- * Writes imported rows, skipping keys that have a lease. If several rows have the same key, the last wins. Buffers a few megabytes of rows, and writes them as concurrent transactions.
- * 
- * <p>Each put is conditional, so a key that acquires a lease during the import is not replaced either. If a condition fails, the transaction's keys are read, and those without a lease are retried. Below feature level 5 the condition is the key's version, which is first assumed to be 0.
- * 
- * <p>The methods throw the {@link KvException} of a failed call, or a {@link CommandException}. Not thread-safe.
+ * Writes imported rows, skipping keys that have a lease. If several rows have the same key, the
+ * last wins. Buffers a few megabytes of rows, and writes them as concurrent transactions.
+ *
+ * <p>Each put is conditional, so a key that acquires a lease during the import is not replaced
+ * either. If a condition fails, the transaction's keys are read, and those without a lease are
+ * retried. Below feature level 5 the condition is the key's version, which is first assumed to be
+ * 0.
+ *
+ * <p>The methods throw the {@link KvException} of a failed call, or a {@link CommandException}. Not
+ * thread-safe.
  */
 final class RowWriter {
   /** A row takes up to three of a transaction's 1,024 parts: a condition, a put and a TTL. */
@@ -34,16 +39,14 @@ final class RowWriter {
   private static final int BATCH_BYTES = 256 << 10;
   private static final int MAX_BATCHES = 8;
 
-  /**
-   * Keys per read. The number is small because each returned value may be up to 1 MiB.
-   */
+  /** Keys per read. The number is small because each returned value may be up to 1 MiB. */
   private static final int READ_KEYS = 64;
 
   private static final int MAX_ATTEMPTS = 200;
 
   /**
    * A pending write.
-   * 
+   *
    * @param rows the number of rows with this key that it replaces, including its own
    * @param version the key's version when it was last seen without a lease
    */
@@ -63,7 +66,7 @@ final class RowWriter {
 
   /**
    * Creates a writer.
-   * 
+   *
    * @param progress counts the rows that are acknowledged or skipped
    */
   RowWriter(KvClient kv, Progress progress) {
@@ -81,9 +84,7 @@ final class RowWriter {
     }
   }
 
-  /**
-   * Writes the buffered rows, and returns when all are acknowledged or skipped.
-   */
+  /** Writes the buffered rows, and returns when all are acknowledged or skipped. */
   void flush() {
     List<Put> left = List.copyOf(pending.values());
     pending.clear();
@@ -132,7 +133,8 @@ final class RowWriter {
   }
 
   /**
-   * Commits the batches concurrently and waits for all, even after a failure. Returns the puts of the batches whose conditions failed.
+   * Commits the batches concurrently and waits for all, even after a failure. Returns the puts of
+   * the batches whose conditions failed.
    */
   private List<Put> commit(List<List<Put>> batches) {
     List<CompletableFuture<TransactionResult>> results = new ArrayList<>();

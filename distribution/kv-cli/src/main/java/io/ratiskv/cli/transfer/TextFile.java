@@ -80,7 +80,8 @@ record TextFile(Path path, Charset charset) {
   }
 
   /**
-   * Decodes the whole file to validate it. Uses a decoder directly, because a {@link Reader} decodes ahead and could not report the line of an error.
+   * Decodes the whole file to validate it. Uses a decoder directly, because a {@link Reader}
+   * decodes ahead and could not report the line of an error.
    */
   private void checkEncoding(boolean allowsNul) throws IOException {
     CharsetDecoder decoder = charset.newDecoder();

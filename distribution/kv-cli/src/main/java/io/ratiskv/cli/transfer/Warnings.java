@@ -6,12 +6,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Collects the warnings about an import file. Each distinct text is reported once, with the first line it applies to. Texts must be constants, which bounds the memory. Not thread-safe.
+ * Collects the warnings about an import file. Each distinct text is reported once, with the first
+ * line it applies to. Texts must be constants, which bounds the memory. Not thread-safe.
  */
 final class Warnings {
   /**
    * The occurrences of one warning.
-   * 
+   *
    * @param keys the number of affected keys; 0 if the warning is about the whole file
    */
   private record Finding(long line, long keys) {}
@@ -21,24 +22,20 @@ final class Warnings {
 
   /**
    * Creates an empty collection.
-   * 
+   *
    * @param isForced whether a file that would lose data is imported anyway
    */
   Warnings(boolean isForced) {
     this.isForced = isForced;
   }
 
-  /**
-   * Counts one key for a warning. The text is printed after a count such as "3 keys".
-   */
+  /** Counts one key for a warning. The text is printed after a count such as "3 keys". */
   void count(long line, String text) {
     findings.merge(
         text, new Finding(line, 1), (first, next) -> new Finding(first.line, first.keys + 1));
   }
 
-  /**
-   * Adds a warning about a line.
-   */
+  /** Adds a warning about a line. */
   void note(long line, String text) {
     findings.putIfAbsent(text, new Finding(line, 0));
   }

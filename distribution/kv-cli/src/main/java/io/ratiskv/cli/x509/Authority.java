@@ -32,7 +32,7 @@ import javax.security.auth.x500.X500Principal;
 
 /**
  * A certificate authority (CA) that issues X.509 version 3 certificates (RFC 5280) with P-256 keys.
- * 
+ *
  * @param own the CA's certificate and private key
  */
 public record Authority(Certified own) {
@@ -55,9 +55,7 @@ public record Authority(Certified own) {
   private static final int AUTHORITY_KEY_ID = 35;
   private static final int EXTENDED_KEY_USAGE = 37;
 
-  /**
-   * Creates a self-signed CA.
-   */
+  /** Creates a self-signed CA. */
   public static Authority create(String name) {
     KeyPair keys = keys();
     return new Authority(
@@ -85,7 +83,7 @@ public record Authority(Certified own) {
 
   /**
    * Issues a certificate that is valid immediately.
-   * 
+   *
    * @param uri the principal's role and name, as a URI
    * @param hosts a server's host names and IP addresses; empty for clients
    * @param validity the validity period; negative for a certificate that has already expired
@@ -112,7 +110,8 @@ public record Authority(Certified own) {
   }
 
   /**
-   * Returns the subject key identifier of the CA certificate. It is read instead of recomputed, because another tool may have created the CA.
+   * Returns the subject key identifier of the CA certificate. It is read instead of recomputed,
+   * because another tool may have created the CA.
    */
   private byte[] ownKeyId() {
     byte[] found = own.certificate().getExtensionValue("2.5.29." + SUBJECT_KEY_ID);
@@ -122,9 +121,7 @@ public record Authority(Certified own) {
         : Arrays.copyOfRange(found, 4, found.length);
   }
 
-  /**
-   * Returns a key identifier. Any unique bytes will do; 20 is the customary length.
-   */
+  /** Returns a key identifier. Any unique bytes will do; 20 is the customary length. */
   private static byte[] keyId(PublicKey key) {
     byte[] encoded = key.getEncoded();
     return Arrays.copyOfRange(encoded, encoded.length - 20, encoded.length);
@@ -200,9 +197,7 @@ public record Authority(Certified own) {
 
   // The subset of DER (X.690) that certificates need.
 
-  /**
-   * Encodes a DER element: tag, length and contents.
-   */
+  /** Encodes a DER element: tag, length and contents. */
   static byte[] element(int tag, byte[]... parts) {
     int length = Arrays.stream(parts).mapToInt(part -> part.length).sum();
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -233,16 +228,12 @@ public record Authority(Certified own) {
     return element(0x04, bytes);
   }
 
-  /**
-   * Encodes a BIT STRING in which the last {@code unused} bits are padding.
-   */
+  /** Encodes a BIT STRING in which the last {@code unused} bits are padding. */
   private static byte[] bits(int unused, byte... bytes) {
     return element(0x03, new byte[] {(byte) unused}, bytes);
   }
 
-  /**
-   * Encodes a time with a precision of one second.
-   */
+  /** Encodes a time with a precision of one second. */
   private static byte[] time(Instant time) {
     // RFC 5280 requires UTCTime, which omits the century, through 2049.
     String text = TIME.format(time);
@@ -251,9 +242,7 @@ public record Authority(Certified own) {
         : element(0x18, text.getBytes(US_ASCII));
   }
 
-  /**
-   * Encodes an object identifier, given as the hex of its DER contents.
-   */
+  /** Encodes an object identifier, given as the hex of its DER contents. */
   static byte[] oid(String hex) {
     return element(0x06, HexFormat.of().parseHex(hex));
   }

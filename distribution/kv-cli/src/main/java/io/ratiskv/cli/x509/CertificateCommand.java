@@ -54,7 +54,12 @@ public final class CertificateCommand implements Callable<Integer> {
       description = "peer (a server), admin, client or read-only.")
   private String roleName = "";
 
-  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the server or the user: 1 to 64 letters, digits, dots, hyphens or" + " underscores.")
+  @Parameters(
+      index = "1",
+      paramLabel = "NAME",
+      description =
+          "The name of the server or the user: 1 to 64 letters, digits, dots, hyphens or"
+              + " underscores.")
   private String name = "";
 
   @Parameters(

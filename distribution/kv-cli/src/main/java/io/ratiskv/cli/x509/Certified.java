@@ -15,7 +15,8 @@ import java.util.Base64;
 /** A certificate and its key. */
 public record Certified(X509Certificate certificate, PrivateKey key) {
   /**
-   * Writes the certificate and the key as PEM files, each atomically. Only the owner can read the key.
+   * Writes the certificate and the key as PEM files, each atomically. Only the owner can read the
+   * key.
    */
   public void write(Path certificateFile, Path keyFile) throws IOException {
     try {

@@ -1,6 +1,4 @@
-/**
- * Issues TLS certificates for evaluation and tests.
- */
+/** Issues TLS certificates for evaluation and tests. */
 @NullMarked
 package io.ratiskv.cli.x509;
 

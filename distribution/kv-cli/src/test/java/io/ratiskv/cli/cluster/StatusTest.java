@@ -144,9 +144,7 @@ class StatusTest {
     assertThat(complete(leader, follower, added("n3"))).isFalse();
   }
 
-  /**
-   * Returns the response of a new member that has caught up but does not vote yet.
-   */
+  /** Returns the response of a new member that has caught up but does not vote yet. */
   private static StatusResponse added(String id) {
     StatusResponse follower = response(id, ServerStatus.Role.FOLLOWER, "n1", 15, 2);
     ServerStatus status = follower.status();

@@ -20,9 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests {@code kv status --wait} against two fake servers: the leader n1 and the follower n2.
- */
+/** Tests {@code kv status --wait} against two fake servers: the leader n1 and the follower n2. */
 class StatusWaitTest {
   private final Server leader = serve("n1");
   private final Server follower = serve("n2");

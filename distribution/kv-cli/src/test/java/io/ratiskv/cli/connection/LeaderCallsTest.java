@@ -28,9 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class LeaderCallsTest {
-  /**
-   * The leader's scripted responses, in order. After the last, it always responds with ABORTED.
-   */
+  /** The leader's scripted responses, in order. After the last, it always responds with ABORTED. */
   private final BlockingQueue<Status> responses = new LinkedBlockingQueue<>();
 
   private Server server;

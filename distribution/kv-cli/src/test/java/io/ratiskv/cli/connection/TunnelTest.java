@@ -23,7 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests commands that can reach only the follower n2, as through a tunnel. From here, the leader's advertised address leads to another cluster.
+ * Tests commands that can reach only the follower n2, as through a tunnel. From here, the leader's
+ * advertised address leads to another cluster.
  */
 class TunnelTest {
   private static final long REMOTE = 1;

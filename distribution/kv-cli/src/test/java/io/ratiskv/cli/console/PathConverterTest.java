@@ -12,8 +12,10 @@ class PathConverterTest {
   private final PathConverter converter = new PathConverter();
 
   @Test
-  void invisibleCharactersInAPathAreStrippedOrRejectedUnlessTheFileExists(@TempDir Path directory) throws Exception {
-    assertThat(converter.convert("\u00A0" + directory + "/a\uFEFF")).isEqualTo(directory.resolve("a"));
+  void invisibleCharactersInAPathAreStrippedOrRejectedUnlessTheFileExists(@TempDir Path directory)
+      throws Exception {
+    assertThat(converter.convert("\u00A0" + directory + "/a\uFEFF"))
+        .isEqualTo(directory.resolve("a"));
     assertThatThrownBy(() -> converter.convert(directory + "/a\u202Fb"))
         .hasMessageContaining("U+202F");
     Path odd = Files.createFile(directory.resolve("a\u202Fb"));

@@ -166,9 +166,7 @@ class LineAppendsTest {
     return CompletableFuture.completedFuture(new AppendResult(true, 10 + sent.size(), length));
   }
 
-  /**
-   * Returns a call that the real client has rejected as not applied.
-   */
+  /** Returns a call that the real client has rejected as not applied. */
   private static CompletableFuture<AppendResult> refused() {
     try (AsyncKvClient client = AsyncKvClient.builder().endpoints("127.0.0.1:1").buildAsync()) {
       return client.append(new byte[0], new byte[0]);

@@ -42,9 +42,7 @@ class ValueTest {
     }
   }
 
-  /**
-   * A pipe does not reveal whether it was partly read, so the value is accepted with a warning.
-   */
+  /** A pipe does not reveal whether it was partly read, so the value is accepted with a warning. */
   @Test
   void aCommandThatConsumesThePipeOfAnEnclosingLoopPrintsAWarning() throws Exception {
     assumeThat(Path.of("/proc/self/fd")).exists();
@@ -54,7 +52,8 @@ class ValueTest {
   }
 
   /**
-   * Runs a script in which "$@" is {@code kv put k}, and returns its standard error. No server is listening.
+   * Runs a script in which "$@" is {@code kv put k}, and returns its standard error. No server is
+   * listening.
    */
   private static String errors(String script) throws IOException {
     Process process =

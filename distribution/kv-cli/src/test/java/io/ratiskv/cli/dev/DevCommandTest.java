@@ -14,7 +14,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow
 class DevCommandTest {
   @Test
-  void devPrintsAProgressMessageBeforeStartingTheServers(@TempDir Path directory) throws IOException {
+  void devPrintsAProgressMessageBeforeStartingTheServers(@TempDir Path directory)
+      throws IOException {
     String file = Files.createFile(directory.resolve("file")).toString();
     Run run = Run.kv("dev", "--port", Integer.toString(FreePorts.next()), "--data", file);
     assertThat(run.exitCode()).isNotZero();

@@ -22,9 +22,7 @@ class LoadTest {
   private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-  /**
-   * A fake clock for fixed-rate loads. It advances only when the load waits or a test moves it.
-   */
+  /** A fake clock for fixed-rate loads. It advances only when the load waits or a test moves it. */
   private long now = 5;
 
   private int calls;
@@ -121,9 +119,7 @@ class LoadTest {
     assertThat(latencies.getMaxValue()).isBetween(995 * MILLI, 1005 * MILLI);
   }
 
-  /**
-   * 100 calls are due in one second and each takes 20 ms, so half complete within that second.
-   */
+  /** 100 calls are due in one second and each takes 20 ms, so half complete within that second. */
   @Test
   void theThroughputOfASlowStoreCountsOnlyCallsCompletedInTheWindow() throws InterruptedException {
     Load load =
@@ -156,9 +152,7 @@ class LoadTest {
     assertThat(calls).isEqualTo(250);
   }
 
-  /**
-   * With two in-flight slots and no responses, 98 of the 100 calls are never sent.
-   */
+  /** With two in-flight slots and no responses, 98 of the 100 calls are never sent. */
   @Test
   void callsThatWereDueButNeverSentAreCounted() throws InterruptedException {
     Load load = load(100, 1, kind -> new CompletableFuture<>());
@@ -175,9 +169,7 @@ class LoadTest {
     return load.result.calls().get("put");
   }
 
-  /**
-   * Returns a fixed-rate load that runs on this test's fake clock.
-   */
+  /** Returns a fixed-rate load that runs on this test's fake clock. */
   private Load load(int rate, int seconds, Load.Target target) {
     LoadOptions options = new LoadOptions();
     options.rate = rate;

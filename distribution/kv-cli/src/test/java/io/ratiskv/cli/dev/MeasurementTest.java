@@ -21,9 +21,7 @@ class MeasurementTest {
     assertThat(tally.succeeded.sum()).isEqualTo(4);
   }
 
-  /**
-   * Otherwise a store that falls behind but eventually responds would seem to sustain any rate.
-   */
+  /** Otherwise a store that falls behind but eventually responds would seem to sustain any rate. */
   @Test
   void throughputCountsCallsThatCompletedInTheMeasurementWindow() {
     tally.end(Kind.GET, 50, 99, null);

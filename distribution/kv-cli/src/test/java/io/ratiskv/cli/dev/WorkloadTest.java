@@ -66,7 +66,8 @@ class WorkloadTest {
   }
 
   /**
-   * The expected shares use the sum of r^-0.99 over r = 1..n: 10.2247 for n = 10,000, 5.2943 for 100.
+   * The expected shares use the sum of r^-0.99 over r = 1..n: 10.2247 for n = 10,000, 5.2943 for
+   * 100.
    */
   @Test
   void theZipfianDistributionDrawsTheFirstKeysAsOftenAsYcsb() {

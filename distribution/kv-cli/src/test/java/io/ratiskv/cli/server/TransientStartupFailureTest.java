@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A startup failure that may be transient must exit with code 5, because the systemd service does not restart a server after code 2 or 7.
+ * A startup failure that may be transient must exit with code 5, because the systemd service does
+ * not restart a server after code 2 or 7.
  */
 class TransientStartupFailureTest {
   @TempDir Path directory;
@@ -56,9 +57,7 @@ class TransientStartupFailureTest {
     startFails("127.0.0.1", missing, "--tls-cert", missing, "--tls-key", missing);
   }
 
-  /**
-   * This case also stands for a full disk and a read-only mount.
-   */
+  /** This case also stands for a full disk and a read-only mount. */
   @Test
   void anUnwritableDataDirectoryIsATransientStartupFailure() throws IOException {
     data = Files.createFile(directory.resolve("file")).resolve("data");

@@ -22,9 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests parsing of the PEM files that clients and servers use for TLS.
- */
+/** Tests parsing of the PEM files that clients and servers use for TLS. */
 class PemTest {
   private static final byte[] P256 = Authority.oid("2a8648ce3d030107");
 
@@ -57,9 +55,7 @@ class PemTest {
         + "-----\n";
   }
 
-  /**
-   * Encodes the key in the SEC 1 format, as 'openssl ecparam -genkey' does.
-   */
+  /** Encodes the key in the SEC 1 format, as 'openssl ecparam -genkey' does. */
   private static String oldFormat(ECPrivateKey key) {
     byte[] number = new byte[32];
     byte[] shorter = key.getS().toByteArray();
@@ -81,7 +77,8 @@ class PemTest {
   }
 
   /**
-   * Uses the PKCS #1 format of 'openssl genrsa -traditional'. {@link Authority} issues no RSA certificates, so the mismatch error is what shows that the key was parsed.
+   * Uses the PKCS #1 format of 'openssl genrsa -traditional'. {@link Authority} issues no RSA
+   * certificates, so the mismatch error is what shows that the key was parsed.
    */
   @Test
   void anRsaKeyInTheLegacyPkcs1FormatIsRead() throws Exception {
