@@ -33,6 +33,7 @@
   <modules>
     <module>kv-protocol</module>
     <module>kv-statemachine</module>
+    <module>kv-ratis</module>
     <module>kv-service</module>
     <module>kv-client</module>
     <module>integration-tests</module>
@@ -155,6 +156,11 @@
       <dependency>
         <groupId>io.ratiskv</groupId>
         <artifactId>kv-statemachine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ratiskv</groupId>
+        <artifactId>kv-ratis</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -692,7 +698,7 @@
         <configuration>
           <!-- What users import. -->
           <excludePackageNames>*.internal,*.internal.*</excludePackageNames>
-          <skippedModules>kv-protocol,kv-statemachine,kv-service,kv-redis,kv-cli,integration-tests,test-support,kv-dist,kv-examples,kv-spring-boot-example,kv-spring-boot-4-test</skippedModules>
+          <skippedModules>kv-protocol,kv-statemachine,kv-ratis,kv-service,kv-redis,kv-cli,integration-tests,test-support,kv-dist,kv-examples,kv-spring-boot-example,kv-spring-boot-4-test</skippedModules>
           <doclint>none</doclint>
           <quiet>true</quiet>
           <detectJavaApiLink>false</detectJavaApiLink>

@@ -137,6 +137,7 @@
                   <message>A client has no server and no Ratis on its class path.</message>
                   <excludes>
                     <exclude>org.apache.ratis:*</exclude>
+                    <exclude>io.ratiskv:kv-ratis</exclude>
                     <exclude>io.ratiskv:kv-service</exclude>
                     <exclude>io.ratiskv:kv-statemachine</exclude>
                   </excludes>

@@ -28,6 +28,10 @@
     </dependency>
     <dependency>
       <groupId>io.ratiskv</groupId>
+      <artifactId>kv-ratis</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
       <artifactId>kv-statemachine</artifactId>
     </dependency>
     <dependency>
@@ -41,18 +45,6 @@
     <dependency>
       <groupId>io.prometheus</groupId>
       <artifactId>prometheus-metrics-instrumentation-jvm</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-grpc</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-metrics-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-server</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

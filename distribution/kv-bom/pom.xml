@@ -41,6 +41,11 @@
       </dependency>
       <dependency>
         <groupId>io.ratiskv</groupId>
+        <artifactId>kv-ratis</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ratiskv</groupId>
         <artifactId>kv-recipes</artifactId>
         <version>${project.version}</version>
       </dependency>

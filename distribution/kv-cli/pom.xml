@@ -37,6 +37,10 @@
     </dependency>
     <dependency>
       <groupId>io.ratiskv</groupId>
+      <artifactId>kv-ratis</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
       <artifactId>kv-service</artifactId>
     </dependency>
     <dependency>

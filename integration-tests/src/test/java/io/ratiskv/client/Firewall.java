@@ -4,13 +4,13 @@ import io.ratiskv.client.internal.net.Channels;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.GrpcTransport;
 import io.ratiskv.client.internal.net.Transport;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
-import io.ratiskv.service.config.FreePorts;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 

@@ -52,14 +52,10 @@ class ArchitectureTest {
           .and(DescribedPredicate.not(resideInAPackage(LIBRARIES)));
 
   @ArchTest
-  static final ArchRule onlyTheseFourPackagesKnowRatis =
+  static final ArchRule onlyTheAdaptersUseRatis =
       noClasses()
           .that()
-          .resideOutsideOfPackages(
-              "io.ratiskv.statemachine",
-              "io.ratiskv.service.raft",
-              "io.ratiskv.service.storage",
-              "io.ratiskv.service.metrics")
+          .resideOutsideOfPackages("io.ratiskv.statemachine", "io.ratiskv.ratis..")
           // Member.raftPeer() is public since release 0.1.0.
           .and()
           .doNotHaveFullyQualifiedName("io.ratiskv.service.config.Member")

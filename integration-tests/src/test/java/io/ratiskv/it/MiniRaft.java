@@ -1,8 +1,9 @@
 package io.ratiskv.it;
 
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.ratis.server.RaftPorts;
 import io.ratiskv.service.config.Member;
-import io.ratiskv.service.raft.RaftPorts;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -38,8 +39,8 @@ final class MiniRaft extends MiniRaftCluster.RpcBase {
   protected Parameters setPropertiesAndInitParameters(
       RaftPeerId id, RaftGroup group, RaftProperties properties) {
     // Links cuts the servers off from each other inside of Ratis.
-    Member.Endpoint own = new Member.Endpoint("127.0.0.1", getPort(id, group));
-    RaftPorts ports = new RaftPorts(own, null, other -> true, null, null);
+    RaftConfig.Port own = new RaftConfig.Port("127.0.0.1", getPort(id, group), null);
+    RaftPorts ports = new RaftPorts(own, null, other -> true);
     return ports.configure(properties);
   }
 

@@ -2,10 +2,10 @@ package io.ratiskv.it;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.BootstrapState;
+import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.service.KvService;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServiceLimits;
-import io.ratiskv.service.raft.RatisRaft;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotPolicy;

@@ -88,7 +88,7 @@ final class RawSession implements AutoCloseable {
       RawClient to = connected();
       to.send(question);
       Optional<ServerMessage> answer = to.poll(answers, Duration.ofSeconds(5));
-      if (answer.isPresent() && !isPassing(answer.get())) {
+      if (answer.isPresent() && !isRetryable(answer.get())) {
         return answer.get();
       }
       last = answer.toString();
@@ -109,7 +109,7 @@ final class RawSession implements AutoCloseable {
     return present;
   }
 
-  private static boolean isPassing(ServerMessage message) {
+  private static boolean isRetryable(ServerMessage message) {
     return message.hasRefusal()
         && (message.getRefusal().getCode() == Code.NOT_LEADER
             || message.getRefusal().getCode() == Code.UNAVAILABLE

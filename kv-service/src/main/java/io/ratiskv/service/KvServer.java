@@ -1,19 +1,21 @@
 package io.ratiskv.service;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.ratis.server.RatisServer;
+import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.service.bootstrap.FirstStart;
 import io.ratiskv.service.bootstrap.MembershipWatch;
 import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.PlainText;
+import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.config.ServerIdentity;
 import io.ratiskv.service.monitor.HttpData;
 import io.ratiskv.service.monitor.MonitoringServer;
 import io.ratiskv.service.monitor.StatusReport;
-import io.ratiskv.service.raft.RatisServer;
 import io.ratiskv.service.security.Security;
-import io.ratiskv.service.storage.DataFolder;
 import io.ratiskv.statemachine.Fatal;
 import java.io.Closeable;
 import java.io.IOException;
@@ -29,14 +31,14 @@ import org.jspecify.annotations.Nullable;
 /** One server of a cluster: its data folder, its Ratis server, and the service for clients. */
 public final class KvServer implements AutoCloseable {
   private final Surroundings around;
-  private final DataFolder folder;
+  private final DataDirectory folder;
   private final RatisServer raft;
   private final KvService service;
   private final MembershipWatch membership;
 
   private KvServer(
       Surroundings around,
-      DataFolder folder,
+      DataDirectory folder,
       RatisServer raft,
       KvService service,
       MembershipWatch membership) {
@@ -172,8 +174,8 @@ public final class KvServer implements AutoCloseable {
 
   private static KvServer open(ServerConfig configured, Surroundings around, Rejoin rejoin)
       throws IOException {
-    DataFolder folder =
-        DataFolder.open(
+    DataDirectory folder =
+        DataDirectory.open(
             configured.data(), new ServerIdentity(configured.cluster(), configured.id()));
     RatisServer raft = null;
     try {
@@ -181,9 +183,10 @@ public final class KvServer implements AutoCloseable {
       FirstStart.run(configured, folder, around.security(), around.status());
       ServerConfig config = configured.as(folder.incarnation().server().server());
       around.status().accept("reading data");
-      folder.prepareRaft(config);
+      RaftConfig ratis = RatisMapping.config(config, around.security());
+      folder.prepareRaft(ratis.self(), ratis.members());
       rejoin.check(folder);
-      raft = new RatisServer(config, folder, around.security(), around.hears(), around.fatal());
+      raft = new RatisServer(ratis, folder, around.hears(), around.fatal());
       raft.start();
       folder.update(folder.incarnation().asRunning());
       MembershipWatch membership = new MembershipWatch(configured, folder, raft, around.security());

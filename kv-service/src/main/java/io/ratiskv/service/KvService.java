@@ -3,6 +3,14 @@ package io.ratiskv.service;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.BootstrapState;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.ratis.metrics.RatisRegistries;
+import io.ratiskv.ratis.server.LeadershipTransfer;
+import io.ratiskv.ratis.server.RaftHealth;
+import io.ratiskv.ratis.server.RatisRaft;
+import io.ratiskv.ratis.server.SilentPeers;
+import io.ratiskv.ratis.server.Snapshots;
+import io.ratiskv.ratis.server.StalledCommit;
 import io.ratiskv.service.admin.AdminHandler;
 import io.ratiskv.service.admin.FeatureLevelRaise;
 import io.ratiskv.service.admin.Membership;
@@ -15,22 +23,14 @@ import io.ratiskv.service.client.Scans;
 import io.ratiskv.service.client.Watches;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.ExpiryTrigger;
-import io.ratiskv.service.config.ServerIdentity;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.grpc.ClientPort;
 import io.ratiskv.service.grpc.EpochCheck;
 import io.ratiskv.service.metrics.Metrics;
-import io.ratiskv.service.metrics.RatisRegistries;
 import io.ratiskv.service.monitor.DiskUse;
 import io.ratiskv.service.monitor.RecentLoad;
 import io.ratiskv.service.monitor.ServerGauges;
 import io.ratiskv.service.monitor.StatusReport;
-import io.ratiskv.service.raft.LeadershipTransfer;
-import io.ratiskv.service.raft.RaftHealth;
-import io.ratiskv.service.raft.RatisRaft;
-import io.ratiskv.service.raft.SilentPeers;
-import io.ratiskv.service.raft.Snapshots;
-import io.ratiskv.service.raft.StalledCommit;
 import io.ratiskv.service.readindex.PeerHandler;
 import io.ratiskv.service.readindex.ReadIndex;
 import io.ratiskv.service.relay.Relay;
@@ -169,7 +169,7 @@ public final class KvService implements AutoCloseable {
             health::check,
             sessions::check,
             snapshots::check,
-            new StalledCommit(raft, committer)::check,
+            new StalledCommit(raft, this::submitEmpty)::check,
             new ExpiryTrigger(() -> raft.state().nextExpiryMillis(), committer)::check,
             silent::check,
             recent::measure,
@@ -208,8 +208,9 @@ public final class KvService implements AutoCloseable {
 
   private void check() {
     try {
-      if (!raft.end().isEmpty()) {
-        reportEnd(new IllegalStateException("the state of the Ratis server is " + raft.end()));
+      if (!raft.terminalState().isEmpty()) {
+        reportEnd(
+            new IllegalStateException("the state of the Ratis server is " + raft.terminalState()));
         return;
       }
       wasMember |= raft.isMember();
@@ -217,7 +218,7 @@ public final class KvService implements AutoCloseable {
     } catch (RuntimeException e) {
       // After an exception an executor would not run the checks again. If Ratis has closed its log
       // meanwhile, the next run reports that.
-      if (raft.end().isEmpty()) {
+      if (raft.terminalState().isEmpty()) {
         LOG.error("a periodic check of the server failed", e);
       }
     }
@@ -256,8 +257,12 @@ public final class KvService implements AutoCloseable {
    */
   Optional<String> transferLeadership() {
     // The next leader may have been started since the last entry, which has the cluster's time.
-    var unused = committer.submitEmpty(FeatureLevel.BASIC);
+    submitEmpty();
     return leadershipTransfer.beforeStop();
+  }
+
+  private void submitEmpty() {
+    var unused = committer.submitEmpty(FeatureLevel.BASIC);
   }
 
   /**

@@ -7,13 +7,14 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.ratis.storage.DataDirectory;
+import io.ratiskv.ratis.storage.DataDirectoryException;
+import io.ratiskv.ratis.storage.NewCluster;
 import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.config.ServerIdentity;
-import io.ratiskv.service.storage.DataFolder;
-import io.ratiskv.service.storage.DataFolderException;
-import io.ratiskv.service.storage.NewCluster;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.testing.Slow;
@@ -36,8 +37,10 @@ class KvServerTest {
 
   @Test
   void aServerThatJoinsRemovesWhatAnInterruptedBootstrapLeft() throws Exception {
-    try (DataFolder data = DataFolder.open(folder.resolve("n1"), new ServerIdentity("c", "n1"))) {
-      NewCluster.write(data, data.incarnation(), List.of(self), FeatureLevel.NEWEST);
+    try (DataDirectory data =
+        DataDirectory.open(folder.resolve("n1"), new ServerIdentity("c", "n1"))) {
+      NewCluster.write(
+          data, data.incarnation(), List.of(RatisMapping.peer(self)), FeatureLevel.NEWEST);
     }
     Path raft = folder.resolve("n1").resolve("raft");
     assertThat(raft).isNotEmptyDirectory();
@@ -55,13 +58,15 @@ class KvServerTest {
 
   @Test
   void aRestoredFolderWithoutItsSnapshotDoesNotStartAsAnEmptyCluster() throws IOException {
-    NewCluster.create("c", List.of(self), KvState.empty().view(4, 11), folder.resolve("new"));
+    NewCluster.create(
+        "c", List.of(RatisMapping.peer(self)), KvState.empty().view(4, 11), folder.resolve("new"));
     Files.move(folder.resolve("new").resolve("n1"), folder.resolve("n1"));
     try (Stream<Path> files = Files.walk(folder.resolve("n1"))) {
       Files.delete(files.filter(file -> file.endsWith("snapshot.4_11")).findFirst().orElseThrow());
     }
     assertThatThrownBy(() -> start(false))
-        .isInstanceOfSatisfying(DataFolderException.class, e -> assertThat(e.isDataLost()).isTrue())
+        .isInstanceOfSatisfying(
+            DataDirectoryException.class, e -> assertThat(e.isDataLost()).isTrue())
         .hasMessageContaining("found neither");
   }
 

@@ -16,7 +16,7 @@ import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Outcome;
 import io.ratiskv.client.PutResult;
 import io.ratiskv.client.Resolution;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;

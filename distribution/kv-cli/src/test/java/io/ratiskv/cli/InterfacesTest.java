@@ -9,7 +9,7 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.data.DataCommand.Clients;
 import io.ratiskv.cli.server.LocalServers;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.Fatal;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.statemachine.Fatal;
 import java.io.IOException;
 import java.io.OutputStream;

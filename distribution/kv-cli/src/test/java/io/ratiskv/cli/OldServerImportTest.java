@@ -8,7 +8,7 @@ import io.ratiskv.cli.server.LocalServers;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Lease;
 import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.testing.Slow;

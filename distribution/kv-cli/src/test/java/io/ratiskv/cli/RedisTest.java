@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.ratiskv.cli.connection.Endpoints;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.server.LocalServers;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.testing.Slow;

@@ -3,8 +3,8 @@ package io.ratiskv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
+import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.recipes.KvLock;
-import io.ratiskv.service.storage.OfflineData;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.KvAdmin;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.KvServer;
-import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.testing.Slow;

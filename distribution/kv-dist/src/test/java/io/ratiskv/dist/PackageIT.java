@@ -3,7 +3,7 @@ package io.ratiskv.dist;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -10,6 +10,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Tls;
+import io.ratiskv.ratis.Peer;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
@@ -117,7 +118,7 @@ public final class KvMember implements AutoCloseable {
    */
   public String status() {
     String status = supervisor.status();
-    List<Member> actual =
+    List<Peer> actual =
         supervisor.report().map(server -> server.raft().members()).orElse(List.of());
     return status + membership.describeMissing(actual).map(text -> "; " + text).orElse("");
   }
@@ -342,6 +343,8 @@ public final class KvMember implements AutoCloseable {
       if (logger("io.ratiskv").getLevel() == null) {
         setDefault("io.ratiskv.client", Level.WARN);
         setDefault("io.ratiskv.service", Level.WARN);
+        // A level for the service also covers its Ratis adapter.
+        setDefault("io.ratiskv.ratis", logger("io.ratiskv.service").getLevel());
         setDefault("io.ratiskv.statemachine", Level.WARN);
       }
     }

@@ -1,6 +1,6 @@
 package io.ratiskv.embedded;
 
-import io.ratiskv.service.raft.RatisTimers;
+import io.ratiskv.ratis.server.RatisTimers;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

@@ -6,8 +6,9 @@ import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.client.Tls;
 import io.ratiskv.client.UnavailableException;
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.config.Member;
-import io.ratiskv.service.storage.Incarnation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -69,7 +70,7 @@ record Membership(String cluster, List<Member> configured, @Nullable Tls tls) {
   }
 
   /** Names the configured members that are not among the actual ones; empty if there are none. */
-  Optional<String> describeMissing(List<Member> actual) {
+  Optional<String> describeMissing(List<Peer> actual) {
     List<String> missing =
         configured.stream()
             .map(Member::id)

@@ -11,7 +11,7 @@ import io.ratiskv.client.ClusterMembers;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Tls;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;

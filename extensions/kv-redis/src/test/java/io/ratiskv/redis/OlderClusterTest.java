@@ -2,8 +2,8 @@ package io.ratiskv.redis;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.KvServer;
-import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.testing.Slow;

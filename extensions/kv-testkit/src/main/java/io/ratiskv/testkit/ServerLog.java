@@ -13,7 +13,8 @@ import org.slf4j.LoggerFactory;
  */
 final class ServerLog {
   private static final List<String> LOGGERS =
-      List.of("org.apache.ratis", "io.ratiskv.service", "io.ratiskv.statemachine");
+      List.of(
+          "org.apache.ratis", "io.ratiskv.ratis", "io.ratiskv.service", "io.ratiskv.statemachine");
 
   /** gRPC logs through these. Java forgets the level of a logger that nobody refers to. */
   private static final List<Logger> JAVA_LOGGERS = LOGGERS.stream().map(Logger::getLogger).toList();

@@ -1,6 +1,6 @@
 package io.ratiskv.it.network;
 
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.io.IOException;

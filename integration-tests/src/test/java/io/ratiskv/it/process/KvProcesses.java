@@ -8,7 +8,7 @@ import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

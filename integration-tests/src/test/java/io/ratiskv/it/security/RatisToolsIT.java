@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.it.Eventually;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.KvServer;
-import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.SecurityConfig;

@@ -9,7 +9,7 @@ import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.KvProcesses;
 import io.ratiskv.it.process.Placement;
 import io.ratiskv.it.process.ServerProcess;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -16,7 +16,7 @@ public final class Refusals {
   private Refusals() {}
 
   /** Whether the same request may succeed later. */
-  public static boolean isPassing(Code code) {
+  public static boolean isRetryable(Code code) {
     return switch (code) {
       case OVERLOADED, UNAVAILABLE, OUT_OF_ORDER, WINDOW_EXCEEDED -> true;
       default -> false;

@@ -1,6 +1,6 @@
 package io.ratiskv.service.admin;
 
-import static io.ratiskv.service.raft.AdminFailures.notNow;
+import static io.ratiskv.ratis.server.AdminFailures.notNow;
 
 import io.ratiskv.protocol.v1.BackupPart;
 import io.ratiskv.statemachine.DaemonThreads;

@@ -44,7 +44,7 @@ public final class FeatureLevelRaise {
                   + " to the leader's version",
               level, newest);
       fatal.halt(Fatal.Reason.APPLY_FAILED, message, new IllegalStateException(message));
-    } else if (level < newest && !isAsking && committer.raft().isHere()) {
+    } else if (level < newest && !isAsking && committer.raft().isLeader()) {
       isAsking = true;
       DaemonThreads.named("kv-feature-level").newThread(this::raise).start();
     }

@@ -1,16 +1,18 @@
 package io.ratiskv.service.admin;
 
-import static io.ratiskv.service.raft.AdminFailures.notNow;
-import static io.ratiskv.service.raft.AdminFailures.refused;
-import static io.ratiskv.service.raft.AdminFailures.unknown;
+import static io.ratiskv.ratis.server.AdminFailures.notNow;
+import static io.ratiskv.ratis.server.AdminFailures.refused;
+import static io.ratiskv.ratis.server.AdminFailures.unknown;
 
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.protocol.v1.SetParameters;
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.server.AdminFailures;
+import io.ratiskv.ratis.server.RatisRaft;
+import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.config.Member;
-import io.ratiskv.service.raft.AdminFailures;
-import io.ratiskv.service.raft.RatisRaft;
-import io.ratiskv.service.storage.Incarnation;
+import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.statemachine.core.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,12 +47,12 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
         MemberList.newBuilder()
             .addAllRetired(configured.parameters().retiredServers())
             .setEpoch(parameters.committer().raft().state().clusterEpoch());
-    for (Member member : raft.members()) {
+    for (Peer member : raft.members()) {
       list.addMembers(
           ClusterMember.newBuilder()
               .setServer(member.id())
-              .setEndpoint(member.client().toString())
-              .setRaftEndpoint(member.raft().toString()));
+              .setEndpoint(member.client())
+              .setRaftEndpoint(member.raft()));
     }
     return list.build();
   }
@@ -62,16 +64,16 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
    *     empty: none. Also done if that one has left before
    */
   CompletableFuture<MemberList> add(ClusterMember member, String replaced) {
-    Member added = checked(member);
+    Peer added = checked(member);
     return parameters
         .current()
         .thenCompose(
             configured -> {
-              List<Member> members = raft.members();
+              List<Peer> members = raft.members();
               if (members.contains(added)) {
                 return CompletableFuture.completedFuture(list(configured));
               }
-              List<Member> changed = without(replaced, members);
+              List<Peer> changed = without(replaced, members);
               refuseKnown(added, members, changed);
               if (configured.parameters().retiredServers().contains(added.id())) {
                 throw refused(
@@ -86,23 +88,24 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
             });
   }
 
-  private static Member checked(ClusterMember member) {
+  private static Peer checked(ClusterMember member) {
     try {
-      return Member.of(member.getServer(), member.getEndpoint(), member.getRaftEndpoint());
+      return RatisMapping.peer(
+          Member.of(member.getServer(), member.getEndpoint(), member.getRaftEndpoint()));
     } catch (IllegalArgumentException e) {
       throw Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException();
     }
   }
 
   /** Refuses an id that a member has, and an endpoint that one has that stays. */
-  private static void refuseKnown(Member added, List<Member> members, List<Member> staying) {
-    for (Member member : members) {
+  private static void refuseKnown(Peer added, List<Peer> members, List<Peer> staying) {
+    for (Peer member : members) {
       if (member.id().equals(added.id())) {
         throw refused(
             added.id() + " is already a member, at " + member.client() + "/" + member.raft());
       }
     }
-    for (Member member : staying) {
+    for (Peer member : staying) {
       if (member.raft().equals(added.raft()) || member.client().equals(added.client())) {
         throw refused("the member " + member.id() + " already has this address");
       }
@@ -115,8 +118,8 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
         .current()
         .thenCompose(
             configured -> {
-              List<Member> members = raft.members();
-              List<Member> rest = without(id, members);
+              List<Peer> members = raft.members();
+              List<Peer> rest = without(id, members);
               if (rest.size() < members.size()) {
                 return awaitQuorum(id, rest, System.nanoTime())
                     .thenCompose(there -> retire(id, members, rest, configured));
@@ -128,7 +131,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
             });
   }
 
-  private static List<Member> without(String id, List<Member> members) {
+  private static List<Peer> without(String id, List<Peer> members) {
     return members.stream()
         .filter(member -> !member.id().equals(id))
         .collect(Collectors.toCollection(ArrayList::new));
@@ -139,7 +142,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
    * again, whatever happens afterwards.
    */
   private CompletableFuture<MemberList> retire(
-      String id, List<Member> members, List<Member> changed, Reply.Configured configured) {
+      String id, List<Peer> members, List<Peer> changed, Reply.Configured configured) {
     if (raft.isChanging()) {
       throw notNow("another membership change is in progress");
     }
@@ -183,7 +186,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
   }
 
   /** Completes when a majority of {@code rest} has answered this leader after {@code start}. */
-  private CompletableFuture<Void> awaitQuorum(String id, List<Member> rest, long start) {
+  private CompletableFuture<Void> awaitQuorum(String id, List<Peer> rest, long start) {
     if (rest.isEmpty()) {
       throw refused(id + " is the only member");
     }

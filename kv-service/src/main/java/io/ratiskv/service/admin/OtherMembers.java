@@ -2,9 +2,9 @@ package io.ratiskv.service.admin;
 
 import io.ratiskv.protocol.v1.MemberStatuses;
 import io.ratiskv.protocol.v1.ServerStatus;
-import io.ratiskv.service.config.Member;
-import io.ratiskv.service.grpc.NoAnswer;
-import io.ratiskv.service.raft.RatisRaft;
+import io.ratiskv.ratis.NoAnswer;
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +37,7 @@ final class OtherMembers {
     List<CompletableFuture<MemberStatuses.Member>> replies =
         raft.members().stream()
             .filter(member -> !member.id().equals(raft.id()) && !except.contains(member.id()))
-            .filter(member -> !except.contains(member.client().toString()))
+            .filter(member -> !except.contains(member.client()))
             .map(this::status)
             .toList();
     return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
@@ -48,7 +48,7 @@ final class OtherMembers {
                     .build());
   }
 
-  private CompletableFuture<MemberStatuses.Member> status(Member member) {
+  private CompletableFuture<MemberStatuses.Member> status(Peer member) {
     return inFlight.computeIfAbsent(
         member.id(),
         id ->
@@ -57,8 +57,8 @@ final class OtherMembers {
                 task -> DaemonThreads.named("kv-member-status").newThread(task).start()));
   }
 
-  private MemberStatuses.Member request(Member member) {
-    String endpoint = member.client().toString();
+  private MemberStatuses.Member request(Peer member) {
+    String endpoint = member.client();
     MemberStatuses.Member.Builder reply =
         MemberStatuses.Member.newBuilder().setServer(member.id()).setEndpoint(endpoint);
     try {

@@ -3,9 +3,10 @@ package io.ratiskv.service.admin;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.SetParameters;
+import io.ratiskv.ratis.server.AdminFailures;
 import io.ratiskv.service.commit.Committer;
+import io.ratiskv.service.commit.RefusedException;
 import io.ratiskv.service.commit.Request;
-import io.ratiskv.service.raft.AdminFailures;
 import io.ratiskv.statemachine.core.Reply;
 import java.util.concurrent.CompletableFuture;
 
@@ -41,7 +42,11 @@ public record ReplicatedParameters(Committer committer) {
               if (reply instanceof Reply.Refused refused) {
                 throw AdminFailures.refused(refused.code() + ", the limit is " + refused.limit());
               }
-              throw AdminFailures.ofCommand(failure);
+              if (failure instanceof RefusedException rejected && !rejected.isUnknown()) {
+                throw AdminFailures.notNow(String.valueOf(rejected.getMessage()));
+              }
+              throw AdminFailures.unknown(
+                  failure == null ? "unexpected response type" : failure.toString());
             });
   }
 }

@@ -1,12 +1,13 @@
 package io.ratiskv.service.bootstrap;
 
 import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.ratis.NoAnswer;
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.server.FormerCluster;
+import io.ratiskv.ratis.server.FormerCluster.Verdict;
+import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.grpc.NoAnswer;
-import io.ratiskv.service.raft.FormerCluster;
-import io.ratiskv.service.raft.FormerCluster.Verdict;
-import io.ratiskv.service.storage.Incarnation;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +34,7 @@ final class ClaimCheck {
 
   /** Asks the sender. Takes a few seconds if it does not respond. */
   Verdict verify(FormerCluster claim) {
-    Member sender =
+    Peer sender =
         claim.members().stream()
             .filter(member -> member.id().equals(claim.sender()))
             .findAny()
@@ -41,7 +42,12 @@ final class ClaimCheck {
     if (sender == null) {
       return Verdict.UNKNOWN;
     }
-    String endpoint = sender.client().toString();
+    String endpoint;
+    try {
+      endpoint = Member.Endpoint.parse(sender.client()).toString();
+    } catch (IllegalArgumentException e) {
+      return warn(Verdict.REFUTED, sender, "it has no valid client address");
+    }
     try {
       String cluster = peers.bootstrapState(endpoint).getCluster();
       if (!cluster.equals(config.cluster())) {
@@ -60,7 +66,7 @@ final class ClaimCheck {
     }
   }
 
-  private Verdict warn(Verdict verdict, Member sender, String why) {
+  private Verdict warn(Verdict verdict, Peer sender, String why) {
     String warning =
         "%s treats %s as a member of another cluster, but %s".formatted(sender, config.id(), why);
     if (!warning.equals(lastWarning)) {

@@ -6,15 +6,16 @@ import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.GetBootstrapStateRequest;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.ratis.NoAnswer;
+import io.ratiskv.ratis.Waiting;
+import io.ratiskv.ratis.storage.DataDirectory;
+import io.ratiskv.ratis.storage.Incarnation;
+import io.ratiskv.ratis.storage.NewCluster;
 import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.grpc.ClientPort;
-import io.ratiskv.service.grpc.NoAnswer;
-import io.ratiskv.service.grpc.Waiting;
 import io.ratiskv.service.security.Security;
-import io.ratiskv.service.storage.DataFolder;
-import io.ratiskv.service.storage.Incarnation;
-import io.ratiskv.service.storage.NewCluster;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
@@ -77,7 +78,7 @@ public final class FirstStart {
    *     system fails
    */
   public static void run(
-      ServerConfig config, DataFolder folder, Security security, Consumer<String> status)
+      ServerConfig config, DataDirectory folder, Security security, Consumer<String> status)
       throws IOException {
     Incarnation incarnation = folder.incarnation();
     if (incarnation.isMember()) {
@@ -102,7 +103,7 @@ public final class FirstStart {
         }
         throw e;
       }
-      NewCluster.write(folder, member, config.members(), config.featureLevel());
+      NewCluster.write(folder, member, RatisMapping.peers(config.members()), config.featureLevel());
       folder.update(member);
     }
   }

@@ -1,15 +1,15 @@
 package io.ratiskv.service.bootstrap;
 
 import io.ratiskv.protocol.v1.MemberList;
-import io.ratiskv.service.storage.DataFolderException;
-import io.ratiskv.service.storage.Incarnation;
+import io.ratiskv.ratis.storage.DataDirectoryException;
+import io.ratiskv.ratis.storage.Incarnation;
 
 /**
  * A server without data was started under the id of a member. It must not run: it could vote twice
  * in one term, or help to elect a leader without entries that it acknowledged. It can rejoin under
  * another id.
  */
-public final class MemberDataLostException extends DataFolderException {
+public final class MemberDataLostException extends DataDirectoryException {
   private static final long serialVersionUID = 1L;
 
   MemberDataLostException(String message) {

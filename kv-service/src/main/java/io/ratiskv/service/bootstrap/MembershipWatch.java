@@ -1,16 +1,17 @@
 package io.ratiskv.service.bootstrap;
 
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
-import io.ratiskv.service.config.FreePorts;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.server.FormerCluster;
+import io.ratiskv.ratis.server.RatisRaft;
+import io.ratiskv.ratis.server.RatisServer;
+import io.ratiskv.ratis.storage.DataDirectory;
+import io.ratiskv.ratis.storage.Incarnation;
+import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.raft.FormerCluster;
-import io.ratiskv.service.raft.RatisRaft;
-import io.ratiskv.service.raft.RatisServer;
 import io.ratiskv.service.security.Security;
-import io.ratiskv.service.storage.DataFolder;
-import io.ratiskv.service.storage.Incarnation;
 import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.Fatal;
 import java.io.Closeable;
@@ -41,7 +42,7 @@ public final class MembershipWatch implements Closeable {
   private static final int CLAIM_CHECKS = 4;
 
   private final ServerConfig config;
-  private final DataFolder folder;
+  private final DataDirectory folder;
   private final RatisServer server;
   private final RatisRaft raft;
   private final PeerAdminClient peers;
@@ -56,7 +57,7 @@ public final class MembershipWatch implements Closeable {
   // Used only by the thread.
   private int leaderlessChecks;
   private int checksUntilClaim;
-  private List<Member> lastMembers = List.of();
+  private List<Peer> lastMembers = List.of();
 
   /**
    * Creates a watch that waits for {@link #start}.
@@ -64,7 +65,7 @@ public final class MembershipWatch implements Closeable {
    * @param config the settings, with the configured server id
    */
   public MembershipWatch(
-      ServerConfig config, DataFolder folder, RatisServer server, Security security)
+      ServerConfig config, DataDirectory folder, RatisServer server, Security security)
       throws IOException {
     this.config = config;
     this.folder = folder;
@@ -84,7 +85,7 @@ public final class MembershipWatch implements Closeable {
    * @throws MemberDataLostException if a cluster counts this server as a member
    */
   public static void checkFirstStart(
-      ServerConfig config, DataFolder folder, Security security, Consumer<String> status)
+      ServerConfig config, DataDirectory folder, Security security, Consumer<String> status)
       throws IOException {
     // No cluster can know a port that this process has just chosen, as tests do.
     if (FreePorts.Unused.take(config.self().raft().port())
@@ -95,7 +96,8 @@ public final class MembershipWatch implements Closeable {
     }
     status.accept("checking that no existing cluster has this server as a member");
     ClaimCheck claims = new ClaimCheck(config, new PeerAdminClient(security.asking()));
-    FormerCluster former = FormerCluster.listen(config, security, claims::verify).orElse(null);
+    FormerCluster former =
+        FormerCluster.listen(RatisMapping.config(config, security), claims::verify).orElse(null);
     if (former != null) {
       throw new MemberDataLostException(
           String.format(
@@ -120,7 +122,7 @@ public final class MembershipWatch implements Closeable {
         checkStillMember();
       }
     } catch (IOException | RuntimeException e) {
-      if (!thread.isShutdown() && raft.end().isEmpty()) {
+      if (!thread.isShutdown() && raft.terminalState().isEmpty()) {
         LOG.warn("Cannot check the membership of {}", raft.id(), e);
       }
     }
@@ -138,7 +140,7 @@ public final class MembershipWatch implements Closeable {
     checksUntilClaim = CLAIM_CHECKS;
     if (claims.verify(former) == FormerCluster.Verdict.CONFIRMED && !thread.isShutdown()) {
       halt(
-          DataFolder.Block.SPLIT,
+          DataDirectory.Block.SPLIT,
           String.format(
               "%s has bootstrapped a new cluster, but is also a member of an earlier one, whose"
                   + " leader is %s. Writes to the new cluster are not in the earlier one. %s",
@@ -147,7 +149,7 @@ public final class MembershipWatch implements Closeable {
   }
 
   private void checkSettings() {
-    List<Member> members = raft.members();
+    List<Peer> members = raft.members();
     if (members.equals(lastMembers)) {
       return;
     }
@@ -157,15 +159,16 @@ public final class MembershipWatch implements Closeable {
           "The servers setting of {} does not list all members. Update it to {}: if this server"
               + " loses its data, it finds its cluster only through that setting",
           config.id(),
-          members.stream().map(Member::toString).collect(Collectors.joining(",")));
+          members.stream().map(Peer::toString).collect(Collectors.joining(",")));
     }
   }
 
-  private boolean isConfigured(Member member) {
+  private boolean isConfigured(Peer member) {
     return config.members().stream()
         .anyMatch(
             each ->
-                Incarnation.isOf(member.id(), each.id()) || member.client().equals(each.client()));
+                Incarnation.isOf(member.id(), each.id())
+                    || member.client().equals(each.client().toString()));
   }
 
   /** Ratis tells a former member only if it reaches the leader under an id that it knows. */
@@ -183,13 +186,13 @@ public final class MembershipWatch implements Closeable {
       return;
     }
     if (ids.stream().anyMatch(id -> Incarnation.isOf(id, config.id()))) {
-      halt(DataFolder.Block.REPLACED, Rejoin.staleData(raft.id(), ids));
+      halt(DataDirectory.Block.REPLACED, Rejoin.staleData(raft.id(), ids));
     } else if (list.getRetiredList().stream().anyMatch(id -> Incarnation.isOf(raft.id(), id))) {
       halt(Fatal.Reason.REMOVED, "it is no longer a member of its cluster");
     }
   }
 
-  private void halt(DataFolder.Block block, String message) {
+  private void halt(DataDirectory.Block block, String message) {
     try {
       folder.block(block, message);
     } catch (IOException e) {

@@ -3,14 +3,14 @@ package io.ratiskv.service.bootstrap;
 import io.ratiskv.protocol.v1.AddMemberRequest;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.ratis.storage.DataDirectory;
+import io.ratiskv.ratis.storage.DataDirectoryException;
+import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.bootstrap.PeerAdminClient.Leader;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.config.ServerIdentity;
 import io.ratiskv.service.security.Security;
-import io.ratiskv.service.storage.DataFolder;
-import io.ratiskv.service.storage.DataFolderException;
-import io.ratiskv.service.storage.Incarnation;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -95,7 +95,7 @@ public final class Rejoin {
   /** Whether a server failed because its data is lost. */
   public static boolean isDataLost(@Nullable Throwable failure) {
     return failure instanceof DamagedSnapshotsException
-        || (failure instanceof DataFolderException folder && folder.isDataLost());
+        || (failure instanceof DataDirectoryException folder && folder.isDataLost());
   }
 
   /** Whether a server failed because its data is lost, and there are others that have it. */
@@ -111,7 +111,7 @@ public final class Rejoin {
    * Opens a server. If that fails because its data is lost, and the server may rejoin by itself,
    * makes room for the new member and opens that.
    *
-   * @throws DataFolderException if the server can't come back by itself
+   * @throws DataDirectoryException if the server can't come back by itself
    */
   public <S> S open(Opening<S> opening) throws IOException {
     for (int round = 0; true; round++) {
@@ -136,7 +136,7 @@ public final class Rejoin {
    *
    * @param folder with data that is whole
    */
-  public void check(DataFolder folder) throws IOException {
+  public void check(DataDirectory folder) throws IOException {
     String self = folder.incarnation().server().server();
     if (!self.equals(config.id())) {
       LOG.info("{} runs as {}, because it lost its data before", config.id(), self);
@@ -189,7 +189,7 @@ public final class Rejoin {
     }
     String replaced = replaced(members, id);
     Optional<Path> aside =
-        DataFolder.setAside(
+        DataDirectory.setAside(
             config.data(),
             new ServerIdentity(config.cluster(), config.id()),
             new ServerIdentity(config.cluster(), id),

@@ -3,7 +3,7 @@ package io.ratiskv.service.client;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanRequest;
-import io.ratiskv.service.commit.Raft;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.Action;

@@ -5,7 +5,6 @@ import io.ratiskv.protocol.v1.ExpireSession;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.service.commit.Committer;
-import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
 import io.ratiskv.statemachine.core.KvState;
 import java.util.HashMap;
@@ -71,14 +70,14 @@ public final class OpenSessions {
   /** To be called a few times a second, by one thread. */
   public void check() {
     KvState now = committer.raft().state();
-    boolean isLeader = committer.raft().isHere();
+    boolean isLeader = committer.raft().isLeader();
     // First, because the clients of a removed leader need the other members when they leave it.
     List<String> endpoints = List.copyOf(committer.raft().endpoints().values());
     streams.forEach(stream -> stream.reportEndpoints(endpoints));
     // It lets a client connect to the leader anew. An idle one would stay here, and the leader
     // would let its session expire; and clients learn the feature level only when they connect.
     ServerMessage comeAgain =
-        ServerMessage.newBuilder().setRefusal(Refusals.notLeader(committer.raft())).build();
+        ServerMessage.newBuilder().setRefusal(committer.raft().notLeader()).build();
     streams.forEach(stream -> stream.dismiss(isLeader, now.featureLevel(), comeAgain));
     if (committer.raft().hasQuorum()) {
       // A slow disk or link is no reason for clients to reconnect; a partitioned leader is.

@@ -3,9 +3,8 @@ package io.ratiskv.service.client;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
+import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
-import io.ratiskv.service.commit.Refusals;
-import io.ratiskv.service.config.ServerIdentity;
 import io.ratiskv.statemachine.core.ChangeHistory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,7 +84,7 @@ public final class Watches extends RangeCalls<Watch> {
   boolean follow(Watch watch, ChangeHistory of) {
     if (of != history) {
       // An installed snapshot: this server didn't lead meanwhile.
-      endAll(Refusals.notLeader(committer.raft()));
+      endAll(committer.raft().notLeader());
     }
     if (open.isEmpty()) {
       history = of;
@@ -144,8 +143,8 @@ public final class Watches extends RangeCalls<Watch> {
 
   @Override
   void check() {
-    if (!committer.raft().isHere() || committer.raft().state().history() != history) {
-      endAll(Refusals.notLeader(committer.raft()));
+    if (!committer.raft().isLeader() || committer.raft().state().history() != history) {
+      endAll(committer.raft().notLeader());
     }
     look();
     super.check();

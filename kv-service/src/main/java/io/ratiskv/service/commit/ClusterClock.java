@@ -2,6 +2,7 @@ package io.ratiskv.service.commit;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.LogEntry;
+import io.ratiskv.ratis.Raft;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 

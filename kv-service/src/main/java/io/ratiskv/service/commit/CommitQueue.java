@@ -3,6 +3,7 @@ package io.ratiskv.service.commit;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.config.ServiceLimits;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -6,6 +6,8 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.ratis.Lifecycle;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.statemachine.EntryMessage;
@@ -108,7 +110,7 @@ public final class Committer {
    * has every write of earlier leaders, so a caller checks this before it consults the state.
    */
   public Refusal.@Nullable Builder notLeading() {
-    return raft.isHere() ? notServing() : Refusals.notLeader(raft);
+    return raft.isLeader() ? notServing() : raft.notLeader();
   }
 
   /** Returns why this server cannot serve its local state, or null. */

@@ -8,6 +8,7 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.Transaction;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.MalformedException;
 import io.ratiskv.statemachine.core.OperationDecoder;

@@ -57,7 +57,7 @@ public final class ExpiryTrigger {
   private synchronized void submitIfDue(int atOnce) {
     long term = committer.raft().term();
     boolean isInFlight = term == lastTerm && !last.isDone();
-    if (!isInFlight && committer.raft().isHere() && isEntryDue()) {
+    if (!isInFlight && committer.raft().isLeader() && isEntryDue()) {
       lastTerm = term;
       entries = atOnce;
       for (int i = 0; i < entries; i++) {

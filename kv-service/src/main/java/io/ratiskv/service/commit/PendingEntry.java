@@ -3,6 +3,7 @@ package io.ratiskv.service.commit;
 import io.ratiskv.protocol.v1.DigestCheck;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Reply;

@@ -1,9 +1,8 @@
 package io.ratiskv.service.commit;
 
 import io.ratiskv.protocol.v1.Code;
-import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.Refusal;
-import io.ratiskv.service.config.ServerIdentity;
+import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.core.MalformedException;
 import org.jspecify.annotations.Nullable;
 
@@ -34,18 +33,6 @@ public final class Refusals {
         : of(
             Code.WRONG_CLUSTER,
             "this is cluster '" + identity.cluster() + "', the client expects '" + expected + "'");
-  }
-
-  /** Names the leader, if one is known. */
-  public static Refusal.Builder notLeader(Raft raft) {
-    Leader leader = raft.leader();
-    Refusal.Builder refusal =
-        of(
-            Code.NOT_LEADER,
-            leader == null
-                ? "no leader is currently known"
-                : leader.getServer() + " is the leader");
-    return leader == null ? refusal : refusal.setLeader(leader);
   }
 
   private static String message(Code code, long actual, long limit) {

@@ -58,12 +58,7 @@ public record Member(String id, Endpoint client, Endpoint raft) {
 
   /** Returns this member as a Ratis peer. */
   public RaftPeer raftPeer() {
-    return RaftPeer.newBuilder()
-        .setId(id)
-        .setAddress(raft.toString())
-        // Only our own clients connect there, not Ratis's.
-        .setClientAddress(client.toString())
-        .build();
+    return RatisMapping.peer(this).raftPeer();
   }
 
   @Override

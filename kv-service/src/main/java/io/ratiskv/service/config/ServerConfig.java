@@ -1,6 +1,7 @@
 package io.ratiskv.service.config;
 
 import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import java.nio.file.Path;
@@ -51,7 +52,7 @@ public record ServerConfig(
     Member.@Nullable Endpoint listenPeer,
     List<String> httpHosts) {
   /** Survives a pause of the leader of up to 0.9 s. */
-  public static final Duration DEFAULT_ELECTION_TIMEOUT = Duration.ofSeconds(1);
+  public static final Duration DEFAULT_ELECTION_TIMEOUT = RaftConfig.DEFAULT_ELECTION_TIMEOUT;
 
   private static final Duration MIN_ELECTION_TIMEOUT = Duration.ofMillis(200);
 

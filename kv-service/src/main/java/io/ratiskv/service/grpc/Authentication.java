@@ -7,10 +7,7 @@ import io.ratiskv.protocol.v1.PeerGrpc;
 import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Role;
 import io.ratiskv.service.security.Security;
-import java.security.cert.X509Certificate;
 import java.util.Optional;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
 import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.Contexts;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
@@ -49,7 +46,8 @@ public final class Authentication implements ServerInterceptor {
     if (!knowsClients) {
       return next.startCall(call, headers);
     }
-    Optional<Principal> caller = caller(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+    Optional<Principal> caller =
+        Principal.ofSession(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
     String relayed = headers.get(Headers.CALLER);
     boolean isFromPeer = caller.isPresent() && caller.get().role() == Role.PEER;
     if (relayed != null && isFromPeer) {
@@ -77,18 +75,6 @@ public final class Authentication implements ServerInterceptor {
     }
     return Contexts.interceptCall(
         Context.current().withValue(CALLER, caller.get()), call, headers, next);
-  }
-
-  /** Who has the certificate of a connection; empty if there is none, or it names no role. */
-  public static Optional<Principal> caller(@Nullable SSLSession session) {
-    if (session == null) {
-      return Optional.empty();
-    }
-    try {
-      return Principal.of((X509Certificate) session.getPeerCertificates()[0]);
-    } catch (SSLPeerUnverifiedException e) {
-      return Optional.empty();
-    }
   }
 
   public static boolean mayCall(Role role, MethodDescriptor<?, ?> method) {

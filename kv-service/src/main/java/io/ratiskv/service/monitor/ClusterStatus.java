@@ -3,7 +3,7 @@ package io.ratiskv.service.monitor;
 import static java.util.Objects.requireNonNullElse;
 
 import io.ratiskv.protocol.v1.ServerStatus;
-import io.ratiskv.service.grpc.NoAnswer;
+import io.ratiskv.ratis.NoAnswer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.ratiskv.service.monitor;
 
-import io.ratiskv.service.raft.RatisRaft;
+import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.io.File;
 import java.time.Duration;
@@ -33,7 +33,7 @@ public final class DiskUse implements AutoCloseable {
    */
   public record Sizes(long log, long free, long snapshot) {
     private static Sizes of(RatisRaft raft) {
-      File folder = raft.logFolder().toFile();
+      File folder = raft.logDirectory().toFile();
       File[] segments = folder.listFiles((in, name) -> name.startsWith("log_"));
       long log = 0;
       for (File segment : segments == null ? new File[0] : segments) {

@@ -1,6 +1,5 @@
 package io.ratiskv.service.monitor;
 
-import io.ratiskv.service.grpc.Authentication;
 import io.ratiskv.service.security.Action;
 import io.ratiskv.service.security.Principal;
 import java.util.List;
@@ -32,7 +31,7 @@ public final class HttpCall {
     this.body = body;
     SslHandler tls = connection.channel.pipeline().get(SslHandler.class);
     this.caller =
-        Authentication.caller(tls == null ? null : tls.engine().getSession())
+        Principal.ofSession(tls == null ? null : tls.engine().getSession())
             .orElse(Principal.NOBODY);
   }
 

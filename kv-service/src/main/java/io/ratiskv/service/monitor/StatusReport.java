@@ -3,13 +3,13 @@ package io.ratiskv.service.monitor;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.ratis.server.RaftHealth;
+import io.ratiskv.ratis.server.RaftStatus;
+import io.ratiskv.ratis.server.RatisRaft;
+import io.ratiskv.ratis.server.SilentPeers;
 import io.ratiskv.service.client.RequestMetrics;
 import io.ratiskv.service.commit.Committer;
-import io.ratiskv.service.config.ServerIdentity;
-import io.ratiskv.service.raft.RaftHealth;
-import io.ratiskv.service.raft.RaftStatus;
-import io.ratiskv.service.raft.RatisRaft;
-import io.ratiskv.service.raft.SilentPeers;
 import io.ratiskv.statemachine.core.KvState;
 import java.lang.management.ManagementFactory;
 
@@ -91,8 +91,8 @@ public record StatusReport(
      * @param silent the servers that don't answer while there is no leader; empty if all do
      */
     static Readiness of(RaftStatus raft, RaftHealth.Progress progress, String silent) {
-      if (!raft.end().isEmpty()) {
-        return new Readiness(false, "Raft is " + raft.end());
+      if (!raft.terminalState().isEmpty()) {
+        return new Readiness(false, "Raft is " + raft.terminalState());
       }
       String stalled = "a log entry has been waiting for " + progress.delay().toSeconds() + " s";
       if (raft.role() == ServerStatus.Role.LEADER) {

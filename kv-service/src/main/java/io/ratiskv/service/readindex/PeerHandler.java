@@ -3,7 +3,7 @@ package io.ratiskv.service.readindex;
 import io.ratiskv.protocol.v1.PeerGrpc;
 import io.ratiskv.protocol.v1.TermAnswer;
 import io.ratiskv.protocol.v1.TermQuestion;
-import io.ratiskv.service.raft.RatisRaft;
+import io.ratiskv.ratis.server.RatisRaft;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;

@@ -8,7 +8,7 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.ServerNames;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.Leader;
-import io.ratiskv.service.commit.Raft;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.grpc.Authentication;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.security.Credentials;
@@ -94,7 +94,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
     Upstream upstream = call.getAttributes().get(UPSTREAM);
     boolean isWanted =
         headers.containsKey(Headers.RELAY) && !LOCAL.contains(call.getMethodDescriptor());
-    Leader leader = isWanted && !raft.isHere() ? raft.leader() : null;
+    Leader leader = isWanted && !raft.isLeader() ? raft.leader() : null;
     Principal caller = Authentication.caller();
     if (upstream == null || leader == null || !mayRelay(leader, caller)) {
       return next.startCall(call, headers);

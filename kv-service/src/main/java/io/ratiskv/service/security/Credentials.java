@@ -1,6 +1,7 @@
 package io.ratiskv.service.security;
 
 import io.ratiskv.protocol.Pem;
+import io.ratiskv.ratis.PortTls;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.net.Socket;
@@ -17,6 +18,7 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -36,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * The certificates for one side of TLS: its own, and those of the authorities that it trusts. When
  * the files change, the next handshake uses the new ones. Existing connections stay open.
  */
-public final class Credentials {
+public final class Credentials implements PortTls {
   /** How long a TLS session can be resumed, without a new check of the certificate. */
   private static final int SESSION_SECONDS = 1;
 
@@ -182,18 +184,24 @@ public final class Credentials {
     return own.content().getNotAfter().toInstant();
   }
 
+  @Override
   public X509ExtendedKeyManager keys() {
     return keys;
   }
 
-  /** Null: the other side needs no certificate. */
+  @Override
   public @Nullable X509ExtendedTrustManager trust() {
     return trust;
   }
 
-  /** For ports of gRPC. */
+  @Override
   public SslContext listening() {
     return listening;
+  }
+
+  @Override
+  public boolean isAdmin(@Nullable SSLSession session) {
+    return Principal.ofSession(session).filter(caller -> caller.role() == Role.ADMIN).isPresent();
   }
 
   /** For gRPC's connections to other servers. */

@@ -7,6 +7,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The owner of a certificate. The certificate has exactly one URI {@code ratiskv:ROLE/NAME} among
@@ -44,6 +47,18 @@ public record Principal(Role role, String name) {
             .filter(uri -> uri.startsWith(SCHEME))
             .toList();
     return uris.size() == 1 ? parse(uris.get(0)) : Optional.empty();
+  }
+
+  /** Identifies the other side of a connection; empty if it has no certificate with a role. */
+  public static Optional<Principal> ofSession(@Nullable SSLSession session) {
+    if (session == null) {
+      return Optional.empty();
+    }
+    try {
+      return of((X509Certificate) session.getPeerCertificates()[0]);
+    } catch (SSLPeerUnverifiedException e) {
+      return Optional.empty();
+    }
   }
 
   /** Parses what {@link #id} returns; empty if it is invalid or anonymous. */

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.ratis.server.RatisRaft;
+import io.ratiskv.service.StubbedRaft;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
-import io.ratiskv.service.raft.FakeRatis;
-import io.ratiskv.service.raft.RatisRaft;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,6 +18,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LeaderInfoProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.exceptions.AlreadyClosedException;
 import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
@@ -183,11 +185,21 @@ class MembershipTest {
   private Membership membership() {
     LeaderInfoProto.Builder leader = LeaderInfoProto.newBuilder();
     for (String id : List.of("n2", third, follower)) {
-      leader.addFollowerInfo(FakeRatis.follower(id, id.equals(third) ? silentMillis : -1));
+      leader
+          .addFollowerInfoBuilder()
+          .setId(RaftPeer.newBuilder().setId(id).build().getRaftPeerProto())
+          .setLastRpcElapsedTimeMs(id.equals(third) ? silentMillis : -1);
     }
+    List<RaftPeer> members =
+        List.of(peer(1), peer(2), RaftPeer.newBuilder(peer(3)).setId(third).build());
     RatisRaft ratis =
-        new FakeRatis("n1")
-            .members(peer(1), peer(2), RaftPeer.newBuilder(peer(3)).setId(third).build())
+        new StubbedRaft("n1")
+            .answer("getCurrentPeers", members)
+            .answer(
+                "getPeer",
+                id -> members.stream().filter(m -> m.getId().equals(id)).findAny().orElse(null))
+            .answer(
+                "getMemberId", RaftGroupMemberId.valueOf(peer(1).getId(), RaftGroupId.randomId()))
             .answer("getPreviousPeers", previous)
             .answer("getLogEntryIndex", 5L)
             .answer("getLastCommittedIndex", committed)

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.BootstrapState;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.config.ServerIdentity;
-import io.ratiskv.service.storage.Incarnation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;

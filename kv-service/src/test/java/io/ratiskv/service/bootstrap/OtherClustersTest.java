@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.protocol.v1.ClusterMember;
@@ -13,21 +14,23 @@ import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.ListMembersRequest;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.protocol.v1.ServerStatus;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.ratis.server.FormerCluster;
+import io.ratiskv.ratis.server.FormerCluster.Verdict;
+import io.ratiskv.ratis.storage.DataDirectory;
+import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.config.ServerIdentity;
-import io.ratiskv.service.raft.FormerCluster;
-import io.ratiskv.service.raft.FormerCluster.Verdict;
 import io.ratiskv.service.security.Security;
-import io.ratiskv.service.storage.DataFolder;
-import io.ratiskv.service.storage.Incarnation;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
@@ -155,7 +158,7 @@ class OtherClustersTest {
   void onlyTheClusterOfItsOwnEpochCanDeclareAServersDataStale() throws IOException {
     ServerConfig alone = ServerConfig.builder("prod", "n2", List.of(config.self()), folder).build();
     Rejoin rejoin = Rejoin.byItself(config, security, status -> {});
-    try (DataFolder data = DataFolder.open(folder, new ServerIdentity("prod", "n2"))) {
+    try (DataDirectory data = DataDirectory.open(folder, new ServerIdentity("prod", "n2"))) {
       FirstStart.run(alone, data, security, status -> {});
       long epoch = data.incarnation().epoch();
       members = list(epoch, "n1", "n2-0123abcd");
@@ -168,11 +171,22 @@ class OtherClustersTest {
     }
   }
 
+  @Test
+  void aClaimFromAServerWithoutAClientAddressIsRefuted() {
+    Peer sender = new Peer("n1", "", "127.0.0.1:1");
+    FormerCluster claim = new FormerCluster("n1", List.of(sender), new UUID(1, 2));
+
+    assertThat(new ClaimCheck(config, new PeerAdminClient(null)).verify(claim))
+        .isEqualTo(Verdict.REFUTED);
+  }
+
   private Verdict verify(String sendersCluster) {
     return new ClaimCheck(config, new PeerAdminClient(null))
         .verify(
             new FormerCluster(
-                "n1", config.members(), Incarnation.raftGroup(sendersCluster, EPOCH).getUuid()));
+                "n1",
+                RatisMapping.peers(config.members()),
+                Incarnation.raftGroup(sendersCluster, EPOCH).getUuid()));
   }
 
   private static MemberList list(long epoch, String... ids) {

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.protocol.v1.GetBootstrapStateRequest;
-import io.ratiskv.service.config.FreePorts;
-import io.ratiskv.service.grpc.NoAnswer;
+import io.ratiskv.ratis.NoAnswer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

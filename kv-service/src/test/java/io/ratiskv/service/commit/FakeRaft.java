@@ -4,8 +4,10 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.ratis.Lifecycle;
+import io.ratiskv.ratis.Raft;
+import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.service.config.ServiceLimits;
-import io.ratiskv.service.raft.RatisRaft;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.KvStateMachine;
@@ -214,7 +216,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   }
 
   @Override
-  public boolean isHere() {
+  public boolean isLeader() {
     return leader;
   }
 
@@ -236,7 +238,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     }
     CompletableFuture<RaftClientReply> reply = new CompletableFuture<>();
     if (!leader) {
-      reply.complete(notLeader(message));
+      reply.complete(notLeaderReply(message));
     } else if (steppingDown) {
       reply.complete(reply(message, new LeaderSteppingDownException("n1 is stepping down")));
     } else {
@@ -287,7 +289,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   }
 
   public void giveUp(Submitted submission) {
-    submission.reply().complete(notLeader(submission.message()));
+    submission.reply().complete(notLeaderReply(submission.message()));
   }
 
   /** What Ratis 3.3.0 does with an entry that it has appended while the server is closed. */
@@ -296,7 +298,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     submission.reply().completeExceptionally(new ResourceUnavailableException("closed"));
   }
 
-  private RaftClientReply notLeader(EntryMessage message) {
+  private RaftClientReply notLeaderReply(EntryMessage message) {
     return reply(message, new NotLeaderException(RaftGroupMemberId.valueOf(ID, GROUP), null, null));
   }
 
@@ -332,7 +334,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
 
   @Override
   public boolean hasQuorum() {
-    return isHere();
+    return isLeader();
   }
 
   /** The distance to the followers. */

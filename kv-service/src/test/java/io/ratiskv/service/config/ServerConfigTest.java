@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.service.security.TlsFiles;
-import io.ratiskv.service.storage.Incarnation;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import java.nio.file.Path;
 import java.util.List;

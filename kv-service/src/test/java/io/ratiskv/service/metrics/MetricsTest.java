@@ -19,8 +19,7 @@ class MetricsTest {
   @Test
   void histogramsHaveBucketsFromMicrosecondsToTenSeconds() {
     PrometheusRegistry registry = new PrometheusRegistry();
-    Histogram times =
-        Histogram.builder(Metrics.PROPERTIES).name("x_seconds").help("X.").register(registry);
+    Histogram times = Metrics.seconds(registry, "x_seconds", "X.");
     times.observe(50e-6);
     times.observe(7e-3);
     times.observe(11);

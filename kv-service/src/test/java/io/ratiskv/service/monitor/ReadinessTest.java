@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.ServerStatus.Role;
+import io.ratiskv.ratis.server.RaftHealth.Progress;
+import io.ratiskv.ratis.server.RaftStatus;
 import io.ratiskv.service.monitor.StatusReport.Readiness;
-import io.ratiskv.service.raft.RaftHealth.Progress;
-import io.ratiskv.service.raft.RaftStatus;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;

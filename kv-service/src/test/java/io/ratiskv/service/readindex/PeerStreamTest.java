@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 import io.ratiskv.protocol.v1.PeerGrpc;
 import io.ratiskv.protocol.v1.TermAnswer;
 import io.ratiskv.protocol.v1.TermQuestion;
-import io.ratiskv.service.raft.FakeRatis;
-import io.ratiskv.service.raft.RatisRaft;
-import io.ratiskv.service.raft.RatisRaft.Voter;
+import io.ratiskv.ratis.server.RatisRaft;
+import io.ratiskv.ratis.server.RatisRaft.Voter;
+import io.ratiskv.service.StubbedRaft;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -204,7 +204,7 @@ class PeerStreamTest {
   }
 
   private RatisRaft raft(String id, RaftGroupId group) {
-    return new FakeRatis(id)
+    return new StubbedRaft(id)
         .answer("getMemberId", RaftGroupMemberId.valueOf(RaftPeerId.valueOf(id), group))
         .answer("getCurrentTerm", any -> term)
         .raft();

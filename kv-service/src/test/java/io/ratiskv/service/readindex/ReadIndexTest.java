@@ -2,10 +2,10 @@ package io.ratiskv.service.readindex;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.ratis.server.RatisRaft;
+import io.ratiskv.ratis.server.RatisRaft.Voter;
+import io.ratiskv.service.StubbedRaft;
 import io.ratiskv.service.commit.LeadershipCheck;
-import io.ratiskv.service.raft.FakeRatis;
-import io.ratiskv.service.raft.RatisRaft;
-import io.ratiskv.service.raft.RatisRaft.Voter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -75,8 +75,8 @@ class ReadIndexTest {
 
   @Test
   void theLeadershipCheckFailsIfTheServerDoesNotBelieveThatItLeads() {
-    FakeRatis follower =
-        new FakeRatis("n1")
+    StubbedRaft follower =
+        new StubbedRaft("n1")
             .answer("getCurrentTerm", TERM)
             .answer("isLeaderReady", false)
             .answer("getLastCommittedIndex", COMMITTED);

@@ -10,7 +10,7 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
-import io.ratiskv.service.storage.BackupFile;
+import io.ratiskv.ratis.storage.BackupFile;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -11,10 +11,11 @@ import io.ratiskv.cli.console.ShellWords;
 import io.ratiskv.cli.server.Members;
 import io.ratiskv.cli.server.ServerOptions;
 import io.ratiskv.cli.server.SharedSettings;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.ratis.storage.NewCluster;
 import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.config.ServerIdentity;
-import io.ratiskv.service.storage.NewCluster;
 import io.ratiskv.statemachine.core.SnapshotSource;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
@@ -88,7 +89,8 @@ final class NewClusterOptions {
   void create(Shell shell, SnapshotSource data, String cluster) throws IOException {
     List<Member> members = Members.parse(servers, "--servers");
     SnapshotSource kept = endsLeases ? data.withoutLeases() : data;
-    NewCluster.Created created = NewCluster.create(cluster, members, kept, into);
+    NewCluster.Created created =
+        NewCluster.create(cluster, RatisMapping.peers(members), kept, into);
     SnapshotSummary state = data.summary();
     shell.say(
         String.format(

@@ -3,11 +3,11 @@ package io.ratiskv.cli.backup;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.ratis.storage.DataDirectoryException;
+import io.ratiskv.ratis.storage.OfflineData;
+import io.ratiskv.ratis.storage.RaftDirectory;
+import io.ratiskv.ratis.storage.RaftLog;
 import io.ratiskv.service.monitor.Json;
-import io.ratiskv.service.storage.DataFolderException;
-import io.ratiskv.service.storage.OfflineData;
-import io.ratiskv.service.storage.RaftFolder;
-import io.ratiskv.service.storage.RaftLog;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.core.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.SnapshotSummary;
@@ -32,7 +32,7 @@ final class OfflineReport {
     String words = words(cause);
     ExitCode code = ExitCode.NOT_APPLIED;
     if (cause instanceof CorruptSnapshotException
-        || cause instanceof DataFolderException
+        || cause instanceof DataDirectoryException
         || cause instanceof DamagedSnapshotsException) {
       code = ExitCode.DATA_UNUSABLE;
     } else if (cause instanceof FileAlreadyExistsException
@@ -123,7 +123,7 @@ final class OfflineReport {
     List<String> lines = new ArrayList<>();
     lines.add(typed + ": " + directory.incarnation().server());
     lines.add("  epoch       " + Long.toUnsignedString(directory.incarnation().epoch()));
-    RaftFolder.Vote vote = contents.vote();
+    RaftDirectory.Vote vote = contents.vote();
     if (!directory.incarnation().ran() && vote == null) {
       lines.add("  it has never run");
       return String.join("\n", lines);

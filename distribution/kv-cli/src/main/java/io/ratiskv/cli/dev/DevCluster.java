@@ -6,7 +6,7 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.server.Servers;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvClient;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;

@@ -4,10 +4,10 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.ShellWords;
+import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.storage.DataFolderException;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.Fatal;
 import java.io.IOException;
@@ -104,7 +104,7 @@ public final class LocalServers implements Servers {
     } catch (OutOfMemoryError e) {
       end.halt(Fatal.Reason.OUT_OF_MEMORY, "not enough heap to load the data", e);
       throw e;
-    } catch (DataFolderException | DamagedSnapshotsException e) {
+    } catch (DataDirectoryException | DamagedSnapshotsException e) {
       throw failure(ExitCode.DATA_UNUSABLE, config, e);
     } catch (IllegalArgumentException e) {
       throw failure(ExitCode.USAGE, config, e);

@@ -5,11 +5,11 @@ import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.ShellWords;
+import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.service.bootstrap.MemberDataLostException;
 import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.Security;
-import io.ratiskv.service.storage.DataFolderException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -114,7 +114,9 @@ public final class RejoinCommand implements Callable<Integer> {
     if (failure instanceof MemberDataLostException) {
       return ExitCode.NOT_APPLIED;
     }
-    return failure instanceof DataFolderException ? ExitCode.DATA_UNUSABLE : ExitCode.NOT_STARTED;
+    return failure instanceof DataDirectoryException
+        ? ExitCode.DATA_UNUSABLE
+        : ExitCode.NOT_STARTED;
   }
 
   /** Returns the next id in the sequence n1, n1-2, n1-3, and so on. */

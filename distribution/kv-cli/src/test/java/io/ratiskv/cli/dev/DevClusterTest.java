@@ -2,10 +2,10 @@ package io.ratiskv.cli.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.ServerStatus;
-import io.ratiskv.service.config.FreePorts;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.util.List;

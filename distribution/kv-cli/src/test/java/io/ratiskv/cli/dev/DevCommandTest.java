@@ -3,7 +3,7 @@ package io.ratiskv.cli.dev;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.Run;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
-import io.ratiskv.service.config.FreePorts;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.monitor.MonitoringServer;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SecurityConfig;

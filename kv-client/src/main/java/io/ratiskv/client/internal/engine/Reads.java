@@ -174,7 +174,7 @@ final class Reads {
     if (refusal.getCode() == Code.SESSION_EXPIRED) {
       // No write of the session can be applied any more, so the read needn't wait for one.
       writes.expire(request.session, by);
-    } else if (!Refusals.isPassing(refusal.getCode())) {
+    } else if (!Refusals.isRetryable(refusal.getCode())) {
       fail(request, Refusals.failure(refusal), by);
       return;
     }

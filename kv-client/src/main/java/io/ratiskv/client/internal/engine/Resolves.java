@@ -185,7 +185,7 @@ final class Resolves {
       settle(batch, position -> lost("the servers no longer retain the result"), by);
     } else {
       end(request, by);
-      if (Refusals.isPassing(refusal.getCode())) {
+      if (Refusals.isRetryable(refusal.getCode())) {
         long next = refusal.getCode() == Code.OUT_OF_ORDER ? refusal.getLimit() : 0;
         request.blockedBy = next < batch.sequence() ? next : 0;
         requests.put(batch, request);

@@ -213,7 +213,7 @@ final class Writes {
       return;
     }
     by.end(session);
-    if (Refusals.isPassing(refusal.getCode())) {
+    if (Refusals.isRetryable(refusal.getCode())) {
       pause.start(now);
       return;
     }
@@ -267,7 +267,7 @@ final class Writes {
     if (batch == null) {
       return;
     }
-    if (!Refusals.isPassing(refusal.getCode())) {
+    if (!Refusals.isRetryable(refusal.getCode())) {
       refusedForever(batch, refusal, by);
       return;
     }

@@ -283,7 +283,7 @@ public final class LeaderConnection {
     }
     if (why.getSubjectCase() == SubjectCase.SUBJECT_NOT_SET) {
       // It is about the whole client.
-      if (Refusals.isPassing(why.getCode())) {
+      if (Refusals.isRetryable(why.getCode())) {
         lost(failure, now);
       } else {
         reject(by, failure, !isUnverifiedHint(by), now);

@@ -410,7 +410,7 @@ public abstract class StreamCall<A extends MessageLite> {
         received(this, reply, consumed);
       } else if (refusal.getCode() == Code.NOT_LEADER) {
         redirected(this, refusal);
-      } else if (Refusals.isPassing(refusal.getCode())) {
+      } else if (Refusals.isRetryable(refusal.getCode())) {
         lost(this, Refusals.describe(refusal), refusal.getCode() == Code.OVERLOADED, null);
       } else {
         fail(this, Refusals.failure(refusal));

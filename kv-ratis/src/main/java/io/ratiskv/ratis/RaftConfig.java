@@ -1,0 +1,41 @@
+package io.ratiskv.ratis;
+
+import io.ratiskv.statemachine.SnapshotPolicy;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of one Ratis server. The service has validated them.
+ *
+ * @param self this server, with its advertised addresses
+ * @param members the configured members, including this server
+ * @param peerPort the port for the other servers. Its credentials also authenticate this server's
+ *     connections to them
+ * @param adminPort the port for Ratis's own tools; null: none. All servers of a cluster need the
+ *     same port number, each on the host of its peer port. With TLS it accepts only the admin role
+ * @param segmentBytes the size of a log segment
+ */
+public record RaftConfig(
+    Peer self,
+    List<Peer> members,
+    Port peerPort,
+    @Nullable Port adminPort,
+    Duration electionTimeout,
+    SnapshotPolicy snapshots,
+    long segmentBytes) {
+  /** Survives a pause of the leader of up to 0.9 s. */
+  public static final Duration DEFAULT_ELECTION_TIMEOUT = Duration.ofSeconds(1);
+
+  /**
+   * An address to listen on.
+   *
+   * @param tls null for plain text
+   */
+  public record Port(String host, int number, @Nullable PortTls tls) {
+    @Override
+    public String toString() {
+      return host + ":" + number;
+    }
+  }
+}

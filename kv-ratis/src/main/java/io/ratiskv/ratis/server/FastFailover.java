@@ -1,0 +1,196 @@
+package io.ratiskv.ratis.server;
+
+import io.ratiskv.statemachine.DaemonThreads;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.util.ProtoUtils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts an election as soon as the leader's process has ended: its streams end, and its port
+ * refuses connections. Ratis 3.3.0 alone takes one to two election timeouts, because it checks only
+ * once per timeout whether the leader is silent ({@code FollowerState}).
+ *
+ * <p>Each follower asks the others where their logs end. The one with the most advanced log stands
+ * for election, as if the leader had transferred its leadership to it (Raft thesis, section 3.10).
+ * Between equal logs the first name decides. If this follower isn't elected, the others stand after
+ * their usual timeouts.
+ *
+ * <p>If only the network broke the stream and refuses a new connection, a running leader may lose
+ * its leadership once. That is safe, because the election follows Raft's rules.
+ */
+final class FastFailover {
+  private static final Logger LOG = LoggerFactory.getLogger(FastFailover.class);
+
+  /** Before each check. During the first one, the others read what the leader had sent them. */
+  private static final int PAUSE_MILLIS = 50;
+
+  /** A server that stops ends its streams shortly before it closes its port. */
+  private static final int CHECKS = 10;
+
+  /** Longer than a machine takes to refuse a connection. */
+  private static final int CONNECT_MILLIS = 500;
+
+  private final Predicate<String> hears;
+
+  /** Whether a thread checks a leader. Each has two streams, which end at the same time. */
+  private final AtomicBoolean busy = new AtomicBoolean();
+
+  /** A leader is not replaced if {@code hears} says that this server is cut off from it. */
+  FastFailover(Predicate<String> hears) {
+    this.hears = hears;
+  }
+
+  /** To be called when a stream ends on which a leader sent its log. Returns at once. */
+  void streamEnded(RaftPeerId leader, RaftServer.Division division) {
+    if (busy.compareAndSet(false, true)) {
+      DaemonThreads.named(division.getId() + "-failover")
+          .newThread(
+              () -> {
+                try {
+                  replace(leader, division);
+                } finally {
+                  busy.set(false);
+                }
+              })
+          .start();
+    }
+  }
+
+  /** Stands for election if the leader has ended and this server is the best candidate. */
+  void replace(RaftPeerId leader, RaftServer.Division division) {
+    try {
+      for (int i = 0; i < CHECKS && follows(division, leader); i++) {
+        Thread.sleep(PAUSE_MILLIS);
+        if (hasEnded(division.getRaftConf().getPeer(leader))) {
+          TermIndex last = lastOf(division);
+          if (last != null && isFirst(division, leader, last) && follows(division, leader)) {
+            stand(division, leader, last);
+          }
+          return;
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (IOException | RuntimeException e) {
+      // Perhaps this server is stopping. If not, an election follows after the usual timeout.
+      LOG.debug("{} is not starting an early election to replace {}", division.getId(), leader, e);
+    }
+  }
+
+  private boolean follows(RaftServer.Division division, RaftPeerId leader) {
+    DivisionInfo info = division.getInfo();
+    return info.isFollower() && leader.equals(info.getLeaderId()) && hears.test(leader.toString());
+  }
+
+  /** The end of this server's log, or of the snapshot in its place; null if it has neither. */
+  static @Nullable TermIndex lastOf(RaftServer.Division division) {
+    TermIndex last = division.getRaftLog().getLastEntryTermIndex();
+    SnapshotInfo snapshot = division.getStateMachine().getLatestSnapshot();
+    return last != null || snapshot == null ? last : snapshot.getTermIndex();
+  }
+
+  /** Whether the leader's machine refuses connections to its port. */
+  private static boolean hasEnded(@Nullable RaftPeer leader) {
+    try {
+      if (leader != null) {
+        SilentPeers.connect(leader, CONNECT_MILLIS);
+      }
+      return false;
+    } catch (IOException e) {
+      return e instanceof ConnectException;
+    }
+  }
+
+  /** Whether this server reaches a majority, and is the best candidate in it. */
+  private static boolean isFirst(RaftServer.Division division, RaftPeerId leader, TermIndex last) {
+    RaftConfiguration members = division.getRaftConf();
+    // While the members change, an election needs two majorities.
+    if (!members.getPreviousPeers().isEmpty() || members.getPeer(division.getId()) == null) {
+      return false;
+    }
+    String self = division.getId().toString();
+    long term = division.getInfo().getCurrentTerm();
+    int reached = 1;
+    for (RaftPeer other : members.getCurrentPeers()) {
+      String id = other.getId().toString();
+      if (id.equals(self) || other.getId().equals(leader)) {
+        continue;
+      }
+      try {
+        RequestVoteReplyProto answer = ask(division, other.getId());
+        if (answer.getTerm() == term) {
+          int ahead = TermIndex.valueOf(answer.getLastEntry()).compareTo(last);
+          if (ahead > 0 || (ahead == 0 && id.compareTo(self) < 0)) {
+            return false;
+          }
+          reached++;
+        }
+      } catch (IOException | RuntimeException e) {
+        LOG.debug("{}: {} did not report its last log index", self, id, e);
+      }
+    }
+    return reached > members.getCurrentPeers().size() / 2;
+  }
+
+  /**
+   * Asks another server for its term and the end of its log. The question is a request for a
+   * pre-vote, which changes no term. It names an empty log, so only a server with an empty log
+   * grants it.
+   */
+  static RequestVoteReplyProto ask(RaftServer.Division division, RaftPeerId other)
+      throws IOException {
+    return division
+        .getRaftServer()
+        .getServerRpc()
+        .requestVote(
+            RequestVoteRequestProto.newBuilder()
+                .setServerRequest(request(division.getId(), other, division))
+                .setCandidateTerm(division.getInfo().getCurrentTerm())
+                .setPreVote(true)
+                .build());
+  }
+
+  private static void stand(RaftServer.Division division, RaftPeerId leader, TermIndex last)
+      throws IOException {
+    boolean stands =
+        division
+            .getRaftServer()
+            .startLeaderElection(
+                StartLeaderElectionRequestProto.newBuilder()
+                    .setServerRequest(request(leader, division.getId(), division))
+                    .setLeaderLastEntry(last.toProto())
+                    .build())
+            .getServerReply()
+            .getSuccess();
+    LOG.info(
+        "{}: leader {} has exited; {} for election",
+        division.getId(),
+        leader,
+        stands ? "standing" : "waiting");
+  }
+
+  private static RaftRpcRequestProto request(
+      RaftPeerId from, RaftPeerId to, RaftServer.Division division) {
+    return RaftRpcRequestProto.newBuilder()
+        .setRequestorId(from.toByteString())
+        .setReplyId(to.toByteString())
+        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(division.getMemberId().getGroupId()))
+        .build();
+  }
+}

@@ -1,0 +1,154 @@
+package io.ratiskv.ratis.server;
+
+import static io.ratiskv.ratis.server.AdminFailures.notNow;
+import static io.ratiskv.ratis.server.AdminFailures.refused;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
+import org.apache.ratis.protocol.exceptions.TransferLeadershipException;
+import org.apache.ratis.rpc.CallId;
+import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Transfers leadership to another server, when an operator asks for it and before the leader stops.
+ * The leader accepts no requests during a transfer, so its timeout is short. Clients retry, and
+ * find the next leader.
+ */
+public final class LeadershipTransfer {
+  private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
+
+  /** An election takes a hundredth of this if the servers are connected. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  /** A follower that answered within this time can lead; heartbeats are at most 250 ms apart. */
+  private static final Duration PRESENT = Duration.ofSeconds(1);
+
+  private final ClientId clientId = ClientId.randomId();
+  private final RatisRaft raft;
+  private final RaftServer.Division division;
+
+  public LeadershipTransfer(RatisRaft raft) {
+    this.raft = raft;
+    this.division = raft.division;
+  }
+
+  /**
+   * Transfers leadership to a member. Fails with {@code FAILED_PRECONDITION} if it isn't a member
+   * or doesn't answer, and with {@code ABORTED} if it didn't take over or this server doesn't lead.
+   *
+   * <p>Clients have to wait during a failed transfer too, so callers shouldn't retry automatically.
+   */
+  public CompletableFuture<Void> to(String id) {
+    if (!raft.isLeader()) {
+      throw notNow("this server is not the leader");
+    }
+    RaftPeerId next = RaftPeerId.valueOf(id);
+    if (division.getRaftConf().getPeer(next) == null) {
+      throw refused("there is no member " + id);
+    }
+    if (!raft.present(PRESENT).contains(id)) {
+      throw refused(id + " is not responding and cannot become the leader");
+    }
+    return transfer(next)
+        .thenAccept(
+            done -> {
+              if (!done) {
+                throw notNow(id + " did not take over in time, or is not up to date");
+              }
+            });
+  }
+
+  /**
+   * Transfers leadership to the most advanced follower before this server stops. Waits four seconds
+   * at most. If it fails, the others elect a leader after an election timeout.
+   *
+   * @return the new leader's id; empty if this server doesn't lead, or the transfer failed
+   */
+  public Optional<String> beforeStop() {
+    if (!raft.isLeader()) {
+      return Optional.empty();
+    }
+    Optional<RaftPeerId> next = bestFollower();
+    return next.isPresent() && transfer(next.get()).join()
+        ? next.map(RaftPeerId::toString)
+        : Optional.empty();
+  }
+
+  /** Starts a transfer to the most advanced follower, without waiting for the result. */
+  void toBestFollower() {
+    var unused = bestFollower().map(this::transfer);
+  }
+
+  private Optional<RaftPeerId> bestFollower() {
+    Set<String> present = raft.present(PRESENT);
+    return division.getCommitInfos().stream()
+        .sorted(Comparator.comparing(CommitInfoProto::getCommitIndex).reversed())
+        .map(info -> RaftPeerId.valueOf(info.getServer().getId()))
+        .filter(id -> !id.equals(division.getId()) && present.contains(id.toString()))
+        .filter(id -> division.getRaftConf().getPeer(id) != null)
+        .findFirst();
+  }
+
+  /** Completes with whether the transfer succeeded, after four seconds at most. */
+  private CompletableFuture<Boolean> transfer(RaftPeerId next) {
+    long start = System.nanoTime();
+    return ask(next)
+        .orTimeout(2 * TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .handle(
+            (reply, failure) -> {
+              if (reply == null || reply.isSuccess()) {
+                return reply != null;
+              }
+              boolean early = System.nanoTime() - start < TIMEOUT.toNanos() / 2;
+              if (early && isAbandoned(reply.getException()) && raft.isLeader()) {
+                LOG.warn(
+                    "a leadership transfer could not start; stepping down so that the cluster"
+                        + " accepts requests again");
+                // The next leader, which may be this server again, has no pending transfer.
+                var unused = ask(null);
+              }
+              return false;
+            });
+  }
+
+  /**
+   * Whether Ratis 3.3.0 could not start the transfer, but keeps it pending for ever. The leader
+   * accepts no writes then.
+   */
+  private static boolean isAbandoned(@Nullable Throwable failure) {
+    // The text of a transfer's result. Refusals to start a transfer have another one.
+    return failure instanceof TransferLeadershipException
+        && String.valueOf(failure.getMessage()).contains("the current leader is");
+  }
+
+  /** Asks Ratis for a transfer; null: this server only steps down. */
+  private CompletableFuture<RaftClientReply> ask(@Nullable RaftPeerId next) {
+    try {
+      return division
+          .getRaftServer()
+          .transferLeadershipAsync(
+              new TransferLeadershipRequest(
+                  clientId,
+                  division.getId(),
+                  division.getMemberId().getGroupId(),
+                  CallId.getAndIncrement(),
+                  next,
+                  TIMEOUT.toMillis()));
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+}

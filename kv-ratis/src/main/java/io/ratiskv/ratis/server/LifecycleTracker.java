@@ -1,0 +1,53 @@
+package io.ratiskv.ratis.server;
+
+import io.ratiskv.ratis.Lifecycle;
+import io.ratiskv.statemachine.KvStateMachine;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+
+/** Derives a server's {@link Lifecycle} from Ratis and the state machine. Thread-safe. */
+final class LifecycleTracker {
+  private final RatisRaft raft;
+  private final RaftServer.Division division;
+  private final Replay replay;
+
+  /** Must be created when the server has just started. */
+  LifecycleTracker(RatisRaft raft) {
+    this.raft = raft;
+    this.division = raft.division;
+    this.replay = new Replay(raft.lastIndex(), Timeouts.of(division).request(), System.nanoTime());
+  }
+
+  Lifecycle now() {
+    KvStateMachine machine = raft.machine();
+    if (machine.isLoading()) {
+      return Lifecycle.LOADING;
+    }
+    if (machine.isEmpty()) {
+      return Lifecycle.EMPTY;
+    }
+    return isReplaying(machine) ? Lifecycle.REPLAYING : Lifecycle.SERVING;
+  }
+
+  private boolean isReplaying(KvStateMachine machine) {
+    TermIndex applied = machine.getLastAppliedTermIndex();
+    if (raft.isLeader()) {
+      // Each term begins with an entry. Once that is applied, all earlier ones are.
+      return applied.getTerm() != raft.term();
+    }
+    // Even a suspended replay must not present a cluster that has data as an empty one.
+    boolean hasOnlyLog = machine.state().version() == 0 && applied.getIndex() < raft.lastIndex();
+    return hasOnlyLog
+        || (!replay.isDone() && replay.isRunning(position(applied.getIndex()), System.nanoTime()));
+  }
+
+  private Replay.Position position(long applied) {
+    return new Replay.Position(
+        applied,
+        division.getRaftLog().getLastCommittedIndex(),
+        raft.lastIndex(),
+        division.getRaftConf().getLogEntryIndex(),
+        raft.isMember(),
+        division.getInfo().getLeaderId() != null);
+  }
+}

@@ -1,0 +1,385 @@
+package io.ratiskv.ratis.server;
+
+import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.PendingTruncations;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.NoSuchElementException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.apache.ratis.grpc.GrpcUtil;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.Context;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.util.FileUtils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks the requests of other servers, and the answers to them. Ratis 3.3.0 lacks these checks:
+ *
+ * <ul>
+ *   <li>The port for servers offers only the service for servers. Ratis also serves its clients and
+ *       administrators there, and lets them append entries and change the members.
+ *   <li>A request has to name this server. If a new server listens at the address of a removed one,
+ *       a leader that doesn't know this yet would count entries on the new server's disk for the
+ *       old one, and could commit without a majority.
+ *   <li>Only entries on disk are acknowledged. If an entry arrives again while its first copy still
+ *       waits to be written, Ratis acknowledges it at once ({@code SegmentedRaftLog.appendImpl}).
+ *       Here the call ends instead, and the leader sends the entry again. The flush index decides,
+ *       as {@link PendingTruncations} corrects it.
+ *   <li>Entries wait while too many earlier ones are not applied: see {@link Backpressure}.
+ *   <li>A snapshot that is installed ends the streams with unanswered entries. Ratis forgets the
+ *       entries that wait for the disk then ({@code SegmentedRaftLogWorker.syncWithSnapshot}),
+ *       never answers them, and holds back all later answers of the stream. The leader would count
+ *       nothing that this server has.
+ *   <li>The files of an incomplete snapshot transfer are deleted when its stream ends.
+ *   <li>Votes pass through {@link VoteCall}.
+ * </ul>
+ */
+final class PeerInterceptor implements ServerInterceptor {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerInterceptor.class);
+  private static final String SERVICE = RaftServerProtocolServiceGrpc.SERVICE_NAME;
+
+  private final RaftServer server;
+  private final Predicate<String> hears;
+  private final FastFailover failover;
+  private final UnknownCandidates candidates = new UnknownCandidates();
+  private final Backpressure backpressure = new Backpressure();
+  private final AtomicLong leaderProgress;
+
+  /** The streams on which entries arrive. */
+  private final Set<PeerCall<?, ?>> appending = ConcurrentHashMap.newKeySet();
+
+  /**
+   * Creates the interceptor of one server.
+   *
+   * @param hears as for {@link RaftPorts}
+   * @param leaderProgress raised to the highest log index that a leader reports as committed
+   */
+  PeerInterceptor(RaftServer server, Predicate<String> hears, AtomicLong leaderProgress) {
+    this.leaderProgress = leaderProgress;
+    this.server = server;
+    this.hears = hears;
+    this.failover = new FastFailover(hears);
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (!SERVICE.equals(call.getMethodDescriptor().getServiceName())) {
+      return AdminInterceptor.refuse(call, "this is the peer port, which only serves Raft");
+    }
+    PeerCall<Q, A> checked = new PeerCall<>(call);
+    return new SimpleForwardingServerCallListener<>(start(checked, headers, next)) {
+      @Override
+      public void onMessage(Q message) {
+        if (checked.accepts(message) && checked.awaitCapacity(message, super::onMessage)) {
+          super.onMessage(message);
+        }
+      }
+
+      /** The connection broke. */
+      @Override
+      public void onCancel() {
+        super.onCancel();
+        checked.ended();
+      }
+
+      @Override
+      public void onComplete() {
+        super.onComplete();
+        checked.ended();
+      }
+    };
+  }
+
+  private <Q, A> ServerCall.Listener<Q> start(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (!call.getMethodDescriptor().equals(RaftServerProtocolServiceGrpc.getRequestVoteMethod())) {
+      return next.startCall(call, headers);
+    }
+    try {
+      RaftGroupId group = server.getGroupIds().iterator().next();
+      return VoteCall.start(call, headers, next, server.getDivision(group), candidates);
+    } catch (IOException | NoSuchElementException e) {
+      call.close(
+          Status.UNAVAILABLE.withDescription("the server is starting or stopping"), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
+  }
+
+  /** Checks the requests, which come one after the other, and the answers from many threads. */
+  private final class PeerCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    /** The id of the asking server; empty before its first request. */
+    private volatile String from = "";
+
+    /** In which the other server leads; null until it sends entries or a heartbeat. */
+    private volatile RaftServer.@Nullable Division led;
+
+    private volatile boolean closed;
+
+    /** Whether Ratis handles a request that did not come from the stream. */
+    private volatile boolean isInjecting;
+
+    /** Answering means that a snapshot is installed. */
+    private volatile boolean installs;
+
+    /** Where Ratis stores the snapshot that arrives on this stream; null if none does. */
+    private volatile @Nullable Path transfer;
+
+    /** The call ids of the entries without an answer yet. Guarded by this object. */
+    private final ArrayDeque<Long> unanswered = new ArrayDeque<>();
+
+    PeerCall(ServerCall<Q, A> call) {
+      super(call);
+    }
+
+    /** Whether Ratis may handle a request. If not, the call ends. */
+    boolean accepts(Q message) {
+      RaftRpcRequestProto request = parties(message);
+      from = request.getRequestorId().toStringUtf8();
+      String to = request.getReplyId().toStringUtf8();
+      String self = server.getId().toString();
+      if (!to.equals(self)) {
+        close(
+            Status.FAILED_PRECONDITION.withDescription("this is " + self + ", not " + to),
+            new Metadata());
+      } else if (!hears.test(from)) {
+        close(Status.UNAVAILABLE.withDescription("cut off"), new Metadata());
+      } else if (!closed && message instanceof AppendEntriesRequestProto append) {
+        led = led == null ? followerOf(request.getRaftGroupId()) : led;
+        if (led == null) {
+          close(
+              Status.UNAVAILABLE.withDescription(
+                  self + " is starting or stopping, or belongs to another cluster"),
+              new Metadata());
+          return false;
+        }
+        // The field leaderCommit is capped at the entries of the message.
+        for (CommitInfoProto commit : append.getCommitInfosList()) {
+          leaderProgress.accumulateAndGet(commit.getCommitIndex(), Math::max);
+        }
+        if (append.getEntriesCount() > 0) {
+          appending.add(this);
+          awaitsAnswer(request.getCallId());
+        }
+      } else if (message instanceof InstallSnapshotRequestProto install) {
+        installs = install.getSnapshotChunk().getDone();
+        transfer = transfer == null ? transferDirectory(install) : transfer;
+        if (division(request.getRaftGroupId()) != null) {
+          leaderProgress.accumulateAndGet(
+              install.getSnapshotChunk().getTermIndex().getIndex(), Math::max);
+        }
+      }
+      return !closed;
+    }
+
+    /** Blocks while this server has no capacity for a request. False if the call has ended. */
+    @SuppressWarnings("unchecked") // A heartbeat has the type of the request.
+    boolean awaitCapacity(Q message, Consumer<Q> ratis) {
+      RaftServer.Division division = led;
+      if (division == null || !(message instanceof AppendEntriesRequestProto append)) {
+        return true;
+      }
+      try {
+        return backpressure.await(append, division, this::isOpen, beat -> inject((Q) beat, ratis));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        close(Status.UNAVAILABLE.withDescription("the server is stopping"), new Metadata());
+        return false;
+      }
+    }
+
+    private boolean isOpen() {
+      return !closed && !Context.current().isCancelled();
+    }
+
+    private void inject(Q request, Consumer<Q> ratis) {
+      isInjecting = true;
+      try {
+        ratis.accept(request);
+      } finally {
+        isInjecting = false;
+      }
+    }
+
+    /** gRPC's stub asks for the next message after each one, which would fill the heap. */
+    @Override
+    public void request(int messages) {
+      if (!isInjecting) {
+        super.request(messages);
+      }
+    }
+
+    /** Ratis answers entries in their order. */
+    private synchronized void awaitsAnswer(long callId) {
+      unanswered.add(callId);
+    }
+
+    @Override
+    public synchronized void sendHeaders(Metadata headers) {
+      if (!closed) {
+        super.sendHeaders(headers);
+      }
+    }
+
+    @Override
+    public synchronized void sendMessage(A message) {
+      if (closed) {
+        return;
+      }
+      if (!hears.test(from)) {
+        close(Status.UNAVAILABLE.withDescription("cut off"), new Metadata());
+      } else if (message instanceof AppendEntriesReplyProto reply && isPremature(reply)) {
+        sendAgain(
+            reply.getServerReply().getCallId(),
+            "entry " + reply.getMatchIndex() + " is not on this disk yet");
+      } else {
+        if (message instanceof AppendEntriesReplyProto reply && !reply.getIsHearbeat()) {
+          unanswered.poll();
+        }
+        if (installs) {
+          appending.forEach(PeerCall::forgotten);
+        }
+        super.sendMessage(message);
+      }
+    }
+
+    private boolean isPremature(AppendEntriesReplyProto reply) {
+      RaftServer.Division division = led;
+      return reply.getResult() == AppendResult.SUCCESS
+          && !reply.getIsHearbeat()
+          && (division == null || reply.getMatchIndex() > division.getRaftLog().getFlushIndex());
+    }
+
+    private synchronized void forgotten() {
+      Long first = unanswered.peek();
+      if (first != null) {
+        sendAgain(first, "a snapshot was installed before the entries were on disk");
+      }
+    }
+
+    /** Ends the stream as Ratis does for a failed request, so that the leader sends it again. */
+    private void sendAgain(long callId, String why) {
+      Metadata trailers = new Metadata();
+      trailers.put(GrpcUtil.CALL_ID, String.valueOf(callId));
+      trailers.put(GrpcUtil.HEARTBEAT, "false");
+      close(Status.ABORTED.withDescription(why), trailers);
+    }
+
+    @Override
+    public synchronized void close(Status status, Metadata trailers) {
+      if (!closed) {
+        closed = true;
+        // Ratis attaches the exception as a Java object. Nobody should deserialize it, and it can
+        // be too long.
+        trailers.discardAll(GrpcUtil.EXCEPTION_OBJECT_KEY);
+        super.close(status, trailers);
+      }
+    }
+
+    /** After a complete transfer Ratis has renamed the directory, and nothing is deleted. */
+    private void deleteTransfer() {
+      Path directory = transfer;
+      try {
+        if (directory != null) {
+          FileUtils.deleteFully(directory);
+        }
+      } catch (IOException e) {
+        LOG.warn("Cannot delete the incomplete snapshot {}: {}", directory, e.toString());
+      }
+    }
+
+    void ended() {
+      appending.remove(this);
+      deleteTransfer();
+      RaftServer.Division division = led;
+      if (division != null) {
+        failover.streamEnded(RaftPeerId.valueOf(from), division);
+      }
+    }
+  }
+
+  /** As {@link #division}, prepared to receive entries. */
+  private RaftServer.@Nullable Division followerOf(RaftGroupIdProto group) {
+    RaftServer.Division division = division(group);
+    if (division == null || !division.getInfo().isAlive()) {
+      return null;
+    }
+    attach(division);
+    return division;
+  }
+
+  /**
+   * Installs the workarounds that need private fields of Ratis.
+   *
+   * @throws IllegalStateException if the log is not open yet, or a field is not accessible
+   */
+  static void attach(RaftServer.Division division) {
+    ((PendingTruncations) division.getStateMachine().data()).attach(division.getRaftLog());
+    if (division.getStateMachine() instanceof KvStateMachine machine) {
+      machine.backlog().attach(division);
+    }
+  }
+
+  /** Returns null if the request is not for this cluster, or its id is not a plain file name. */
+  private @Nullable Path transferDirectory(InstallSnapshotRequestProto request) {
+    RaftServer.Division division = division(request.getServerRequest().getRaftGroupId());
+    String id = request.getSnapshotChunk().getRequestId();
+    if (division == null || !id.matches("[\\w-]+")) {
+      return null;
+    }
+    Path temporary = division.getRaftStorage().getStorageDir().getTmpDir().toPath();
+    return temporary.resolve("snapshot-" + id);
+  }
+
+  /** The part of a request that names the sender and the addressee. */
+  static RaftRpcRequestProto parties(Object message) {
+    if (message instanceof AppendEntriesRequestProto append) {
+      return append.getServerRequest();
+    }
+    if (message instanceof RequestVoteRequestProto vote) {
+      return vote.getServerRequest();
+    }
+    if (message instanceof InstallSnapshotRequestProto install) {
+      return install.getServerRequest();
+    }
+    if (message instanceof StartLeaderElectionRequestProto election) {
+      return election.getServerRequest();
+    }
+    return RaftRpcRequestProto.getDefaultInstance();
+  }
+
+  /** Null while the server is starting or stopping. */
+  private RaftServer.@Nullable Division division(RaftGroupIdProto group) {
+    try {
+      return server.getDivision(RaftGroupId.valueOf(group.getId()));
+    } catch (IOException e) {
+      return null;
+    }
+  }
+}

@@ -1,0 +1,118 @@
+package io.ratiskv.ratis.server;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Judges a server by progress instead of heartbeats. Keeps its peer connections alive, measures how
+ * long entries wait to be applied, and moves the leadership away from a hung disk.
+ */
+public final class RaftHealth {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftHealth.class);
+
+  private final RatisRaft raft;
+  private final RaftServer.Division division;
+  private final RaftPorts ports;
+  private final Timeouts timeouts;
+  private final LeadershipTransfer transfer;
+  private final Delay applying = new Delay();
+  private final Delay flushing = new Delay();
+
+  private volatile Progress progress = new Progress(false, Duration.ZERO, false);
+
+  /**
+   * How well a server keeps up with the log.
+   *
+   * @param hasCaughtUp whether it has reached the end of the leader's log since it started
+   * @param delay how long it has been waiting to apply an entry that it knows of
+   * @param isStalled whether that delay is too long for a working cluster
+   */
+  public record Progress(boolean hasCaughtUp, Duration delay, boolean isStalled) {}
+
+  /** Measures how long an index takes to reach the value that another one had. */
+  static final class Delay {
+    private long target = -1;
+    private long sinceNanos;
+    private boolean wasReached;
+
+    /** Returns for how long {@code done} has been behind an earlier value of {@code due}. */
+    Duration measure(long done, long due, long now) {
+      // The log may have been truncated.
+      target = Math.min(target, due);
+      if (done >= target) {
+        wasReached |= target >= 0;
+        target = due;
+        sinceNanos = now;
+      }
+      return Duration.ofNanos(now - sinceNanos);
+    }
+  }
+
+  public RaftHealth(RatisRaft raft, LeadershipTransfer transfer) {
+    this.raft = raft;
+    this.division = raft.division;
+    this.ports = PeerRpcType.ports(division.getRaftServer());
+    this.timeouts = Timeouts.of(division);
+    this.transfer = transfer;
+  }
+
+  /** To be called twice a second, by one thread. Waits for no disk or network. */
+  public void check() {
+    List<RaftPeerId> followers =
+        raft.followers().stream().map(each -> RaftPeerId.valueOf(each.getId().getId())).toList();
+    ports.links.check(division, followers);
+
+    List<PeerLink> voters =
+        followers.stream()
+            .filter(id -> division.getRaftConf().getPeer(id) != null)
+            .map(ports.links::to)
+            .filter(PeerLink::isUp)
+            .sorted(Comparator.comparingLong(PeerLink::roundTripNanos))
+            .toList();
+    // The followers that make a quorum together with this server.
+    int needed = raft.size() / 2;
+    raft.roundTripNanos =
+        needed == 0 || voters.size() < needed ? 0 : voters.get(needed - 1).roundTripNanos();
+
+    long now = System.nanoTime();
+    RaftLog log = division.getRaftLog();
+    long last = log.getNextIndex() - 1;
+    long due = raft.isLeader() ? last : ports.leaderProgress.get();
+    Duration delay =
+        applying.measure(
+            division.getInfo().getLastAppliedIndex(), due < 0 ? due : Math.max(due, last), now);
+    progress = new Progress(hasCaughtUp(due), delay, delay.compareTo(timeouts.stall()) > 0);
+
+    Duration flush = flushing.measure(log.getFlushIndex(), last, now);
+    if (flush.compareTo(timeouts.hungDisk()) >= 0 && fasterThan(flush, voters) > needed) {
+      LOG.warn(
+          "{}: a log write has been waiting for the disk for {} ms, while the followers' disks"
+              + " respond; transferring the leadership. Check the disk of this server",
+          raft.id(),
+          flush.toMillis());
+      transfer.toBestFollower();
+      flushing.sinceNanos = now;
+    }
+  }
+
+  private boolean hasCaughtUp(long due) {
+    return applying.wasReached || (due >= 0 && division.getInfo().getLastAppliedIndex() >= due);
+  }
+
+  /** Counts the followers that write much faster. If all disks are slow, a transfer is useless. */
+  static long fasterThan(Duration flush, List<PeerLink> voters) {
+    long limit = flush.toNanos() / 4;
+    return voters.stream().filter(link -> link.writeNanos() < limit).count();
+  }
+
+  /** As of the last check. Any thread may call. */
+  public Progress progress() {
+    return progress;
+  }
+}

@@ -1,0 +1,125 @@
+package io.ratiskv.ratis.server;
+
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.protocol.ServerNames;
+import io.ratiskv.ratis.PortTls;
+import io.ratiskv.ratis.RaftConfig;
+import java.util.EnumSet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.apache.ratis.RaftConfigKeys;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ports at which a Ratis server listens: one for the other servers only, and optionally one for
+ * administrators with Ratis's own tools, {@code ratis sh} and {@code RaftClient.admin()}.
+ */
+public final class RaftPorts implements GrpcServices.Customizer {
+  private static final String NAME = RaftPorts.class.getName();
+
+  private static final long HANDSHAKE_SECONDS = 5;
+  private static final long KEEP_ALIVE_SECONDS = 10;
+  private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 20;
+
+  /**
+   * After each error Ratis 3.3.0 leaves a call open that it doesn't use any more ({@code
+   * GrpcLogAppender.resetClient}). It ends with its connection.
+   */
+  private static final long CONNECTION_DAYS = 1;
+
+  /** How long calls may go on after that. A leader's calls never end by themselves. */
+  private static final long LAST_CALLS_SECONDS = 1;
+
+  static {
+    ServerNames.findThoseOfRatis(new ReplicationCalls());
+  }
+
+  final PeerLinks links = new PeerLinks();
+
+  /** The highest log index that a leader has reported as committed; -1 before its first message. */
+  final AtomicLong leaderProgress = new AtomicLong(-1);
+
+  private final RaftConfig.Port own;
+  private final RaftConfig.@Nullable Port admin;
+  private final Predicate<String> hears;
+  private @Nullable RaftServer server;
+
+  /**
+   * Creates the ports of one server; see {@link RaftConfig}.
+   *
+   * @param hears whether this server may communicate with another, by its id; called for each
+   *     request and before each answer, by any thread; if it returns false, the call ends
+   */
+  public RaftPorts(RaftConfig.Port own, RaftConfig.@Nullable Port admin, Predicate<String> hears) {
+    this.own = own;
+    this.admin = admin;
+    this.hears = hears;
+  }
+
+  /**
+   * Has a server use these ports. It has to be built with {@code properties} and the returned
+   * parameters.
+   */
+  public Parameters configure(RaftProperties properties) {
+    RaftConfigKeys.Rpc.setType(properties, new PeerRpcType());
+    GrpcConfigKeys.Server.setHost(properties, own.host());
+    GrpcConfigKeys.Server.setPort(properties, own.number());
+    if (admin != null) {
+      GrpcConfigKeys.Admin.setHost(properties, admin.host());
+      GrpcConfigKeys.Admin.setPort(properties, admin.number());
+    }
+    Parameters parameters = new Parameters();
+    var unused = parameters.put(NAME, this, RaftPorts.class);
+    GrpcConfigKeys.Server.setServicesCustomizer(parameters, this);
+    PortTls credentials = own.tls();
+    if (credentials != null) {
+      GrpcConfigKeys.Server.setTlsConf(
+          parameters, new GrpcTlsConfig(credentials.keys(), credentials.trust(), true));
+    }
+    return parameters;
+  }
+
+  static RaftPorts of(Parameters parameters) {
+    return parameters.getNonNull(NAME, RaftPorts.class);
+  }
+
+  /** Ratis's server calls this while it is being made, and then {@link #customize}. */
+  void open(RaftServer raft) {
+    server = raft;
+  }
+
+  @Override
+  public NettyServerBuilder customize(
+      NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
+    RaftServer raft = requireNonNull(server);
+    boolean isForServers = types.contains(GrpcServices.Type.SERVER);
+    RaftConfig.Port port = isForServers ? own : requireNonNull(admin);
+    PortTls shown = port.tls();
+    if (shown != null) {
+      // In place of the context that Ratis makes from the same credentials. It resumes TLS sessions
+      // without checking the certificate again, even if its authority is no longer trusted.
+      builder.sslContext(shown.listening());
+    }
+    builder
+        .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+        // Closes what a vanished peer has left open. gRPC clients accept any number of pings.
+        .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .maxConnectionAge(CONNECTION_DAYS, TimeUnit.DAYS)
+        .maxConnectionAgeGrace(LAST_CALLS_SECONDS, TimeUnit.SECONDS);
+    return isForServers
+        ? builder
+            .intercept(new PeerInterceptor(raft, hears, leaderProgress))
+            .intercept(new PeerPing(raft))
+        : builder.intercept(new AdminInterceptor(port, raft));
+  }
+}

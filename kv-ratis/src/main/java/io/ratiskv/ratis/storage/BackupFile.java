@@ -1,0 +1,76 @@
+package io.ratiskv.ratis.storage;
+
+import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.SnapshotSummary;
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+
+/**
+ * Writes backups. A backup has the same bytes as a snapshot of a server. It gets its name only
+ * after it was written to disk, read again and found whole.
+ */
+public final class BackupFile {
+  private BackupFile() {}
+
+  /**
+   * Writes a backup. If it fails, no file is left.
+   *
+   * @return what the file contains
+   * @throws FileAlreadyExistsException if the file exists; it isn't changed
+   * @throws io.ratiskv.statemachine.core.CorruptSnapshotException if the content isn't a whole
+   *     snapshot
+   * @throws IOException thrown by {@code content}, or if the file can't be written
+   */
+  public static SnapshotSummary write(Path file, DurableFiles.Content content) throws IOException {
+    Path target = file.toAbsolutePath();
+    refuseExisting(target);
+    // Temporary files are readable by their owner only.
+    Path partial = Files.createTempFile(target.getParent(), target.getFileName() + ".", ".partial");
+    try {
+      DurableFiles.write(partial, content);
+      SnapshotSummary summary = SnapshotReader.check(partial);
+      publish(partial, target);
+      DurableFiles.forceParent(target);
+      return summary;
+    } finally {
+      Files.deleteIfExists(partial);
+    }
+  }
+
+  /** Renames the file, but never replaces one that another process has just created. */
+  private static void publish(Path partial, Path target) throws IOException {
+    try {
+      Files.createLink(target, partial);
+    } catch (FileAlreadyExistsException e) {
+      throw exists(target);
+    } catch (UnsupportedOperationException | FileSystemException e) {
+      // This file system has no hard links: reserve the name with an empty file.
+      refuseExisting(target);
+      Files.createFile(target);
+      Files.move(partial, target, StandardCopyOption.REPLACE_EXISTING);
+    }
+  }
+
+  /** Checks that the file doesn't exist, and that its folder does. */
+  public static void refuseExisting(Path file) throws IOException {
+    Path parent = file.toAbsolutePath().getParent();
+    if (parent == null || !Files.isDirectory(parent)) {
+      throw new NoSuchFileException(String.valueOf(parent), null, "no such directory");
+    }
+    if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      throw exists(file);
+    }
+  }
+
+  private static FileAlreadyExistsException exists(Path file) {
+    return new FileAlreadyExistsException(
+        file.toString(), null, "the file exists, and is not overwritten");
+  }
+}

@@ -1,0 +1,98 @@
+package io.ratiskv.ratis.storage;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.ratiskv.statemachine.DurableFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The exclusive lock on a data folder: a lock of the operating system on the file {@code lock}. It
+ * ends with the process, even if that is killed. The file contains the id of the last process that
+ * took it, for error messages. It is never deleted, because a lock on a deleted file excludes
+ * nobody.
+ */
+final class DirectoryLock implements Closeable {
+  static final String FILE_NAME = "lock";
+
+  private static final int MAX_PID_BYTES = 20;
+
+  /**
+   * The folders that this JVM has locked. Such a lock file must not be opened again: POSIX releases
+   * all locks of a process on a file when the process closes any of its channels.
+   */
+  private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
+
+  private final Path folder;
+  private final FileChannel channel;
+
+  private DirectoryLock(Path folder, FileChannel channel) {
+    this.folder = folder;
+    this.channel = channel;
+  }
+
+  /**
+   * Locks a folder, which must exist.
+   *
+   * @throws DataDirectoryException if this process or another one has locked it
+   * @throws IOException if the lock file can't be opened, or the file system has no locks
+   */
+  static DirectoryLock take(Path folder) throws IOException {
+    Path realFolder = folder.toRealPath();
+    if (!HELD.add(realFolder)) {
+      throw inUse(folder, "this process, " + ProcessHandle.current().pid() + ", uses it already");
+    }
+    FileChannel channel = null;
+    try {
+      channel =
+          DurableFiles.open(
+              realFolder.resolve(FILE_NAME),
+              StandardOpenOption.CREATE,
+              StandardOpenOption.READ,
+              StandardOpenOption.WRITE);
+      if (channel.tryLock() == null) {
+        throw inUse(folder, holder(channel) + " has locked it");
+      }
+      channel.truncate(0);
+      channel.write(US_ASCII.encode(ProcessHandle.current().pid() + "\n"));
+      return new DirectoryLock(realFolder, channel);
+    } catch (IOException | RuntimeException e) {
+      if (channel != null) {
+        channel.close();
+      }
+      HELD.remove(realFolder);
+      throw e;
+    }
+  }
+
+  private static String holder(FileChannel channel) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(MAX_PID_BYTES);
+    channel.read(bytes, 0);
+    String pid = US_ASCII.decode(bytes.flip()).toString().strip();
+    // It may not have written its id yet.
+    return pid.isEmpty() ? "another process" : "process " + pid;
+  }
+
+  private static DataDirectoryException inUse(Path folder, String found) {
+    return new DataDirectoryException(
+        folder,
+        "a data directory that no other server uses",
+        found,
+        "stop that server, or give each server its own data directory");
+  }
+
+  /** Releases the lock. A second call does nothing. */
+  @Override
+  public synchronized void close() throws IOException {
+    if (channel.isOpen()) {
+      channel.close();
+      HELD.remove(folder);
+    }
+  }
+}

@@ -1,0 +1,167 @@
+package io.ratiskv.ratis.storage;
+
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.RestoredVersion;
+import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.SnapshotSource;
+import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.SnapshotView;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+
+/**
+ * The data that every server of a new cluster starts with: the same snapshot, its term, and the
+ * members. The log continues from there. The cluster is empty, or has a backup's data, or what one
+ * server of a lost cluster had.
+ *
+ * <p>Ratis could start an empty cluster without, but a candidate that knows of a committed entry
+ * takes no vote from a server whose log is empty ({@code LeaderElection.nonEmptyLog}), because that
+ * server might have lost its disk. If the leader of a new cluster died before a follower had its
+ * first entry, the cluster would have no leader until the old one came back.
+ */
+public final class NewCluster {
+  /** The lowest valid term. */
+  private static final long TERM = 1;
+
+  /** The snapshot of an empty cluster takes the place of the log's first entry. */
+  private static final long INDEX = 0;
+
+  /** Where a restored or forked cluster starts. */
+  public record Created(long epoch, RestoredVersion start) {}
+
+  private NewCluster() {}
+
+  /**
+   * Writes the data of an empty cluster, durably, for a server that isn't a member yet. Replaces
+   * what an interrupted attempt left.
+   *
+   * @param member what the server is afterwards
+   * @param featureLevel at which the cluster begins
+   */
+  public static void write(
+      DataDirectory folder, Incarnation member, List<Peer> members, int featureLevel)
+      throws IOException {
+    SnapshotView state = KvState.empty(member.epoch(), featureLevel).view(TERM, INDEX);
+    var unused =
+        write(RaftDirectory.in(folder.root(), member), members, state.summary(), state::writeTo);
+  }
+
+  private static Path write(
+      RaftDirectory raft, List<Peer> members, SnapshotSummary state, DurableFiles.Content content)
+      throws IOException {
+    DurableFiles.createFolder(raft.log());
+    DurableFiles.createFolder(raft.snapshots());
+    Path snapshot = raft.snapshots().resolve(SnapshotFile.name(state.term(), state.index()));
+    DurableFiles.write(snapshot, content);
+    DurableFiles.forceParent(snapshot);
+    write(raft.voteFile(), new RaftDirectory.Vote(state.term(), "").text());
+    write(raft.membersFile(), entry(members, state.term(), state.index()).toByteArray());
+    return snapshot;
+  }
+
+  private static void write(Path file, byte[] content) throws IOException {
+    DurableFiles.replace(file, file.resolveSibling(file.getFileName() + ".tmp"), content);
+  }
+
+  private static LogEntryProto entry(List<Peer> members, long term, long index) {
+    RaftConfigurationProto.Builder configuration = RaftConfigurationProto.newBuilder();
+    members.forEach(member -> configuration.addPeers(member.raftPeer().getRaftPeerProto()));
+    return LogEntryProto.newBuilder()
+        .setTerm(term)
+        .setIndex(index)
+        .setConfigurationEntry(configuration)
+        .build();
+  }
+
+  /**
+   * Takes over the members' configured endpoints. Does nothing if the members themselves have
+   * changed since the cluster was created.
+   *
+   * @param raft of a server whose log is empty
+   */
+  static void updateEndpoints(RaftDirectory raft, List<Peer> members) throws IOException {
+    LogEntryProto found = raft.members();
+    LogEntryProto configured = entry(members, TERM, INDEX);
+    boolean isInitial = found.getTerm() == TERM && found.getIndex() == INDEX;
+    Set<String> ids = RaftDirectory.addresses(found).keySet();
+    if (isInitial
+        && ids.equals(RaftDirectory.addresses(configured).keySet())
+        && !found.equals(configured)) {
+      write(raft.membersFile(), configured.toByteArray());
+    }
+  }
+
+  /**
+   * Creates a folder with that data for each member, {@code into/ID}: all of them or, if it fails,
+   * none. The cluster gets a new epoch, and with it another Raft group. Sessions of earlier epochs
+   * don't exist in it, and servers of earlier epochs can't take part.
+   *
+   * @param into absent or empty
+   * @throws DataDirectoryException if it is neither
+   * @throws IOException if the file system fails
+   */
+  public static Created create(String cluster, List<Peer> members, SnapshotSource data, Path into)
+      throws IOException {
+    RestoredVersion start =
+        RestoredVersion.after(data.summary().version(), System.currentTimeMillis());
+    Path target = into.toAbsolutePath().normalize();
+    refuseUsed(target);
+    Path parent = requireNonNull(target.getParent(), "the root has files");
+    List<Incarnation> servers =
+        members.stream()
+            .map(member -> Incarnation.create(new ServerIdentity(cluster, member.id())))
+            .toList();
+    Map<String, String> numbers = new TreeMap<>();
+    servers.forEach(server -> numbers.put(server.server().server(), server.number()));
+    long epoch = servers.get(0).asInitialMember(numbers).epoch();
+    DurableFiles.createFolder(parent);
+    Path partial = Files.createTempDirectory(parent, target.getFileName() + ".partial-");
+    try {
+      for (Incarnation server : servers) {
+        Incarnation member = server.asInitialMember(numbers);
+        Path folder = partial.resolve(member.server().server());
+        Path snapshot =
+            write(
+                RaftDirectory.in(folder, member),
+                members,
+                data.summary(),
+                out -> data.writeInEpoch(epoch, start.version(), out));
+        member.write(folder);
+        SnapshotReader.check(snapshot);
+      }
+      DurableFiles.forceFolder(partial);
+      Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.forceParent(target);
+      return new Created(epoch, start);
+    } catch (IOException | RuntimeException e) {
+      DurableFiles.deleteTree(partial);
+      throw e;
+    }
+  }
+
+  /**
+   * Checks that a folder is absent or empty.
+   *
+   * @throws DataDirectoryException if it isn't
+   */
+  public static void refuseUsed(Path into) throws IOException {
+    if (!DataDirectory.isAbsentOrEmpty(into)) {
+      throw new DataDirectoryException(
+          into, "an absent or empty directory", "one with files", "choose another directory");
+    }
+  }
+}

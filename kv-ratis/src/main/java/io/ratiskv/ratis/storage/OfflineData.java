@@ -1,0 +1,204 @@
+package io.ratiskv.ratis.storage;
+
+import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.StartingSnapshot;
+import io.ratiskv.statemachine.core.CorruptSnapshotException;
+import io.ratiskv.statemachine.core.EntryListener;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.SnapshotView;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.OptionalLong;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the data folder of a server that isn't running. While it is open, no server can start with
+ * the folder. Changes nothing.
+ */
+public final class OfflineData implements AutoCloseable {
+  private final @Nullable DirectoryLock lock;
+  private final Incarnation incarnation;
+  private final RaftDirectory raft;
+
+  private OfflineData(Path root, @Nullable DirectoryLock lock, Incarnation incarnation) {
+    this.lock = lock;
+    this.incarnation = incarnation;
+    this.raft = RaftDirectory.in(root, incarnation);
+  }
+
+  /**
+   * A snapshot in the folder.
+   *
+   * @param summary null if the snapshot is damaged
+   * @param fault what is wrong with it; empty if nothing is
+   */
+  public record Snapshot(Path file, @Nullable SnapshotSummary summary, String fault) {}
+
+  /**
+   * What the folder contains.
+   *
+   * @param vote null if the server has never run
+   * @param members of the cluster, by the last change in the folder: {@code ID=HOST:PORT/HOST:PORT}
+   *     each, in ascending order; empty if the folder doesn't say
+   * @param snapshots newest first
+   * @param lastTerm of the last entry, in the log or in a snapshot; -1 if there is none
+   * @param lastIndex of that entry
+   */
+  public record Contents(
+      RaftDirectory.@Nullable Vote vote,
+      List<String> members,
+      List<Snapshot> snapshots,
+      RaftLog log,
+      long lastTerm,
+      long lastIndex) {
+    public Contents {
+      members = List.copyOf(members);
+      snapshots = List.copyOf(snapshots);
+    }
+  }
+
+  /**
+   * Opens the folder.
+   *
+   * @throws DataDirectoryException if it isn't a data folder, or a server uses it
+   */
+  public static OfflineData open(Path root) throws IOException {
+    Path folder = root.toAbsolutePath();
+    // A copy may lack the lock file; a server's own folder always has it.
+    DirectoryLock lock =
+        Files.exists(folder.resolve(DirectoryLock.FILE_NAME)) ? DirectoryLock.take(folder) : null;
+    try {
+      Incarnation incarnation = Incarnation.read(folder);
+      if (incarnation == null) {
+        throw new DataDirectoryException(
+            folder,
+            "the data directory of a server",
+            Files.isDirectory(folder) ? "no " + Incarnation.FILE_NAME : "no directory",
+            "specify the server's --data directory");
+      }
+      return new OfflineData(folder, lock, incarnation);
+    } catch (IOException | RuntimeException e) {
+      if (lock != null) {
+        lock.close();
+      }
+      throw e;
+    }
+  }
+
+  public Incarnation incarnation() {
+    return incarnation;
+  }
+
+  /**
+   * Reads and checks all files.
+   *
+   * @throws DataDirectoryException if the log, the vote or the members are damaged; a damaged
+   *     snapshot is reported in the result
+   */
+  public Contents contents() throws IOException {
+    List<LogEntryProto> members = new ArrayList<>(List.of(raft.members()));
+    RaftLog log =
+        RaftLog.read(
+            raft.log(),
+            entry -> {
+              if (entry.hasConfigurationEntry()) {
+                members.add(entry);
+              }
+            });
+    raft.check(log.lastTerm());
+    long lastTerm = log.lastTerm();
+    long lastIndex = log.lastIndex();
+    List<Snapshot> snapshots = new ArrayList<>();
+    for (SnapshotFile file : SnapshotFile.list(raft.snapshots())) {
+      try {
+        snapshots.add(new Snapshot(file.file(), file.check(), ""));
+        // The log may have later entries of a lower term. They don't count: see Replay.apply.
+        if (file.isAfter(lastTerm, lastIndex)) {
+          lastTerm = file.term();
+          lastIndex = file.index();
+        }
+      } catch (CorruptSnapshotException e) {
+        snapshots.add(new Snapshot(file.file(), null, String.valueOf(e.getMessage())));
+      }
+    }
+    LogEntryProto latest = Collections.max(members, Comparator.comparing(LogEntryProto::getIndex));
+    return new Contents(raft.vote(), members(latest), snapshots, log, lastTerm, lastIndex);
+  }
+
+  private static List<String> members(LogEntryProto entry) {
+    return RaftDirectory.addresses(entry).entrySet().stream()
+        .map(member -> member.getKey() + "=" + member.getValue())
+        .toList();
+  }
+
+  /**
+   * Restores the state: the newest whole snapshot with all later entries of the log applied,
+   * committed or not.
+   *
+   * @throws IOException naming what is damaged or missing
+   */
+  public SnapshotView state() throws IOException {
+    RaftLog log = RaftLog.read(raft.log(), entry -> {});
+    raft.checkNewestSnapshot(log);
+    OptionalLong start =
+        log.entries() == 0 ? OptionalLong.empty() : OptionalLong.of(log.firstIndex());
+    Replay replay = new Replay(StartingSnapshot.load(raft.snapshots(), start));
+    RaftLog.read(raft.log(), replay::apply);
+    return replay.state.view(replay.term, replay.index);
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (lock != null) {
+      lock.close();
+    }
+  }
+
+  /** A server's state, as the server restores it when it starts. */
+  private final class Replay {
+    private final KvState state;
+    private long term;
+    private long index;
+
+    /** Starts with a snapshot, or with the empty state. */
+    Replay(@Nullable StartingSnapshot snapshot) {
+      state = snapshot == null ? KvState.empty() : snapshot.loaded().state();
+      term = snapshot == null ? 0 : snapshot.file().term();
+      index = snapshot == null ? -1 : snapshot.file().index();
+    }
+
+    /**
+     * Applies the next entry, unless the snapshot has it. Also skips entries with a lower term than
+     * the snapshot: they were never committed, and the leader sent a snapshot in their place.
+     */
+    void apply(LogEntryProto entry) throws IOException {
+      if (entry.getIndex() <= index || entry.getTerm() < term) {
+        return;
+      }
+      try {
+        if (entry.hasStateMachineLogEntry()) {
+          byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
+          state.apply(entry.getTerm(), entry.getIndex(), bytes, EntryListener.NONE);
+        }
+      } catch (RuntimeException e) {
+        DataDirectoryException failure =
+            new DataDirectoryException(
+                raft.log(),
+                "entries that can be applied",
+                "entry " + entry.getIndex() + ": " + e.getMessage(),
+                "a newer Ratis KV may have written it; if not, its data is unusable");
+        failure.initCause(e);
+        throw failure;
+      }
+      term = entry.getTerm();
+      index = entry.getIndex();
+    }
+  }
+}

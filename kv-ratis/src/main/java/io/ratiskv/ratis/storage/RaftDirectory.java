@@ -1,0 +1,276 @@
+package io.ratiskv.ratis.storage;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.core.CorruptSnapshotException;
+import io.ratiskv.statemachine.core.SnapshotReader;
+import java.io.IOException;
+import java.io.Reader;
+import java.nio.charset.MalformedInputException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The folder in which Ratis keeps a server's Raft group. It may be absent, as may all that is in
+ * it:
+ *
+ * <pre>
+ * current/           the log, and:
+ *   raft-meta        properties: term, and votedFor, which is empty if the server hasn't voted
+ *   vote-TERM-CRC    see VoteChecksum
+ *   raft-meta.conf   a LogEntryProto with the members; absent if they have never changed
+ * sm/                the snapshots
+ * </pre>
+ *
+ * {@link #prepare} checks all of it before Ratis opens it, and repairs what a crash can leave. If
+ * {@code raft-meta} were missing, Ratis would start with term 0 and could vote twice in one term.
+ * If it can't read the members, it starts without them. The members have no checksum, so a changed
+ * address is not detected.
+ */
+public record RaftDirectory(Path path, Incarnation owner) {
+  static final String VOTE = "raft-meta";
+
+  private static final Logger LOG = LoggerFactory.getLogger(RaftDirectory.class);
+
+  /**
+   * A server's latest term, and its vote in it.
+   *
+   * @param votedFor a server's id; empty if it hasn't voted
+   */
+  public record Vote(long term, String votedFor) {
+    byte[] text() {
+      return ("term=" + term + "\nvotedFor=" + votedFor + "\n").getBytes(UTF_8);
+    }
+  }
+
+  /** In a data folder. */
+  static RaftDirectory in(Path root, Incarnation owner) {
+    String group = owner.raftGroup().getUuid().toString();
+    return new RaftDirectory(root.resolve(DataDirectory.RAFT).resolve(group), owner);
+  }
+
+  Path log() {
+    return path.resolve("current");
+  }
+
+  Path snapshots() {
+    return path.resolve("sm");
+  }
+
+  Path voteFile() {
+    return log().resolve(VOTE);
+  }
+
+  Path membersFile() {
+    return log().resolve("raft-meta.conf");
+  }
+
+  /**
+   * Reads the vote; null if the file is absent.
+   *
+   * @throws DataDirectoryException if Ratis can't have written the file like this
+   */
+  @Nullable Vote vote() throws IOException {
+    return vote(voteFile());
+  }
+
+  static @Nullable Vote vote(Path file) throws IOException {
+    Properties properties = new Properties();
+    try (Reader in = Files.newBufferedReader(file, UTF_8)) {
+      properties.load(in);
+      long term = Long.parseLong(properties.getProperty("term", ""));
+      String votedFor = properties.getProperty("votedFor");
+      if (term >= 0 && votedFor != null) {
+        return new Vote(term, votedFor);
+      }
+    } catch (NoSuchFileException e) {
+      return null;
+    } catch (IllegalArgumentException | MalformedInputException e) {
+      // The same as lines that are missing.
+    }
+    throw DataDirectoryException.lost(
+        file, "the lines term=NUMBER and votedFor=SERVER", "missing or malformed lines");
+  }
+
+  /**
+   * Reads the entry with the members; an empty entry if the file is absent.
+   *
+   * @throws DataDirectoryException if Ratis can't have written the file like this
+   */
+  LogEntryProto members() throws IOException {
+    try {
+      LogEntryProto entry = LogEntryProto.parseFrom(Files.readAllBytes(membersFile()));
+      if (entry.getConfigurationEntry().getPeersCount() > 0) {
+        return entry;
+      }
+    } catch (NoSuchFileException e) {
+      return LogEntryProto.getDefaultInstance();
+    } catch (InvalidProtocolBufferException e) {
+      // The same as no members.
+    }
+    throw DataDirectoryException.lost(membersFile(), "an entry with the members", "other bytes");
+  }
+
+  /** Where the members are, by their ids: {@code HOST:PORT/HOST:PORT}, for clients first. */
+  static Map<String, String> addresses(LogEntryProto members) {
+    Map<String, String> addresses = new TreeMap<>();
+    members
+        .getConfigurationEntry()
+        .getPeersList()
+        .forEach(
+            peer ->
+                addresses.put(
+                    peer.getId().toStringUtf8(),
+                    peer.getClientAddress() + "/" + peer.getAddress()));
+    return addresses;
+  }
+
+  /**
+   * Makes the folder ready for Ratis.
+   *
+   * @param self this server, as it is configured now
+   * @param members the configured members
+   * @throws DataDirectoryException if the data is damaged, missing or from another epoch
+   */
+  void prepare(Peer self, List<Peer> members) throws IOException {
+    checkHeap(Runtime.getRuntime().maxMemory());
+    RaftLog log = RaftLog.repair(log());
+    check(log.lastTerm());
+    checkNewestSnapshot(log);
+    if (log.entries() == 0 && owner.status() == Incarnation.Status.INITIAL) {
+      NewCluster.updateEndpoints(this, members);
+    }
+    doubt(self).ifPresent(LOG::warn);
+  }
+
+  /** Checks that the heap is not smaller than the data in the newest snapshot, if it is whole. */
+  void checkHeap(long heapBytes) throws IOException {
+    List<SnapshotFile> snapshots = SnapshotFile.list(snapshots());
+    long data;
+    try {
+      data = snapshots.isEmpty() ? 0 : SnapshotReader.dataBytes(snapshots.get(0).file());
+    } catch (CorruptSnapshotException e) {
+      return;
+    }
+    if (data > heapBytes) {
+      throw new IOException(
+          String.format(
+              "the snapshot has %s bytes of data, but the heap has only %s bytes. Raise -Xmx in"
+                  + " KV_JAVA_OPTS",
+              data, heapBytes));
+    }
+  }
+
+  /**
+   * Checks everything but the log itself, and that the snapshots are whole: loading them tells.
+   *
+   * @param lastTerm the term of the last entry in the log; -1 if there is none
+   */
+  void check(long lastTerm) throws IOException {
+    Vote vote = vote();
+    if (vote == null && (owner.ran() || lastTerm >= 0)) {
+      throw DataDirectoryException.lost(
+          voteFile(), "the term and vote of a server that has run", "no such file");
+    }
+    if (vote != null && vote.term() < lastTerm) {
+      throw DataDirectoryException.lost(
+          voteFile(), "a term of " + lastTerm + " or more, as in the log", "term " + vote.term());
+    }
+    if (vote != null) {
+      VoteChecksum.check(voteFile(), vote, owner.server().server());
+    }
+    var unused = members();
+    List<SnapshotFile> snapshots = SnapshotFile.list(snapshots());
+    // A server of a new cluster has a snapshot from the beginning: see NewCluster. It must not
+    // start as if its cluster were empty.
+    if (snapshots.isEmpty()
+        && lastTerm < 0
+        && owner.status() == Incarnation.Status.INITIAL
+        && !isInstallingSnapshot()) {
+      throw DataDirectoryException.lost(
+          path, "a snapshot or a log, which every founding member has", "neither");
+    }
+    for (SnapshotFile snapshot : snapshots) {
+      checkEpoch(snapshot);
+    }
+  }
+
+  /** Ratis renames the old snapshots first. The state machine finds them there. */
+  private boolean isInstallingSnapshot() throws IOException {
+    if (!Files.isDirectory(path)) {
+      return false;
+    }
+    String renamed = snapshots().getFileName() + ".tmp";
+    try (Stream<Path> files = Files.list(path)) {
+      return files.anyMatch(file -> String.valueOf(file.getFileName()).startsWith(renamed));
+    }
+  }
+
+  private void checkEpoch(SnapshotFile snapshot) throws IOException {
+    long found;
+    try {
+      found = SnapshotReader.epoch(snapshot.file());
+    } catch (CorruptSnapshotException e) {
+      return;
+    }
+    if (found != owner.epoch()) {
+      throw DataDirectoryException.lost(
+          snapshot.file(),
+          "a snapshot of epoch " + Long.toUnsignedString(owner.epoch()) + " of the cluster",
+          "one of epoch " + Long.toUnsignedString(found));
+    }
+  }
+
+  /**
+   * Checks that the newest snapshot is whole if the log ends before it. An older snapshot with that
+   * log would be a state without entries that this server acknowledged.
+   */
+  void checkNewestSnapshot(RaftLog log) throws IOException {
+    List<SnapshotFile> snapshots = SnapshotFile.list(snapshots());
+    if (snapshots.isEmpty() || !snapshots.get(0).isAfter(log.lastTerm(), log.lastIndex())) {
+      return;
+    }
+    try {
+      snapshots.get(0).check();
+    } catch (CorruptSnapshotException e) {
+      throw DataDirectoryException.lost(
+          snapshots.get(0).file(),
+          "an intact snapshot, since the log ends before it",
+          String.valueOf(e.getMessage()));
+    }
+  }
+
+  /**
+   * Says if others can't find this server, because its ports are not those that its cluster has.
+   * Hosts may differ: one host can have several names.
+   */
+  Optional<String> doubt(Peer self) throws IOException {
+    String found = addresses(members()).get(self.id());
+    String ports = ".*:" + port(self.client()) + "/.*:" + port(self.raft());
+    return found == null || found.matches(ports)
+        ? Optional.empty()
+        : Optional.of(
+            String.format(
+                "%s is configured with the addresses %s/%s, but the cluster knows it as %s."
+                    + " Configure those ports, or change its address with 'kv rejoin'",
+                self.id(), self.client(), self.raft(), found));
+  }
+
+  private static String port(String address) {
+    return address.substring(address.lastIndexOf(':') + 1);
+  }
+}

@@ -1,0 +1,317 @@
+package io.ratiskv.ratis.storage;
+
+import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.Fatal;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Restores {@code raft-meta} and {@code raft-meta.conf} when Ratis 3.3.0 has emptied them: a few
+ * times a second, after each change of the members, and before the server ends. When the disk is
+ * full, Ratis's {@code AtomicFileOutputStream} still renames the incomplete temporary file. No
+ * server can start without its term and vote, and no other file may have the members.
+ *
+ * <p>Ending the server while there is still some free space can't replace this class: another
+ * process can fill the disk between two checks. And when the leader ends for want of space, the
+ * other servers write a vote at that moment, often with full disks of their own.
+ *
+ * <p>So the space for both files is reserved while there is some, in {@code reserve-vote} and
+ * {@code reserve-members}. The new content overwrites the reserve in place, which takes no space
+ * unless the file system copies on write; then the reserve is renamed.
+ *
+ * <p>The restored vote is one for the server itself, in its current term. It may have promised its
+ * vote in that term to another server, so it must not vote for a third. It gains nothing itself:
+ * after a restart it is a candidate only in later terms.
+ *
+ * <p>Thread-safe.
+ */
+public final class RaftMetaGuard implements Fatal {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftMetaGuard.class);
+
+  /** Of a reserve: more than either file can have. */
+  static final int RESERVED_BYTES = 16 << 10;
+
+  /** How long a server that fails may take to restore the files; its disk may hang. */
+  private static final long TIMEOUT_MILLIS = 1000;
+
+  private final RaftDirectory raft;
+  private final String server;
+  private final Path voteReserve;
+  private final Path membersReserve;
+  private final Runnable cutOff;
+  private final Fatal fatal;
+
+  /** The newest that Ratis has written or tried to write; guarded by this. */
+  private LogEntryProto members;
+
+  /** Null until {@link #start}. */
+  private volatile RaftServer.@Nullable Division division;
+
+  private volatile boolean failing;
+
+  /**
+   * For a folder that is {@linkplain DataDirectory#prepareRaft prepared}. Reserves nothing yet.
+   *
+   * @param cutOff ends all communication with the other servers
+   * @param fatal called when the server must end, after the files were restored
+   * @throws IOException if the members can't be read
+   */
+  public RaftMetaGuard(DataDirectory folder, Runnable cutOff, Fatal fatal) throws IOException {
+    this.raft = folder.raftDirectory();
+    this.server = folder.incarnation().server().server();
+    this.voteReserve = folder.root().resolve("reserve-vote");
+    this.membersReserve = folder.root().resolve("reserve-members");
+    this.cutOff = cutOff;
+    this.fatal = fatal;
+    this.members = raft.members();
+  }
+
+  /**
+   * Reserves the disk space, unless it is reserved already.
+   *
+   * @throws IOException if the disk has none; {@code fatal} was called before
+   */
+  public void reserve() throws IOException {
+    try {
+      keepReserves();
+    } catch (IOException e) {
+      IOException failure =
+          new IOException("cannot reserve space in the data directory: " + e.getMessage(), e);
+      fatal.halt(Reason.LOG_FAILED, String.valueOf(failure.getMessage()), failure);
+      throw failure;
+    }
+  }
+
+  private synchronized void keepReserves() throws IOException {
+    for (Path reserve : List.of(voteReserve, membersReserve)) {
+      if (!Files.exists(reserve) || Files.size(reserve) != RESERVED_BYTES) {
+        overwrite(reserve, new byte[RESERVED_BYTES]);
+        DurableFiles.forceParent(reserve);
+      }
+    }
+  }
+
+  private static void overwrite(Path reserve, byte[] content) throws IOException {
+    if (content.length > RESERVED_BYTES) {
+      throw new IOException(
+          reserve + ": only " + RESERVED_BYTES + " bytes are reserved, not " + content.length);
+    }
+    try (FileChannel channel =
+        DurableFiles.open(reserve, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      Channels.newOutputStream(channel).write(content);
+      channel.truncate(content.length);
+      channel.force(true);
+    }
+  }
+
+  /** After a crash the file has either the new content or the old one. */
+  private static void replace(Path file, Path reserve) throws IOException {
+    Files.move(reserve, file, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.forceParent(file);
+    DurableFiles.forceParent(reserve);
+  }
+
+  /** Starts watching; to be called before the server is started. */
+  public void start(RaftServer started, RaftGroupId group) throws IOException {
+    division = started.getDivision(group);
+  }
+
+  /**
+   * To be called after Ratis has written the members, or tried to, by the same thread. Restores
+   * them if it failed. While Ratis installs a snapshot it writes them from two threads; the newer
+   * members win.
+   */
+  public synchronized void membersWritten(LogEntryProto entry) {
+    if (!members.hasConfigurationEntry() || entry.getIndex() >= members.getIndex()) {
+      members = entry;
+    }
+    try {
+      var unused = restoreMembers();
+    } catch (IOException e) {
+      warn(e);
+    }
+  }
+
+  /**
+   * Makes the term and vote durable before this server leads or follows in that term.
+   *
+   * @throws UncheckedIOException if that fails; the server is halted first
+   */
+  public void persistVote() {
+    try {
+      VoteChecksum.persist(raft.log());
+    } catch (IOException e) {
+      // An interrupt means that the server is stopping, not that its disk has failed.
+      if (!Thread.currentThread().isInterrupted()) {
+        halt(Reason.LOG_FAILED, "cannot write the vote: " + e.getMessage(), e);
+      }
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Restores the files if necessary. Takes Ratis's lock of the server, under which it writes terms
+   * and votes; only candidates write without it.
+   *
+   * <p>Ends a candidate that could not write its vote: Ratis 3.3.0 gives up the election and never
+   * begins another. If the disks of all servers were full, none would lead when there is room.
+   */
+  public void check() {
+    RaftServer.Division watched = division;
+    if (watched == null) {
+      return;
+    }
+    try {
+      // No term is below 0: that a vote is outdated means here that it is damaged.
+      if (watched.getInfo().isCandidate() && isVoteOutdated(0)) {
+        String message = "cannot write the vote; the disk may be full";
+        halt(Reason.LOG_FAILED, message, new IOException(message));
+        return;
+      }
+      if (isOutdated(watched.getInfo().getCurrentTerm())) {
+        synchronized (watched) {
+          restore(watched.getInfo()::getCurrentTerm);
+        }
+      }
+      keepReserves();
+      failing = false;
+    } catch (IOException e) {
+      warn(e);
+    }
+  }
+
+  /**
+   * Restores the files, for a second at most, and ends the server. First disconnects the other
+   * servers, so that no vote can be promised any more. Doesn't take Ratis's lock, whose holder may
+   * wait for the failed log.
+   */
+  @Override
+  public void halt(Reason reason, String message, Throwable cause) {
+    try {
+      cutOff.run();
+      Thread last = DaemonThreads.named("kv-raft-meta").newThread(this::checkStopped);
+      last.start();
+      last.join(TIMEOUT_MILLIS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      fatal.halt(reason, message, cause);
+    }
+  }
+
+  /** As {@link #check}, for a server that doesn't answer other servers any more. */
+  public void checkStopped() {
+    RaftServer.Division watched = division;
+    try {
+      if (watched != null) {
+        restore(watched.getInfo()::getCurrentTerm);
+      }
+    } catch (IOException e) {
+      warn(e);
+    }
+  }
+
+  /** Warns once until it succeeds again: the next attempt follows soon. */
+  private void warn(IOException cause) {
+    if (!failing) {
+      failing = true;
+      LOG.warn("Cannot check or restore raft-meta and raft-meta.conf", cause);
+    }
+  }
+
+  /**
+   * Whether a file is damaged, or older than what Ratis tried to write last.
+   *
+   * @param term the server's current term
+   */
+  synchronized boolean isOutdated(long term) throws IOException {
+    return isVoteOutdated(term) || areMembersOutdated(membersIndex());
+  }
+
+  private boolean isVoteOutdated(long term) throws IOException {
+    try {
+      RaftDirectory.Vote vote = raft.vote();
+      return vote != null && vote.term() < term;
+    } catch (DataDirectoryException e) {
+      return true;
+    }
+  }
+
+  private boolean areMembersOutdated(long found) {
+    return members.hasConfigurationEntry() && found < members.getIndex();
+  }
+
+  /** Of the members in the file; -1 if they are damaged. */
+  private long membersIndex() throws IOException {
+    try {
+      return raft.members().getIndex();
+    } catch (DataDirectoryException e) {
+      return -1;
+    }
+  }
+
+  /**
+   * Restores the files that are outdated, durably. Warns if Ratis had failed to write one, or was
+   * slow.
+   *
+   * @param term the server's current term, which may grow meanwhile
+   * @return whether it warned
+   */
+  synchronized boolean restore(LongSupplier term) throws IOException {
+    boolean hadFailed = restoreVote(term);
+    hadFailed |= restoreMembers();
+    if (hadFailed) {
+      LOG.warn(
+          "{}: Ratis failed to write the vote or the membership; the disk may be full or slow."
+              + " Restored them in term {}",
+          server,
+          term.getAsLong());
+    }
+    return hadFailed;
+  }
+
+  /**
+   * Ratis may write the vote at the same time, as a candidate: in a later term, for itself. So this
+   * looks again before it replaces the file, and afterwards.
+   */
+  private boolean restoreVote(LongSupplier term) throws IOException {
+    boolean isRestored = false;
+    for (long current = term.getAsLong(); isVoteOutdated(current); current = term.getAsLong()) {
+      overwrite(voteReserve, new RaftDirectory.Vote(current, server).text());
+      if (isVoteOutdated(current)) {
+        replace(raft.voteFile(), voteReserve);
+        isRestored = true;
+      }
+    }
+    return isRestored;
+  }
+
+  /**
+   * Returns whether they were damaged. It isn't a failure that they are older: Ratis writes them
+   * again when it applies old entries after a start.
+   */
+  private boolean restoreMembers() throws IOException {
+    long found = membersIndex();
+    if (!areMembersOutdated(found)) {
+      return false;
+    }
+    overwrite(membersReserve, members.toByteArray());
+    replace(raft.membersFile(), membersReserve);
+    return found < 0;
+  }
+}

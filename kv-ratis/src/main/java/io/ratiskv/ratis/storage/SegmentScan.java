@@ -1,0 +1,262 @@
+package io.ratiskv.ratis.storage;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.ratiskv.ratis.storage.RaftLog.Segment;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one segment of Ratis's log from front to back. {@code SegmentedRaftLogOutputStream} writes:
+ *
+ * <pre>
+ * header    8 bytes  "RaftLog1"
+ * entries   each:
+ *   length    varint   of the content, 1 to 5 bytes
+ *   content            a LogEntryProto, which begins with:
+ *     08        1 byte   the tag of the term
+ *     term      varint
+ *     10        1 byte   the tag of the index; entry 0 has neither tag nor index
+ *     index     varint
+ *   checksum  4 bytes  big-endian CRC32C of length and content
+ * zeros     to the end of the file, whose space is allocated in advance
+ * </pre>
+ *
+ * <p>A server acknowledges an entry after an fsync. So after a crash, the whole entries are
+ * followed by the start of one more entry and then by zeros, or by the end of the file. A flipped
+ * bit in a length can look the same: the entry then seems to extend over the good entries behind it
+ * into the zeros. Therefore the bytes must be the start of the expected entry, and no whole entry
+ * may begin among them, whatever length stands before it. Anything else is damage.
+ *
+ * <p>Two cases remain. If zeros have overwritten the end of an acknowledged log, it looks like a
+ * crash. And if a client writes the bytes of a later log entry as a value, and the server crashes
+ * while it writes that value, the server refuses to start, which is the safe side.
+ */
+final class SegmentScan {
+  private static final byte[] HEADER = "RaftLog1".getBytes(US_ASCII);
+  private static final int CHECKSUM_BYTES = 4;
+  private static final int TERM_TAG = 0x08;
+  private static final int INDEX_TAG = 0x10;
+
+  /** Term, index, and one of several kinds of content. */
+  private static final int ENTRY_FIELDS = 3;
+
+  private final Segment segment;
+  private final byte[] data;
+
+  /** The offset after the last byte that isn't zero. */
+  private final int written;
+
+  private int end;
+  private long next;
+  private long lastTerm = -1;
+  private boolean isTorn;
+
+  private SegmentScan(Segment segment, byte[] data) {
+    this.segment = segment;
+    this.data = data;
+    this.next = segment.first();
+    int last = data.length;
+    while (last > 0 && data[last - 1] == 0) {
+      last--;
+    }
+    this.written = last;
+  }
+
+  /** Reads a segment; throws a {@link DataDirectoryException} if no crash leaves it like this. */
+  static SegmentScan of(Segment segment, RaftLog.@Nullable Visitor visitor) throws IOException {
+    SegmentScan scan;
+    // A channel would keep memory of the same size outside the heap.
+    try (InputStream in = new FileInputStream(segment.file().toFile())) {
+      scan = new SegmentScan(segment, in.readAllBytes());
+    } catch (IOException e) {
+      throw new IOException("can't read " + segment.file() + ": " + e.getMessage(), e);
+    }
+    scan.read(visitor);
+    return scan;
+  }
+
+  /** The offset after the last whole entry. */
+  int end() {
+    return end;
+  }
+
+  /** The index of the entry that is expected there. */
+  long next() {
+    return next;
+  }
+
+  /** The term of the last whole entry; -1 if there is none. */
+  long lastTerm() {
+    return lastTerm;
+  }
+
+  /** What a crash left of one more entry, without the zeros behind it. */
+  int tornBytes() {
+    return isTorn ? written - end : 0;
+  }
+
+  private void read(RaftLog.@Nullable Visitor visitor) throws IOException {
+    int bytes = Math.min(written, HEADER.length);
+    // A crash may leave an open segment without entries, and with a part of the header.
+    boolean isNew = bytes < HEADER.length && segment.isOpen();
+    if (!Arrays.equals(data, 0, bytes, HEADER, 0, isNew ? bytes : HEADER.length)) {
+      // Ratis deletes a segment without a header, even one with acknowledged entries.
+      throw damage("the header \"RaftLog1\"", "other bytes");
+    }
+    if (isNew) {
+      return;
+    }
+    end = HEADER.length;
+    // In a closed segment, Ratis reads nothing after the last entry in its name.
+    while (next <= segment.last() && end < written) {
+      Content content = content();
+      if (content == null || !isWhole(content)) {
+        isTorn = segment.isOpen() && isCutShort(content);
+        if (!isTorn) {
+          throw damage("entry " + next + " or a torn write of it", "other bytes");
+        }
+        return;
+      }
+      TermIndex found = positionAt(content.start());
+      if (found == null || found.getIndex() != next) {
+        throw damage("entry " + next, found == null ? "no entry" : "entry " + found.getIndex());
+      }
+      if (visitor != null) {
+        visitor.visit(LogEntryProto.parser().parseFrom(data, content.start(), content.length()));
+      }
+      lastTerm = found.getTerm();
+      end = (int) content.end() + CHECKSUM_BYTES;
+      next++;
+    }
+    if (!segment.isOpen() && next <= segment.last()) {
+      throw damage("entry " + next, end < data.length ? "zeros" : "the end of the file");
+    }
+  }
+
+  private DataDirectoryException damage(String expected, String found) {
+    return DataDirectoryException.lost(segment.file() + ", offset " + end, expected, found);
+  }
+
+  /** The content of an entry, which may reach beyond the end of the file. */
+  private record Content(int start, int length) {
+    long end() {
+      return (long) start + length;
+    }
+  }
+
+  private CodedInputStream read(int from, int to) {
+    return CodedInputStream.newInstance(data, from, to - from);
+  }
+
+  /** The content of the next entry, by the length before it; null if that isn't valid. */
+  private @Nullable Content content() {
+    CodedInputStream in = read(end, data.length);
+    try {
+      int length = in.readRawVarint32();
+      int bytes = in.getTotalBytesRead();
+      // Ratis never writes a varint with more bytes than necessary.
+      return length > 0 && bytes == CodedOutputStream.computeUInt32SizeNoTag(length)
+          ? new Content(end + bytes, length)
+          : null;
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  private boolean isWhole(Content content) {
+    return content.end() + CHECKSUM_BYTES <= data.length && hasChecksum(content, data.length);
+  }
+
+  /**
+   * Whether the checksum is right, as far as it lies before {@code limit}. It is that of the
+   * content and its length, whatever stands before it.
+   */
+  private boolean hasChecksum(Content content, int limit) {
+    if (content.end() >= limit) {
+      return true;
+    }
+    CRC32C expected = new CRC32C();
+    int rest = content.length();
+    for (; rest > 0x7f; rest >>>= 7) {
+      expected.update(rest | 0x80);
+    }
+    expected.update(rest);
+    expected.update(data, content.start(), content.length());
+    int from = (int) content.end();
+    int bytes = Math.min(CHECKSUM_BYTES, limit - from);
+    byte[] checksum = ByteBuffer.allocate(CHECKSUM_BYTES).putInt((int) expected.getValue()).array();
+    return Arrays.equals(checksum, 0, bytes, data, from, from + bytes);
+  }
+
+  /** Term and index of the entry with its content there; null if there are none. */
+  private @Nullable TermIndex positionAt(int content) {
+    try {
+      CodedInputStream in = read(content, data.length);
+      return in.readTag() != TERM_TAG
+          ? null
+          : TermIndex.valueOf(in.readUInt64(), in.readTag() == INDEX_TAG ? in.readUInt64() : 0);
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  /** Whether a crash cut the next entry short, which isn't whole. */
+  private boolean isCutShort(@Nullable Content content) {
+    return beginsLikeNext(content != null)
+        && (content == null || hasChecksum(content, written))
+        && !hasWholeEntry();
+  }
+
+  /** Whether what was written is the beginning of the next entry, as far as it goes. */
+  private boolean beginsLikeNext(boolean hasLength) {
+    CodedInputStream in = read(end, written);
+    try {
+      return in.readRawVarint32() > 0
+          && hasLength
+          && in.readRawVarint32() == TERM_TAG
+          && in.readRawVarint64() >= 0
+          && (next == 0 || (in.readRawVarint32() == INDEX_TAG && in.readRawVarint64() == next));
+    } catch (IOException e) {
+      // It ends within one of these numbers, or begins with something else.
+      return in.getTotalBytesRead() == written - end;
+    }
+  }
+
+  /** Whether the next entry or a later one is whole, but for the length before it. */
+  private boolean hasWholeEntry() {
+    for (int at = end + 1; at < written; at++) {
+      TermIndex found = data[at] == TERM_TAG ? positionAt(at) : null;
+      long ahead = found == null ? -1 : found.getIndex() - next;
+      // Each entry between takes at least a byte. This check is cheap, the checksum isn't.
+      if (ahead >= 0 && ahead < at - end && isWholeByItsFields(at)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Whether the checksum is right for the length that the content itself implies. */
+  private boolean isWholeByItsFields(int start) {
+    CodedInputStream in = read(start, data.length);
+    try {
+      for (int field = 0; field < ENTRY_FIELDS && in.skipField(in.readTag()); field++) {
+        if (isWhole(new Content(start, in.getTotalBytesRead()))) {
+          return true;
+        }
+      }
+    } catch (IOException e) {
+      // No entry begins there.
+    }
+    return false;
+  }
+}

@@ -1,0 +1,186 @@
+package io.ratiskv.ratis.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The leader n1 has ended. Of its followers, n2 is tested, and n3 answers. */
+class FastFailoverTest {
+  private static final RaftPeerId N1 = RaftPeerId.valueOf("n1");
+  private static final RaftPeerId N2 = RaftPeerId.valueOf("n2");
+  private static final long TERM = 5;
+
+  private ServerSocket leaderPort;
+  private RaftPeerId leader = N1;
+  private boolean hears = true;
+  private boolean changing;
+  private @Nullable TermIndex lastOfN2 = TermIndex.valueOf(TERM, 10);
+  private @Nullable TermIndex snapshotOfN2;
+  private TermIndex lastOfN3 = TermIndex.valueOf(TERM, 10);
+  private long termOfN3 = TERM;
+  private boolean answersOfN3 = true;
+  private final List<RequestVoteRequestProto> questions = new ArrayList<>();
+  private final List<StartLeaderElectionRequestProto> elections = new ArrayList<>();
+
+  @BeforeEach
+  void listen() throws IOException {
+    leaderPort = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    leaderPort.close();
+  }
+
+  private void leaderEnds() throws IOException {
+    leaderPort.close();
+    streamEnds();
+  }
+
+  private void streamEnds() {
+    new FastFailover(other -> hears).replace(N1, division());
+  }
+
+  @Test
+  void theFollowerWithTheLongerLogStandsAsIfTheLeaderHadAskedItTo() throws IOException {
+    lastOfN3 = TermIndex.valueOf(TERM, 9);
+    leaderEnds();
+    assertThat(elections).hasSize(1);
+    StartLeaderElectionRequestProto election = elections.get(0);
+    assertThat(election.getServerRequest().getRequestorId()).isEqualTo(N1.toByteString());
+    assertThat(election.getServerRequest().getReplyId()).isEqualTo(N2.toByteString());
+    assertThat(TermIndex.valueOf(election.getLeaderLastEntry())).isEqualTo(lastOfN2);
+    assertThat(questions).as("which change no term").allMatch(RequestVoteRequestProto::getPreVote);
+  }
+
+  @Test
+  void theFollowerWithTheShorterLogDoesNotStand() throws IOException {
+    lastOfN3 = TermIndex.valueOf(TERM, 11);
+    leaderEnds();
+    assertThat(elections).isEmpty();
+  }
+
+  @Test
+  void aFollowerWhoseLogEndsInAnEarlierTermDoesNotStand() throws IOException {
+    lastOfN3 = TermIndex.valueOf(TERM + 1, 2);
+    leaderEnds();
+    assertThat(elections).isEmpty();
+  }
+
+  @Test
+  void ofTwoFollowersWithEqualLogsTheFirstByNameStands() throws IOException {
+    leaderEnds();
+    assertThat(elections).hasSize(1);
+  }
+
+  @Test
+  void aFollowerWithASnapshotInPlaceOfALogStands() throws IOException {
+    snapshotOfN2 = lastOfN2;
+    lastOfN2 = null;
+    leaderEnds();
+    assertThat(elections).hasSize(1);
+  }
+
+  @Test
+  void aFollowerDoesNotStandWhileTheLeaderListens() {
+    streamEnds();
+    assertThat(questions).isEmpty();
+    assertThat(elections).isEmpty();
+  }
+
+  @Test
+  void aFollowerDoesNotStandWhileAnElectionIsUnderWay() throws IOException {
+    termOfN3 = TERM + 1;
+    leaderEnds();
+    assertThat(questions).hasSize(1);
+    assertThat(elections).isEmpty();
+  }
+
+  @Test
+  void aFollowerDoesNotStandWithoutAMajority() throws IOException {
+    answersOfN3 = false;
+    leaderEnds();
+    assertThat(elections).isEmpty();
+  }
+
+  @Test
+  void aFollowerDoesNotStandWhileTheMembersChange() throws IOException {
+    changing = true;
+    leaderEnds();
+    assertThat(elections).isEmpty();
+  }
+
+  @Test
+  void aFollowerOfAnotherLeaderDoesNotStand() throws IOException {
+    leader = RaftPeerId.valueOf("n3");
+    leaderEnds();
+    assertThat(elections).isEmpty();
+  }
+
+  @Test
+  void aFollowerThatIsCutOffFromTheLeaderDoesNotStand() throws IOException {
+    hears = false;
+    leaderEnds();
+    assertThat(elections).isEmpty();
+  }
+
+  // ---- n2, as far as it is needed
+
+  private RaftServer.Division division() {
+    RaftPeer leaderPeer =
+        RaftPeer.newBuilder()
+            .setId(N1)
+            .setAddress("127.0.0.1:" + leaderPort.getLocalPort())
+            .build();
+    RaftPeer[] members = {leaderPeer, peer("n2"), peer("n3")};
+    return new FakeRatis("n2")
+        .members(members)
+        .answer("getPreviousPeers", changing ? List.of(members) : List.of())
+        .answer("getLeaderId", leader)
+        .answer("getCurrentTerm", TERM)
+        .answer("getLastEntryTermIndex", any -> lastOfN2)
+        .answer(
+            "getLatestSnapshot",
+            any -> snapshotOfN2 == null ? null : new FileListSnapshotInfo(List.of(), snapshotOfN2))
+        .answer("requestVote", question -> answer((RequestVoteRequestProto) question))
+        .answer(
+            "startLeaderElection",
+            election -> {
+              elections.add((StartLeaderElectionRequestProto) election);
+              return StartLeaderElectionReplyProto.getDefaultInstance();
+            })
+        .division();
+  }
+
+  private static RaftPeer peer(String id) {
+    return RaftPeer.newBuilder().setId(id).build();
+  }
+
+  private RequestVoteReplyProto answer(RequestVoteRequestProto question) throws IOException {
+    if (!answersOfN3) {
+      throw new IOException("n3 is down");
+    }
+    questions.add(question);
+    return RequestVoteReplyProto.newBuilder()
+        .setTerm(termOfN3)
+        .setLastEntry(lastOfN3.toProto())
+        .build();
+  }
+}

@@ -1,0 +1,71 @@
+package io.ratiskv.ratis.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.util.TimeDuration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A leader ends in a cluster whose election timeouts are longer than the test takes. */
+@Slow
+class LeaderEndTest {
+  private static final int SERVERS = 3;
+  private static final long TIMEOUT_MILLIS = 30_000;
+
+  /** A follower last heard from its leader at most half a timeout ago. */
+  private static final Duration LESS_THAN_A_TIMEOUT = Duration.ofSeconds(14);
+
+  /** Long enough if the first election has no winner. */
+  private static final Duration SOME_TIMEOUTS = Duration.ofMinutes(5);
+
+  @TempDir Path folder;
+
+  private static boolean isWrittenEverywhere(RaftServers servers) throws IOException {
+    for (RaftServer server : servers.running()) {
+      if (servers.division(server).getRaftLog().getFlushIndex() < 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Lets only the last server that starts stand in the first election, so that no votes are split.
+   */
+  private static Consumer<RaftProperties> longTimeouts() {
+    TimeDuration timeout = RaftServers.millis(TIMEOUT_MILLIS);
+    TimeDuration twice = RaftServers.millis(2 * TIMEOUT_MILLIS);
+    AtomicInteger started = new AtomicInteger();
+    return properties -> {
+      RaftServerConfigKeys.Rpc.setTimeoutMin(properties, timeout);
+      RaftServerConfigKeys.Rpc.setTimeoutMax(properties, twice);
+      if (started.incrementAndGet() < SERVERS) {
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, timeout);
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, twice);
+      }
+    };
+  }
+
+  @Test
+  void aLeaderThatEndsIsReplacedWithoutAnElectionTimeout() throws Exception {
+    try (RaftServers servers = RaftServers.start(folder, SERVERS, true, longTimeouts())) {
+      RaftServer first = servers.awaitLeader(SOME_TIMEOUTS);
+      // With an empty log nobody is elected.
+      await().until(() -> isWrittenEverywhere(servers));
+      long term = servers.division(first).getInfo().getCurrentTerm();
+      servers.end(first);
+      RaftServer second = servers.awaitLeader(LESS_THAN_A_TIMEOUT);
+      assertThat(servers.division(second).getInfo().getCurrentTerm()).isGreaterThan(term);
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package io.ratiskv.ratis.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class RaftHealthTest {
+  private final RaftHealth.Delay delay = new RaftHealth.Delay();
+
+  private long secondsBehind(long done, long due, long second) {
+    return delay.measure(done, due, TimeUnit.SECONDS.toNanos(second)).toSeconds();
+  }
+
+  @Test
+  void aServerThatIsAlwaysALittleBehindUnderLoadIsNotDelayed() {
+    for (int second = 0; second < 20; second++) {
+      assertThat(secondsBehind(100L * second, 100L * second + 50, second)).isZero();
+    }
+  }
+
+  @Test
+  void theDelayGrowsUntilTheAwaitedEntryIsReachedEvenIfEarlierOnesAreApplied() {
+    assertThat(secondsBehind(10, 500, 0)).isZero();
+    assertThat(secondsBehind(200, 510, 4)).isEqualTo(4);
+    assertThat(secondsBehind(499, 520, 9)).isEqualTo(9);
+    assertThat(secondsBehind(500, 520, 10)).isZero();
+  }
+
+  @Test
+  void entriesThatWereTruncatedAreNoLongerAwaited() {
+    assertThat(secondsBehind(10, 15, 0)).isZero();
+    assertThat(secondsBehind(11, 11, 30)).isZero();
+  }
+
+  @Test
+  void aLeaderWithASlowDiskHandsOverOnlyToFollowersThatAreMuchFaster() {
+    List<PeerLink> followers = List.of(writing(5), writing(400), writing(2_500));
+
+    assertThat(RaftHealth.fasterThan(Duration.ofSeconds(2), followers)).isEqualTo(2);
+    assertThat(RaftHealth.fasterThan(Duration.ofSeconds(6), followers.subList(2, 3))).isZero();
+  }
+
+  private static PeerLink writing(long millis) {
+    long[] nanos = {0};
+    PeerLink link = new PeerLink(() -> nanos[0]);
+    PeerLink.Stream stream = () -> {};
+    link.opened(stream);
+    link.sent(stream, 100);
+    nanos[0] = TimeUnit.MILLISECONDS.toNanos(millis);
+    link.acknowledged(stream);
+    return link;
+  }
+}

@@ -1,0 +1,220 @@
+package io.ratiskv.ratis.server;
+
+import static org.awaitility.Awaitility.await;
+
+import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.statemachine.PendingTruncations;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.rpc.CallId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.statemachine.StateMachine;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
+import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.TimeDuration;
+import org.jspecify.annotations.Nullable;
+
+/** Real Ratis servers n1, n2, n3 in this JVM, with a state machine that keeps nothing. */
+final class RaftServers implements AutoCloseable {
+  private static final int MEMBERS = 3;
+
+  /** Has nothing, also after a snapshot is installed. */
+  private static final class EmptyStateMachine extends BaseStateMachine {
+    static final TermIndex INSTALLED = TermIndex.valueOf(1, 5);
+
+    volatile CountDownLatch disk = new CountDownLatch(0);
+
+    private final PendingTruncations truncations =
+        new PendingTruncations() {
+          @Override
+          public CompletableFuture<Void> truncate(long index) {
+            CompletableFuture<Void> counted = super.truncate(index);
+            return new CompletableFuture<>() {
+              @Override
+              public Void get() throws InterruptedException, ExecutionException {
+                disk.await();
+                return counted.get();
+              }
+            };
+          }
+        };
+
+    @Override
+    public DataApi data() {
+      return truncations;
+    }
+
+    @Override
+    public void pause() {
+      getLifeCycle().transition(LifeCycle.State.STARTING);
+      getLifeCycle().transition(LifeCycle.State.RUNNING);
+      getLifeCycle().transition(LifeCycle.State.PAUSING);
+      getLifeCycle().transition(LifeCycle.State.PAUSED);
+    }
+
+    @Override
+    public @Nullable SnapshotInfo getLatestSnapshot() {
+      return getLifeCycleState() == LifeCycle.State.PAUSED
+          ? new FileListSnapshotInfo(List.of(), INSTALLED)
+          : null;
+    }
+  }
+
+  /** Up to which entry the only snapshot goes that a leader may send. */
+  static TermIndexProto snapshot() {
+    return EmptyStateMachine.INSTALLED.toProto();
+  }
+
+  private final RaftGroupId id = RaftGroupId.valueOf(UUID.randomUUID());
+  private final List<RaftServer> servers = new ArrayList<>();
+
+  /**
+   * Starts the first of the three members, or all.
+   *
+   * @param checked whether their ports have our checks; if not, they are stock Ratis
+   */
+  static RaftServers start(
+      Path folder, int count, boolean checked, Consumer<RaftProperties> settings)
+      throws IOException {
+    return start(folder, count, checked, settings, EmptyStateMachine::new);
+  }
+
+  /** Starts servers with other state machines. */
+  static RaftServers start(
+      Path folder,
+      int count,
+      boolean checked,
+      Consumer<RaftProperties> settings,
+      Supplier<StateMachine> machines)
+      throws IOException {
+    RaftServers started = new RaftServers();
+    List<RaftPeer> peers = new ArrayList<>();
+    List<Integer> ports = FreePorts.next(MEMBERS);
+    for (int port : ports) {
+      peers.add(
+          RaftPeer.newBuilder()
+              .setId("n" + (peers.size() + 1))
+              .setAddress("127.0.0.1:" + port)
+              .build());
+    }
+    RaftGroup group = RaftGroup.valueOf(started.id, peers);
+    for (int i = 0; i < count; i++) {
+      RaftPeerId peer = peers.get(i).getId();
+      RaftProperties properties = new RaftProperties();
+      RaftSettings.apply(properties, 1 << 20);
+      RaftServerConfigKeys.setStorageDir(
+          properties, List.of(folder.resolve(peer.toString()).toFile()));
+      settings.accept(properties);
+      RaftConfig.Port port = new RaftConfig.Port("127.0.0.1", ports.get(i), null);
+      RaftPorts own = new RaftPorts(port, null, other -> true);
+      if (!checked) {
+        GrpcConfigKeys.Server.setPort(properties, port.number());
+      }
+      RaftServer server =
+          RaftServer.newBuilder()
+              .setServerId(peer)
+              .setGroup(group)
+              .setParameters(checked ? own.configure(properties) : null)
+              .setProperties(properties)
+              .setStateMachine(machines.get())
+              .build();
+      started.servers.add(server);
+      server.start();
+    }
+    return started;
+  }
+
+  /** Stalls a server's log worker in each truncation until the latch is released. */
+  static void stallTruncations(RaftServer.Division server, CountDownLatch disk) {
+    ((EmptyStateMachine) server.getStateMachine()).disk = disk;
+  }
+
+  static TimeDuration millis(long count) {
+    return TimeDuration.valueOf(count, TimeUnit.MILLISECONDS);
+  }
+
+  RaftGroupId groupId() {
+    return id;
+  }
+
+  /** The servers that run. */
+  List<RaftServer> running() {
+    return List.copyOf(servers);
+  }
+
+  RaftServer.Division division(RaftServer server) throws IOException {
+    return server.getDivision(id);
+  }
+
+  void end(RaftServer server) throws IOException {
+    servers.remove(server);
+    server.close();
+  }
+
+  /** Waits until all running servers know the same leader, and it takes requests. */
+  RaftServer awaitLeader(Duration atMost) {
+    RaftPeerId leader =
+        await().atMost(atMost).until(this::leader, Optional::isPresent).orElseThrow();
+    return servers.stream().filter(each -> each.getId().equals(leader)).findAny().orElseThrow();
+  }
+
+  private Optional<RaftPeerId> leader() throws IOException {
+    Set<@Nullable RaftPeerId> leaders = new HashSet<>();
+    boolean ready = false;
+    for (RaftServer server : servers) {
+      leaders.add(division(server).getInfo().getLeaderId());
+      ready |= division(server).getInfo().isLeaderReady();
+    }
+    return ready && leaders.size() == 1 && !leaders.contains(null)
+        ? Optional.of(leaders.iterator().next())
+        : Optional.empty();
+  }
+
+  CompletableFuture<RaftClientReply> write(RaftServer leader) throws IOException {
+    return leader.submitClientRequestAsync(
+        RaftClientRequest.newBuilder()
+            .setClientId(ClientId.randomId())
+            .setServerId(leader.getId())
+            .setGroupId(id)
+            .setCallId(CallId.getAndIncrement())
+            .setMessage(Message.valueOf("something"))
+            .setType(RaftClientRequest.writeRequestType())
+            .build());
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (RaftServer server : servers) {
+      server.close();
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package io.ratiskv.ratis.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Arrays;
+import java.util.List;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.junit.jupiter.api.Test;
+
+/** The server n1 leads in term 7, and its commit index is 42. */
+class RatisRaftTest {
+  private static final long TERM = 7;
+  private static final long COMMITTED = 42;
+
+  private final FakeRatis ratis =
+      new FakeRatis("n1")
+          .answer("getCurrentTerm", TERM)
+          .answer("isLeaderReady", true)
+          .answer("getLastCommittedIndex", COMMITTED)
+          .answer("getTermIndex", TermIndex.valueOf(TERM, COMMITTED))
+          .members(peers("n1", "n2", "n3"));
+
+  private static RaftPeer[] peers(String... ids) {
+    return Arrays.stream(ids)
+        .map(id -> RaftPeer.newBuilder().setId(id).setClientAddress(id + ":7001").build())
+        .toArray(RaftPeer[]::new);
+  }
+
+  @Test
+  void aLeaderBelievesThatAllWritesUpToItsCommitIndexAreThere() {
+    assertThat(ratis.raft().lead())
+        .isEqualTo(
+            new RatisRaft.Lead(
+                TERM,
+                COMMITTED,
+                List.of(
+                    new RatisRaft.Voter("n2", "n2:7001"), new RatisRaft.Voter("n3", "n3:7001"))));
+  }
+
+  @Test
+  void aLeaderThatIsNotReadyBelievesNothing() {
+    assertThat(ratis.answer("isLeaderReady", false).raft().lead()).isNull();
+  }
+
+  /** Although Ratis says that the leader is ready. */
+  @Test
+  void aLeaderThatHasCommittedNoEntryOfItsTermBelievesNothing() {
+    ratis.answer("getTermIndex", TermIndex.valueOf(TERM - 1, COMMITTED));
+    assertThat(ratis.raft().lead()).isNull();
+  }
+
+  @Test
+  void aLeaderWhoseLastCommittedEntryIsNoLongerInTheLogBelievesNothing() {
+    assertThat(ratis.answer("getTermIndex", null).raft().lead()).isNull();
+  }
+
+  @Test
+  void aLeaderBelievesNothingWhileTheVotersAreBeingChanged() {
+    ratis.answer("getPreviousPeers", List.of(peers("n1", "n2")));
+    assertThat(ratis.raft().lead()).isNull();
+  }
+
+  /** Otherwise a load balancer would send nothing to the followers meanwhile. */
+  @Test
+  void whileAServerTakesThePlaceOfAnotherTheRestCountAsMembers() {
+    List<RaftPeer> before = List.of(peers("n1", "n2", "lost"));
+    assertThat(votes("n2", before)).isTrue();
+    assertThat(votes("new", before)).isFalse();
+    assertThat(votes("lost", before)).isFalse();
+
+    assertThat(votes("new", List.of())).isTrue();
+    assertThat(votes("lost", List.of())).isFalse();
+  }
+
+  private static boolean votes(String id, List<RaftPeer> previous) {
+    return new FakeRatis(id)
+        .members(peers("n1", "n2", "new"))
+        .answer("getPreviousPeers", previous)
+        .raft()
+        .votes();
+  }
+}

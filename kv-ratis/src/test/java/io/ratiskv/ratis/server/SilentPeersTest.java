@@ -1,0 +1,43 @@
+package io.ratiskv.ratis.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.apache.ratis.server.RaftServer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Slow
+class SilentPeersTest {
+  private static final Duration AT_MOST = Duration.ofSeconds(30);
+
+  @TempDir Path folder;
+
+  @Test
+  void aServerThatLostItsLeaderSaysWhyTheOthersDoNotAnswer() throws IOException {
+    try (RaftServers servers = RaftServers.start(folder, 3, true, settings -> {})) {
+      servers.awaitLeader(AT_MOST);
+      RaftServer last = servers.running().get(0);
+      await().until(() -> servers.division(last).getRaftLog().getFlushIndex() >= 0);
+      SilentPeers silent = new SilentPeers(new RatisRaft(servers.division(last)));
+      silent.check();
+      assertThat(silent.list()).isEmpty();
+
+      servers.end(servers.running().get(2));
+      servers.end(servers.running().get(1));
+
+      String each = " at 127.0.0.1:\\d+ \\(Connection refused.*\\)";
+      await()
+          .atMost(AT_MOST)
+          .untilAsserted(
+              () -> {
+                silent.check();
+                assertThat(silent.list()).matches("n2" + each + ", n3" + each);
+              });
+    }
+  }
+}

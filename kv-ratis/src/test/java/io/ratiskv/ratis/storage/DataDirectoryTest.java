@@ -1,0 +1,248 @@
+package io.ratiskv.ratis.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class DataDirectoryTest {
+  private static final ServerIdentity S1 = new ServerIdentity("orders", "s1");
+
+  @TempDir Path parent;
+
+  private Path root;
+  private Path identityFile;
+
+  @BeforeEach
+  void nameRoot() {
+    root = parent.resolve("var").resolve("s1");
+    identityFile = root.resolve("identity.properties");
+  }
+
+  /** Opens the folder, says so, and keeps it until it is killed. */
+  public static void main(String[] arguments) throws IOException {
+    DataDirectory folder =
+        DataDirectory.open(Path.of(arguments[0]), new ServerIdentity(arguments[1], arguments[2]));
+    System.out.println("open " + folder.raft());
+    while (System.in.read() >= 0) {
+      // Until the end of the input, which doesn't come.
+    }
+    folder.close();
+  }
+
+  @Test
+  void anAbsentFolderIsCreatedForItsOwnerOnly() throws IOException {
+    try (DataDirectory folder = DataDirectory.open(root, S1)) {
+      assertThat(folder.raft()).isEqualTo(root.resolve("raft")).isEmptyDirectory();
+    }
+    for (Path path : new Path[] {root.getParent(), root, root.resolve("raft")}) {
+      assertThat(permissions(path)).isEqualTo("rwx------");
+    }
+    for (Path path : new Path[] {identityFile, root.resolve("lock")}) {
+      assertThat(permissions(path)).isEqualTo("rw-------");
+    }
+    try (var files = Files.list(root)) {
+      assertThat(files.map(p -> p.getFileName().toString()))
+          .containsExactlyInAnyOrder("identity.properties", "lock", "raft");
+    }
+  }
+
+  private static String permissions(Path path) throws IOException {
+    return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
+  }
+
+  @Test
+  void aClosedFolderOpensAgainWithItsFiles() throws IOException {
+    DataDirectory.open(root, S1).close();
+    Files.writeString(root.resolve("raft").resolve("a"), "kept");
+    try (DataDirectory folder = DataDirectory.open(root, S1)) {
+      assertThat(folder.raft().resolve("a")).hasContent("kept");
+    }
+  }
+
+  /** With {@code mv}, which would move it into a folder of the same name. */
+  @Test
+  void theDataOfAServerThatHasRunCanBeMovedAwayAndBack() throws IOException {
+    try (DataDirectory folder = DataDirectory.open(root, S1)) {
+      folder.update(folder.incarnation().asJoined(1).asRunning());
+    }
+    Files.delete(root.resolve("raft"));
+    Peer self = new Peer("s1", "127.0.0.1:1", "127.0.0.1:2");
+    try (DataDirectory folder = DataDirectory.open(root, S1)) {
+      assertThatThrownBy(() -> folder.prepareRaft(self, List.of(self)))
+          .hasMessageContaining("If the files were moved, move them back");
+    }
+    assertThat(root.resolve("raft")).doesNotExist();
+  }
+
+  /** As Kubernetes leaves it after each start, and as mkdir makes it. */
+  @Test
+  void aFolderThatOthersCanEnterIsClosedToThem() throws IOException {
+    Files.createDirectories(root);
+    for (String open : new String[] {"rwxr-xr-x", "rwx--x---", "rwx---r--", "rwxrwxrwx"}) {
+      Files.setPosixFilePermissions(root, PosixFilePermissions.fromString(open));
+      DataDirectory.open(root, S1).close();
+      assertThat(permissions(root)).isEqualTo("rwx------");
+    }
+  }
+
+  @Test
+  void aLinkToAFolderIsFollowedAndLocksTheSameFolder() throws IOException {
+    Path target = Files.createDirectory(parent.resolve("target"));
+    Files.setPosixFilePermissions(target, PosixFilePermissions.fromString("rwx------"));
+    Files.createSymbolicLink(parent.resolve("link"), target);
+    try (DataDirectory folder = DataDirectory.open(parent.resolve("link"), S1)) {
+      assertThat(folder.raft()).isDirectory();
+      // It is the same folder by its other name.
+      assertThatThrownBy(() -> DataDirectory.open(target, S1))
+          .isInstanceOf(DataDirectoryException.class)
+          .hasMessageContaining("uses it already");
+    }
+  }
+
+  /** After a kill between the lock and the identity. */
+  @Test
+  void aFolderThatAKillLeftIncompleteIsCompleted() throws IOException {
+    Files.createDirectories(root);
+    Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx------"));
+    Files.writeString(root.resolve("lock"), "12");
+    Files.writeString(root.resolve("identity.properties.tmp"), "format=1\nclus");
+    DataDirectory.open(root, S1).close();
+    assertThat(identityFile).content().contains("cluster=orders\nserver=s1\n");
+    assertThat(root.resolve("identity.properties.tmp")).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"orders/s2", "invoices/s1"})
+  void theFolderOfAnotherServerIsRefused(String name) throws IOException {
+    String[] names = name.split("/", -1);
+    DataDirectory.open(root, new ServerIdentity(names[0], names[1])).close();
+    String content = Files.readString(identityFile);
+
+    assertThatThrownBy(() -> DataDirectory.open(root, S1))
+        .isInstanceOf(DataDirectoryException.class)
+        .hasMessageStartingWith(
+            root
+                + ": expected the data of server s1 of cluster orders, found the data of server "
+                + names[1]
+                + " of cluster "
+                + names[0]
+                + "; ");
+    assertThat(identityFile).hasContent(content);
+    // Nor was it left locked.
+    DataDirectory.open(root, new ServerIdentity(names[0], names[1])).close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"raft", "photos"})
+  void aFolderWithForeignFilesIsRefusedAndNotChanged(String name) throws IOException {
+    Files.createDirectories(root.resolve(name));
+    assertThatThrownBy(() -> DataDirectory.open(root, S1))
+        .isInstanceOf(DataDirectoryException.class)
+        .hasMessageStartingWith(
+            root
+                + ": expected an empty directory, or a data directory with its"
+                + " identity.properties, found"
+                + " ")
+        .hasMessageContaining(name + " and no identity.properties");
+    try (var files = Files.list(root)) {
+      assertThat(files).containsExactly(root.resolve(name));
+    }
+  }
+
+  @Test
+  void theRootOfADiskCanBeADataDirectory() throws IOException {
+    Files.createDirectories(root.resolve("lost+found"));
+    Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx------"));
+    DataDirectory.open(root, S1).close();
+    assertThat(identityFile).exists();
+  }
+
+  /** Also by another process: the second attempt must not have dropped the lock of the first. */
+  @Slow
+  @Test
+  void anOpenFolderCannotBeOpenedAgain() throws Exception {
+    try (DataDirectory folder = DataDirectory.open(root, S1)) {
+      assertThatThrownBy(() -> DataDirectory.open(root, S1))
+          .isInstanceOf(DataDirectoryException.class)
+          .hasMessageContaining(root + ": ")
+          .hasMessageContaining("this process, " + ProcessHandle.current().pid());
+      try (ChildProcess other = open(root)) {
+        assertThat(other.readLine()).isNull();
+      }
+      assertThat(folder.raft()).isDirectory();
+    }
+    DataDirectory.open(root, S1).close();
+  }
+
+  @Slow
+  @Test
+  void aFolderInUseIsRefusedUntilTheOtherProcessIsKilled() throws Exception {
+    try (ChildProcess other = open(root)) {
+      assertThat(other.readLine()).isEqualTo("open " + root.resolve("raft"));
+      for (int i = 0; i < 2; i++) {
+        assertThatThrownBy(() -> DataDirectory.open(root, S1))
+            .isInstanceOf(DataDirectoryException.class)
+            .hasMessage(
+                root
+                    + ": expected a data directory that no other server uses, found process "
+                    + other.pid()
+                    + " has locked it; stop that server, or give each server its own data"
+                    + " directory");
+      }
+      other.kill();
+    }
+    DataDirectory.open(root, S1).close();
+  }
+
+  private static ChildProcess open(Path root) throws IOException {
+    return ChildProcess.start(DataDirectoryTest.class, root.toString(), S1.cluster(), S1.server());
+  }
+
+  @Test
+  void aFileInPlaceOfTheFolderIsRefused() throws IOException {
+    Files.createDirectories(root.getParent());
+    Files.writeString(root, "a file");
+    assertThatThrownBy(() -> DataDirectory.open(root, S1))
+        .isNotInstanceOf(DataDirectoryException.class)
+        .hasMessageStartingWith(
+            root + ": expected a directory that this server can read and write");
+    assertThatThrownBy(() -> DataDirectory.open(root.resolve("below"), S1))
+        .isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void aSecondCloseLeavesTheLockOfTheNextOwner() throws IOException {
+    DataDirectory first = DataDirectory.open(root, S1);
+    first.close();
+    try (DataDirectory second = DataDirectory.open(root, S1)) {
+      first.close();
+      assertThatThrownBy(() -> DataDirectory.open(root, S1))
+          .hasMessageContaining("uses it already");
+      assertThat(second.raft()).isDirectory();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "a b", "a\nb", "a\\b", "ä"})
+  void namesThatTheIdentityFileCannotHoldAreRefused(String name) {
+    assertThatThrownBy(() -> new ServerIdentity(name, "s1"))
+        .hasMessageStartingWith("cluster: expected");
+    assertThatThrownBy(() -> new ServerIdentity("orders", name))
+        .hasMessageStartingWith("server: exp");
+    assertThatThrownBy(() -> new ServerIdentity("orders", "x".repeat(256)))
+        .isInstanceOf(IllegalArgumentException.class);
+  }
+}

@@ -1,0 +1,270 @@
+package io.ratiskv.ratis.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.statemachine.DamagedSnapshotsException;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.SnapshotView;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The data folders of a new cluster, as offline tools read them. */
+class OfflineDataTest {
+  private static final ServerIdentity N1 = new ServerIdentity("orders", "n1");
+
+  @TempDir Path temporary;
+
+  private Path into;
+  private Path n1;
+  private long epoch;
+
+  @BeforeEach
+  void make() throws IOException {
+    into = temporary.resolve("new");
+    n1 = into.resolve("n1");
+    epoch = create(into);
+  }
+
+  private static long create(Path folder) throws IOException {
+    List<Peer> members = List.of(new Peer("n1", "h1:1", "h1:2"), new Peer("n2", "h2:1", "h2:2"));
+    return NewCluster.create("orders", members, SmallState.view(), folder).epoch();
+  }
+
+  private Path current() {
+    return n1.resolve("raft")
+        .resolve(Incarnation.raftGroup("orders", epoch).getUuid().toString())
+        .resolve("current");
+  }
+
+  private Path snapshot() {
+    return current().resolveSibling("sm").resolve("snapshot.3_2");
+  }
+
+  private void log(long from, long to) throws IOException {
+    Files.write(
+        current().resolve("log_inprogress_" + from),
+        RatisSegment.of(SmallState.log(from, to)).padded());
+  }
+
+  private OfflineData open() throws IOException {
+    return OfflineData.open(n1);
+  }
+
+  @Test
+  void aNewClusterHasTheDataInANewEpoch() throws IOException {
+    for (String id : List.of("n1", "n2")) {
+      try (OfflineData folder = OfflineData.open(into.resolve(id))) {
+        assertThat(folder.incarnation().server()).isEqualTo(new ServerIdentity("orders", id));
+        assertThat(folder.incarnation().epoch()).isEqualTo(epoch).isNotZero();
+        assertThat(folder.incarnation().initialMembers()).containsOnlyKeys("n1", "n2");
+        assertThat(folder.contents().members()).containsExactly("n1=h1:1/h1:2", "n2=h2:1/h2:2");
+        SnapshotView state = folder.state();
+        assertThat(state.summary().epoch()).isEqualTo(epoch);
+        assertThat(state.summary().keys()).isEqualTo(1);
+        assertThat(state.summary().sessions()).isZero();
+      }
+    }
+    // A server takes it for its own, and has never promised anything in it.
+    try (DataDirectory folder = DataDirectory.open(n1, N1)) {
+      assertThat(folder.incarnation().isMember()).isTrue();
+      assertThat(folder.incarnation().ran()).isFalse();
+      folder.raftDirectory().check(-1);
+    }
+  }
+
+  @Test
+  void aNewClusterIsNotCreatedInAFolderWithFiles() throws IOException {
+    assertThatThrownBy(() -> create(into))
+        .isInstanceOf(DataDirectoryException.class)
+        .hasMessageContaining("absent or empty");
+    // An empty one is; and nothing else is left beside it.
+    Path empty = Files.createDirectory(temporary.resolve("empty"));
+    var unused = create(empty);
+    assertThat(temporary.toFile().list()).containsExactlyInAnyOrder("new", "empty");
+  }
+
+  @Test
+  void entriesAfterTheSnapshotCountAsContents() throws IOException {
+    log(3, 9);
+    try (OfflineData folder = open()) {
+      OfflineData.Contents contents = folder.contents();
+      assertThat(contents.lastTerm()).isEqualTo(3);
+      assertThat(contents.lastIndex()).isEqualTo(9);
+      assertThat(contents.log()).isEqualTo(new RaftLog(1, 3, 9, 3, 0));
+      assertThat(contents.snapshots()).hasSize(1);
+      assertThat(contents.vote()).isEqualTo(new RaftDirectory.Vote(3, ""));
+      assertThat(folder.state().index()).isEqualTo(9);
+      // Their session doesn't exist in this epoch, so they change nothing.
+      assertThat(folder.state().summary().keys()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void theStateIsRestoredFromTheSnapshotAndTheLog() throws IOException {
+    // In the first epoch their session exists.
+    SnapshotView plain = SmallState.view();
+    n1 = temporary.resolve("first");
+    epoch = 0;
+    Files.createDirectories(snapshot().getParent());
+    Files.createDirectories(current());
+    new Incarnation(N1, "0".repeat(32), Incarnation.Status.JOINED, Map.of(), true, 0).write(n1);
+    BackupFile.write(snapshot(), plain::writeTo);
+    log(2, 9);
+    SnapshotView state;
+    try (OfflineData folder = open()) {
+      state = folder.state();
+    }
+    assertThat(state.index()).isEqualTo(9);
+    assertThat(state.summary().keys()).isEqualTo(plain.summary().keys() + 7);
+    assertThat(state.summary().digest()).isNotEqualTo(plain.summary().digest());
+    assertThat(state.summary().digest()).extracting(KvState.DigestAt::index).isEqualTo(9L);
+  }
+
+  @Test
+  void aTornEntryIsReportedAndNotRemoved() throws IOException {
+    RatisSegment segment = RatisSegment.of(SmallState.log(3, 5));
+    byte[] torn = segment.padded();
+    Arrays.fill(torn, segment.offset(2) + 9, torn.length, (byte) 0);
+    Path file = current().resolve("log_inprogress_3");
+    Files.write(file, torn);
+    try (OfflineData folder = open()) {
+      assertThat(folder.contents().log()).isEqualTo(new RaftLog(1, 3, 4, 3, 9));
+      assertThat(folder.state().index()).isEqualTo(4);
+    }
+    assertThat(file).hasBinaryContent(torn);
+  }
+
+  @Test
+  void aFlippedByteInTheLogIsFound() throws IOException {
+    RatisSegment segment = RatisSegment.of(SmallState.log(3, 5));
+    byte[] flipped = segment.padded();
+    flipped[segment.offset(1) + 6] ^= 0x10;
+    Files.write(current().resolve("log_inprogress_3"), flipped);
+    try (OfflineData folder = open()) {
+      assertThatThrownBy(folder::contents).isInstanceOf(DataDirectoryException.class);
+      assertThatThrownBy(folder::state).isInstanceOf(DataDirectoryException.class);
+    }
+  }
+
+  @Test
+  void aDamagedSnapshotIsReportedAndNotUsed() throws IOException {
+    log(3, 5);
+    byte[] flipped = Files.readAllBytes(snapshot());
+    flipped[flipped.length / 2] ^= 0x10;
+    Files.write(snapshot(), flipped);
+    try (OfflineData folder = open()) {
+      OfflineData.Snapshot found = folder.contents().snapshots().get(0);
+      assertThat(found.summary()).isNull();
+      assertThat(found.fault()).contains("snapshot.3_2", "offset");
+      assertThatThrownBy(folder::state)
+          .isInstanceOf(DamagedSnapshotsException.class)
+          .hasMessageContaining("the log, which begins at index 3");
+    }
+    assertThat(snapshot()).hasBinaryContent(flipped);
+  }
+
+  @Test
+  void aGapBetweenSnapshotAndLogIsFound() throws IOException {
+    log(4, 5);
+    try (OfflineData folder = open()) {
+      assertThatThrownBy(folder::state)
+          .isInstanceOf(DamagedSnapshotsException.class)
+          .hasMessageContaining("the log, which begins at index 4");
+    }
+  }
+
+  @Test
+  void aCopyWithoutSnapshotAndLogIsNotTakenForAnEmptyCluster() throws IOException {
+    Files.delete(snapshot());
+    try (OfflineData folder = open()) {
+      assertThatThrownBy(folder::contents)
+          .isInstanceOfSatisfying(
+              DataDirectoryException.class, e -> assertThat(e.isDataLost()).isTrue())
+          .hasMessageContaining("expected a snapshot or a log")
+          .hasMessageContaining("found neither");
+    }
+  }
+
+  @Test
+  void aServerThatJoinsMayHaveNoData() throws IOException {
+    Files.delete(snapshot());
+    Incarnation incarnation =
+        new Incarnation(N1, "0".repeat(32), Incarnation.Status.JOINED, Map.of(), true, epoch);
+    incarnation.write(n1);
+    try (OfflineData folder = open()) {
+      assertThat(folder.contents().lastIndex()).isEqualTo(-1);
+    }
+  }
+
+  @Test
+  void aSnapshotOfAnotherEpochIsFound() throws IOException {
+    Files.delete(snapshot());
+    BackupFile.write(snapshot(), SmallState.view()::writeTo);
+    try (OfflineData folder = open()) {
+      assertThatThrownBy(folder::contents)
+          .isInstanceOf(DataDirectoryException.class)
+          .hasMessageContaining("expected a snapshot of epoch " + epoch)
+          .hasMessageContaining("found one of epoch 0");
+    }
+  }
+
+  @Test
+  void anOlderSnapshotIsNotUsedWithALogThatEndsBeforeTheNewest() throws IOException {
+    log(3, 5);
+    Path newest = snapshot().resolveSibling("snapshot.3_9");
+    Files.writeString(newest, "damaged");
+    try (OfflineData folder = open()) {
+      assertThatThrownBy(folder::state)
+          .isInstanceOf(DataDirectoryException.class)
+          .hasMessageStartingWith(newest + ": expected an intact snapshot, since the log ends");
+    }
+  }
+
+  /** They were never committed; the leader sent a snapshot of a later term instead. */
+  @Test
+  void laterEntriesOfALowerTermThanTheSnapshotDoNotCount() throws IOException {
+    List<LogEntryProto> stale =
+        SmallState.log(3, 9).stream().map(entry -> entry.toBuilder().setTerm(2).build()).toList();
+    Files.write(current().resolve("log_inprogress_3"), RatisSegment.of(stale).padded());
+    try (OfflineData folder = open()) {
+      assertThat(folder.contents().lastTerm()).isEqualTo(3);
+      assertThat(folder.contents().lastIndex()).isEqualTo(2);
+      assertThat(folder.state().index()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aFolderIsOpenedEitherByAServerOrOffline() throws IOException {
+    try (DataDirectory used = DataDirectory.open(n1, N1)) {
+      assertThat(used.incarnation().isMember()).isTrue();
+      assertThatThrownBy(this::open)
+          .isInstanceOf(DataDirectoryException.class)
+          .hasMessageContaining("uses it already");
+    }
+    // And the other way round.
+    try (OfflineData folder = open()) {
+      assertThat(folder.incarnation().server()).isEqualTo(N1);
+      assertThatThrownBy(() -> DataDirectory.open(n1, N1))
+          .isInstanceOf(DataDirectoryException.class);
+    }
+  }
+
+  @Test
+  void aFolderWithoutIdentityIsRefused() {
+    assertThatThrownBy(() -> OfflineData.open(temporary))
+        .hasMessageContaining("no identity.properties");
+    assertThatThrownBy(() -> OfflineData.open(temporary.resolve("none")))
+        .hasMessageContaining("no directory");
+  }
+}

@@ -1,0 +1,281 @@
+package io.ratiskv.ratis.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
+
+/** A log of several segments. */
+class RaftLogTest {
+  /** In place of an offset: it is the name of the file that is wrong. */
+  private static final int NAME = -1;
+
+  @TempDir Path folder;
+
+  /** Entries 0 to 3, 4 to 6, 7 to 8. */
+  private RatisSegment first;
+
+  private RatisSegment second;
+  private RatisSegment last;
+
+  @BeforeEach
+  void writeLog() throws IOException {
+    Random random = new Random(1);
+    first = RatisSegment.of(RatisSegment.entries(random, 0, 30, 40, 50, 60));
+    second = RatisSegment.of(RatisSegment.entries(random, 4, 10, 10, 10));
+    last = RatisSegment.of(RatisSegment.entries(random, 7, 20, 300));
+    Files.write(file("log_0-3"), first.exact());
+    Files.write(file("log_4-6"), second.exact());
+    Files.write(file("log_inprogress_7"), last.padded());
+    Files.writeString(file("raft-meta"), "term=3\nvotedFor=s0\n");
+  }
+
+  @Test
+  void aWholeLogIsNotChanged() throws IOException {
+    assertThat(repair()).isEqualTo(clean(3, 8, 3));
+  }
+
+  @Test
+  void aMissingLogIsEmpty() throws IOException {
+    assertThat(RaftLog.repair(folder.resolve("current"))).isEqualTo(clean(0, -1, -1));
+    assertThat(folder.resolve("current")).doesNotExist();
+  }
+
+  /** After a kill between renaming a full segment and creating the next one. */
+  @Test
+  void aLogWithoutAnOpenSegmentIsWhole() throws IOException {
+    Files.delete(file("log_inprogress_7"));
+    assertThat(repair()).isEqualTo(clean(2, 6, 3));
+  }
+
+  @Test
+  void aTornEntryIsRemovedWithAWarning() throws IOException {
+    Logger log = (Logger) LoggerFactory.getLogger(RaftLog.class);
+    ListAppender<ILoggingEvent> events = new ListAppender<>();
+    events.start();
+    log.addAppender(events);
+    log.setAdditive(false);
+    try {
+      Path torn = file("log_inprogress_7");
+      int offset = last.offset(1);
+      Files.write(torn, Arrays.copyOf(Arrays.copyOf(last.exact(), offset + 50), 8192));
+
+      assertThat(repair()).isEqualTo(new RaftLog(3, 0, 7, 3, 50));
+      assertThat(torn).hasSize(offset);
+      assertThat(events.list).hasSize(1);
+      assertThat(events.list.get(0).getLevel()).isEqualTo(Level.WARN);
+      assertThat(events.list.get(0).getFormattedMessage())
+          .contains("Raft log entry, 8,", "50 bytes from " + torn, "offset " + offset);
+      // Once is enough.
+      assertThat(repair()).isEqualTo(clean(3, 7, 3));
+    } finally {
+      log.setAdditive(true);
+      log.detachAppender(events);
+    }
+  }
+
+  /**
+   * Ratis creates the file, allocates space and writes the header; it deletes an incomplete one.
+   */
+  @Test
+  void aNewSegmentWithoutEntriesIsNotChanged() throws IOException {
+    for (int size : new int[] {0, 1, 4, 7, 8, 4096}) {
+      for (int headerBytes = 0; headerBytes <= Math.min(size, 8); headerBytes++) {
+        byte[] content = Arrays.copyOf(Arrays.copyOf(last.exact(), headerBytes), size);
+        Files.write(file("log_inprogress_7"), content);
+        assertThat(repair())
+            .as("%d bytes, %d of the header", size, headerBytes)
+            .isEqualTo(clean(3, 6, 3));
+        if (size > 0) {
+          // Ratis removes it earlier if it is empty.
+          assertThat(RatisSegment.read(file("log_inprogress_7"))).isEmpty();
+        }
+      }
+    }
+  }
+
+  /** Ratis would take it for a new segment and delete it. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 7})
+  void aSegmentWithEntriesButWithoutHeaderIsRefused(int from) throws IOException {
+    Path open = file("log_inprogress_7");
+    byte[] content = last.padded();
+    Arrays.fill(content, from, 8, (byte) 0);
+    Files.write(open, content);
+    assertRefused(open, 0, "expected the header \"RaftLog1\", found other bytes");
+    assertThat(RatisSegment.read(open)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"log_0-3", "log_4-6"})
+  void aTornEntryInAClosedSegmentIsRefused(String name) throws IOException {
+    Path closed = file(name);
+    byte[] content = Files.readAllBytes(closed);
+    for (int size = 0; size < content.length; size++) {
+      Files.write(closed, Arrays.copyOf(content, size));
+      assertDamaged();
+      Files.write(closed, Arrays.copyOf(Arrays.copyOf(content, size), content.length + 4096));
+      // Zeros in place of zeros are no damage.
+      if (!Arrays.equals(content, Arrays.copyOf(Files.readAllBytes(closed), content.length))) {
+        assertDamaged();
+      }
+    }
+    Files.write(closed, content);
+    assertThat(repair().entries()).isEqualTo(9);
+  }
+
+  /** Ratis would take it for a crash and drop the entry silently. */
+  @Test
+  void aLengthBeyondTheEndOfAClosedSegmentIsRefused() throws IOException {
+    Path closed = file("log_4-6");
+    byte[] content = second.exact();
+    content[second.offset(1)] = 0x7f;
+    Files.write(closed, content);
+    assertThat(RatisSegment.read(closed)).hasSize(1);
+
+    assertRefused(closed, second.offset(1), "expected entry 5");
+  }
+
+  @Test
+  void aClosedSegmentWithFewerEntriesThanInItsNameIsRefused() throws IOException {
+    Path closed = file("log_4-6");
+    Files.write(closed, Arrays.copyOf(second.exact(), second.offset(2)));
+    assertRefused(closed, second.offset(2), "expected entry 6, found the end of the file");
+    Files.write(closed, Arrays.copyOf(Files.readAllBytes(closed), 4096));
+    assertRefused(closed, second.offset(2), "expected entry 6, found zeros");
+  }
+
+  /** Ratis ignores and removes them. */
+  @Test
+  void bytesAfterTheLastEntryOfAClosedSegmentAreIgnored() throws IOException {
+    Path closed = file("log_4-6");
+    Files.move(closed, file("log_4-5"));
+    Files.move(file("log_inprogress_7"), file("log_inprogress_6"));
+    Files.write(
+        file("log_inprogress_6"),
+        RatisSegment.of(RatisSegment.entries(new Random(2), 6, 30)).padded());
+    assertThat(repair()).isEqualTo(clean(3, 6, 3));
+  }
+
+  @Test
+  void anEntryWithAnUnexpectedIndexIsRefused() throws IOException {
+    Files.move(file("log_inprogress_7"), file("log_inprogress_8"));
+    Files.move(file("log_4-6"), file("log_4-7"));
+    Files.write(
+        file("log_4-7"),
+        RatisSegment.of(RatisSegment.entries(new Random(2), 4, 30, 30, 30, 30)).exact());
+    assertRefused(file("log_inprogress_8"), 8, "expected entry 8, found entry 7");
+  }
+
+  @Test
+  void aGapBetweenSegmentsIsRefused() throws IOException {
+    Files.delete(file("log_4-6"));
+    assertRefused(
+        file("log_inprogress_7"),
+        NAME,
+        "expected a segment that continues "
+            + file("log_0-3")
+            + ", found one that begins with entry 7");
+  }
+
+  @Test
+  void overlappingSegmentsAreRefused() throws IOException {
+    Files.write(file("log_4-4"), second.exact());
+    assertRefused(file("log_4-6"), NAME, "expected a segment that continues " + file("log_4-4"));
+  }
+
+  @Test
+  void aSegmentAfterTheOpenOneIsRefusedAndNothingIsRemoved() throws IOException {
+    byte[] torn = Arrays.copyOf(last.padded(), last.offset(1) + 50);
+    Files.write(file("log_inprogress_7"), torn);
+    Files.write(file("log_inprogress_9"), last.padded());
+    assertRefused(
+        file("log_inprogress_9"),
+        NAME,
+        "expected a segment that continues " + file("log_inprogress_7"));
+    assertThat(file("log_inprogress_7")).hasBinaryContent(torn);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "log_inprogress_9.bak",
+        "log_3-2",
+        "log_1-99999999999999999999",
+        "log_inprogress_9."
+      })
+  void nameThatRatisWouldTakeForASegmentIsRefused(String name) throws IOException {
+    Files.write(file(name), last.padded());
+    assertRefused(file(name), NAME, "found " + name);
+  }
+
+  @Test
+  void otherFilesInTheFolderAreIgnored() throws IOException {
+    for (String name :
+        new String[] {"raft-meta.conf", "log_0-3.bak", "xlog_0-3", "log_inprogress_"}) {
+      Files.write(file(name), new byte[] {1, 2, 3});
+    }
+    assertThat(repair().entries()).isEqualTo(9);
+  }
+
+  @Test
+  void aTornEntryIsNotRemovedFromADamagedLog() throws IOException {
+    byte[] torn = Arrays.copyOf(last.padded(), last.offset(1) + 50);
+    Files.write(file("log_inprogress_7"), torn);
+    byte[] damaged = first.exact();
+    damaged[60] ^= 1;
+    Files.write(file("log_0-3"), damaged);
+    assertDamaged();
+    assertThat(file("log_inprogress_7")).hasBinaryContent(torn);
+  }
+
+  @Test
+  void aDamagedLogIsReportedWithTheFileAndWhatToDo() throws IOException {
+    byte[] damaged = first.exact();
+    damaged[first.offset(2) + 20] ^= 1;
+    Files.write(file("log_0-3"), damaged);
+    assertThatThrownBy(this::repair)
+        .hasMessageStartingWith(
+            file("log_0-3") + ", offset " + first.offset(2) + ": expected entry 2 or ")
+        .hasMessageContaining(", found other bytes; nothing was changed")
+        .hasMessageContaining("let it rejoin");
+  }
+
+  private Path file(String name) {
+    return folder.resolve(name);
+  }
+
+  /** Of a log from which nothing had to be removed. */
+  private static RaftLog clean(int segments, long lastIndex, long lastTerm) {
+    return new RaftLog(segments, lastIndex < 0 ? -1 : 0, lastIndex, lastTerm, 0);
+  }
+
+  private RaftLog repair() throws IOException {
+    return RaftLog.repair(folder);
+  }
+
+  private void assertDamaged() {
+    assertThatThrownBy(this::repair).isInstanceOf(DataDirectoryException.class);
+  }
+
+  private void assertRefused(Path file, int offset, String finding) {
+    assertThatThrownBy(this::repair)
+        .isInstanceOf(DataDirectoryException.class)
+        .hasMessageStartingWith(file + (offset < 0 ? ": " : ", offset " + offset + ": "))
+        .hasMessageContaining(finding);
+  }
+}

@@ -1,0 +1,82 @@
+package io.ratiskv.ratis.storage;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.v1.Batch;
+import io.ratiskv.protocol.v1.Command;
+import io.ratiskv.protocol.v1.LogEntry;
+import io.ratiskv.protocol.v1.OpenSession;
+import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.protocol.v1.Operations;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.core.EntryListener;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A server whose heap can't hold its data. */
+@Slow
+class SmallHeapTest {
+  /** One key of a byte with a value of 1000, and what the store adds. */
+  private static final long DATA = 1_101;
+
+  @TempDir Path temp;
+  private RaftDirectory raft;
+
+  @BeforeEach
+  void write() throws IOException {
+    try (DataDirectory folder =
+        DataDirectory.open(temp.resolve("data"), new ServerIdentity("c", "n1"))) {
+      raft = folder.raftDirectory();
+    }
+    KvState state = KvState.empty();
+    state.apply(1, 1, entry(), EntryListener.NONE);
+    Files.createDirectories(raft.snapshots());
+    Path file = raft.snapshots().resolve(SnapshotFile.name(1, 1));
+    try (OutputStream out = Files.newOutputStream(file)) {
+      state.view(1, 1).writeTo(out);
+    }
+  }
+
+  private static byte[] entry() {
+    Operation put =
+        Operation.newBuilder()
+            .setKind(Operation.Kind.PUT)
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setValue(ByteString.copyFrom(new byte[1_000]))
+            .build();
+    Batch batch =
+        Batch.newBuilder()
+            .setSession(1)
+            .setSequence(1)
+            .setFirstUnanswered(1)
+            .setOperations(Operations.newBuilder().addOperation(put).build().toByteString())
+            .build();
+    OpenSession open = OpenSession.newBuilder().setNonce(ByteString.copyFrom(new byte[16])).build();
+    return LogEntry.newBuilder()
+        .setFeatureLevel(FeatureLevel.BASIC)
+        .addCommands(Command.newBuilder().setOpen(open))
+        .addCommands(Command.newBuilder().setBatch(batch))
+        .build()
+        .toByteArray();
+  }
+
+  @Test
+  void aServerDoesNotStartWithAHeapThatIsSmallerThanItsSnapshot() throws IOException {
+    raft.checkHeap(DATA);
+    assertThatThrownBy(() -> raft.checkHeap(DATA - 1))
+        .isInstanceOf(IOException.class)
+        .hasMessage(
+            "the snapshot has 1101 bytes of data, but the heap has only 1100 bytes. Raise"
+                + " -Xmx in KV_JAVA_OPTS");
+  }
+}
