@@ -51,6 +51,58 @@ class ArchitectureTest {
       resideInAPackage("org.apache.ratis..")
           .and(DescribedPredicate.not(resideInAPackage(LIBRARIES)));
 
+  /** The module diagram of {@code docs/architecture.md}, by top-level package. */
+  @ArchTest
+  static final ArchRule modulesDependOnlyOnThoseBelowThem =
+      PackageOrder.of("io.ratiskv")
+          .add("protocol")
+          .add("statemachine", "protocol")
+          .add("ratis", "statemachine")
+          .add("service", "ratis")
+          // Three packages of kv-client.
+          .add("internal")
+          .add("client", "protocol", "internal")
+          .add("json", "client")
+          .add("recipes", "client")
+          .add("redis", "client")
+          .add("micrometer", "client")
+          .add("embedded", "client", "service")
+          .add("testkit", "client", "service")
+          .add("cli", "recipes", "redis", "service")
+          .add("spring", "embedded", "json", "micrometer", "recipes", "testkit")
+          .add("testing")
+          .rule();
+
+  @ArchTest
+  static final ArchRule theServicesPackagesDependOnlyOnLowerLayers =
+      PackageOrder.of("io.ratiskv.service")
+          .layer("security")
+          .layer("config", "metrics")
+          .layer("commit", "grpc")
+          .layer("client", "readindex", "relay")
+          .layer("bootstrap", "monitor")
+          .layer("admin", "http")
+          .layer(PackageOrder.ROOT)
+          .rule();
+
+  @ArchTest
+  static final ArchRule theAdaptersPackagesDependOnlyOnLowerLayers =
+      PackageOrder.of("io.ratiskv.ratis")
+          .layer(PackageOrder.ROOT)
+          .layer("metrics", "storage")
+          .layer("server")
+          .rule();
+
+  @ArchTest
+  static final ArchRule theClientsPackagesDependOnlyOnLowerLayers =
+      PackageOrder.of("io.ratiskv.client.internal")
+          .layer(PackageOrder.ROOT)
+          .layer("net")
+          .layer("leader")
+          .layer("stream")
+          .layer("engine")
+          .rule();
+
   @ArchTest
   static final ArchRule onlyTheAdaptersUseRatis =
       noClasses()
@@ -129,10 +181,6 @@ class ArchitectureTest {
           .because("what a user sees must not depend on how it is done");
 
   @ArchTest
-  static final ArchRule thePackagesOfTheClientFormNoCycle =
-      slices().matching("io.ratiskv.client.internal.(*)..").should().beFreeOfCycles();
-
-  @ArchTest
   static final ArchRule thePortForRedisStandsOnTheClientAlone =
       classes()
           .that()
@@ -207,25 +255,8 @@ class ArchitectureTest {
           .because("libraries log through SLF4J");
 
   @ArchTest
-  static final ArchRule modulesFormNoCycle =
-      slices().matching("io.ratiskv.(*)..").should().beFreeOfCycles();
-
-  @ArchTest
-  static final ArchRule thePackagesOfTheServiceFormNoCycle =
-      slices().matching("io.ratiskv.service.(*)..").should().beFreeOfCycles();
-
-  @ArchTest
   static final ArchRule thePackagesOfTheCommandLineFormNoCycle =
       slices().matching("io.ratiskv.cli.(*)..").should().beFreeOfCycles();
-
-  @ArchTest
-  static final ArchRule thePackagesOfTheServiceDoNotKnowWhatWiresThem =
-      noClasses()
-          .that()
-          .resideInAPackage("io.ratiskv.service.*..")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("io.ratiskv.service");
 
   private static DescribedPredicate<JavaAccess<?>> isMethod(Class<?> owner, String name) {
     return target(owner(type(owner)))

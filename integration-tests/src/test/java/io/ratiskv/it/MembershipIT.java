@@ -9,6 +9,7 @@ import io.ratiskv.service.KvServer;
 import io.ratiskv.service.bootstrap.MemberDataLostException;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.service.config.TestHooks;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
@@ -34,7 +35,8 @@ class MembershipIT extends RejoiningServers {
       KvProcesses.delete(data(first));
       client.put("k", "the others have a leader");
     }
-    Start<KvServer> withStaleSettings = () -> open(first, List.of(first), data(first));
+    Start<KvServer> withStaleSettings =
+        () -> withFormerClusterCheck(() -> open(first, List.of(first), data(first)));
 
     // The cluster reaches it while it starts. On an overloaded machine that can happen too late.
     try {
@@ -66,11 +68,14 @@ class MembershipIT extends RejoiningServers {
     AtomicInteger contacts = new AtomicInteger();
     running.put(
         "other",
-        KvServer.start(
-            ServerConfig.builder("other", reused.id(), List.of(reused), folder.resolve("other"))
-                .build(),
-            (reason, message, cause) -> halted.put("other", reason),
-            sender -> contacts.incrementAndGet() > 0));
+        withFormerClusterCheck(
+            () ->
+                KvServer.start(
+                    ServerConfig.builder(
+                            "other", reused.id(), List.of(reused), folder.resolve("other"))
+                        .build(),
+                    (reason, message, cause) -> halted.put("other", reason),
+                    sender -> contacts.incrementAndGet() > 0)));
 
     // The leader retries about twice a second, and the server checks four times a second.
     Eventually.until(
@@ -128,5 +133,15 @@ class MembershipIT extends RejoiningServers {
     Eventually.until(server.id() + " halts", () -> halted.containsKey(server.id()));
     kill(server);
     return halted.remove(server.id());
+  }
+
+  /** Starts a server with the check that tests usually skip. */
+  private static KvServer withFormerClusterCheck(Start<KvServer> start) throws IOException {
+    System.setProperty(TestHooks.SKIP_FORMER_CLUSTER_CHECK, "false");
+    try {
+      return start.run();
+    } finally {
+      System.setProperty(TestHooks.SKIP_FORMER_CLUSTER_CHECK, "true");
+    }
   }
 }

@@ -1,6 +1,7 @@
 package io.ratiskv.it;
 
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.server.RaftPorts;
 import io.ratiskv.service.config.Member;
@@ -40,7 +41,7 @@ final class MiniRaft extends MiniRaftCluster.RpcBase {
       RaftPeerId id, RaftGroup group, RaftProperties properties) {
     // Links cuts the servers off from each other inside of Ratis.
     RaftConfig.Port own = new RaftConfig.Port("127.0.0.1", getPort(id, group), null);
-    RaftPorts ports = new RaftPorts(own, null, other -> true);
+    RaftPorts ports = new RaftPorts(own, null, new PeerGate());
     return ports.configure(properties);
   }
 

@@ -2,6 +2,7 @@ package io.ratiskv.it;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.BootstrapState;
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.service.KvService;
 import io.ratiskv.service.config.Member;
@@ -90,7 +91,7 @@ final class MiniServers {
             new InetSocketAddress(InetAddress.getLoopbackAddress(), port(id)),
             ServiceLimits.DEFAULT,
             null,
-            other -> links.isWhole(other, id),
+            new PeerGate(other -> links.isWhole(other, id)),
             (reason, message, cause) -> {
               // Ratis's part of a server that the test kills ends first.
               if (node.up) {

@@ -4,8 +4,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,18 +31,6 @@ public final class FreePorts {
 
   private FreePorts() {}
 
-  /** The ports that this process has chosen but not used. Loading this class reserves no range. */
-  public static final class Unused {
-    private static final Set<Integer> PORTS = ConcurrentHashMap.newKeySet();
-
-    private Unused() {}
-
-    /** Marks a port as used, and returns whether {@link #next} had chosen it since its last use. */
-    public static boolean take(int port) {
-      return PORTS.remove(port);
-    }
-  }
-
   private static @Nullable ServerSocket reserve() {
     for (int first = FIRST; first <= LAST; first += PORTS) {
       try {
@@ -63,7 +49,6 @@ public final class FreePorts {
       int port = first + ++count % PORTS;
       try {
         new ServerSocket(port).close();
-        Unused.PORTS.add(port);
         return port;
       } catch (IOException e) {
         // Somebody uses it.

@@ -4,18 +4,13 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.UnknownHostException;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.regex.Pattern;
-import org.apache.ratis.thirdparty.io.grpc.Attributes;
-import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.EquivalentAddressGroup;
-import org.apache.ratis.thirdparty.io.grpc.InternalConfigSelector;
-import org.apache.ratis.thirdparty.io.grpc.LoadBalancer.PickSubchannelArgs;
 import org.apache.ratis.thirdparty.io.grpc.NameResolver;
-import org.apache.ratis.thirdparty.io.grpc.NameResolver.ConfigOrError;
 import org.apache.ratis.thirdparty.io.grpc.NameResolver.ResolutionResult;
 import org.apache.ratis.thirdparty.io.grpc.NameResolverProvider;
 import org.apache.ratis.thirdparty.io.grpc.NameResolverRegistry;
@@ -33,23 +28,19 @@ public final class ServerNames {
   private static final Pattern ENDPOINT = Pattern.compile(".+:\\d{1,5}");
 
   static {
-    register(new Provider(SCHEME, 0, null));
+    register(SCHEME, args -> ResolutionResult.newBuilder().build());
   }
 
   private ServerNames() {}
 
   /**
-   * Has Ratis find its servers in the same way. It names them without a scheme, so this replaces
-   * gRPC's own resolver, in Ratis's copy of gRPC and for the whole process.
+   * Registers this resolver for another scheme. Targets without that scheme are not affected.
    *
-   * @param calls sees the calls to them, since Ratis has no setting for that
+   * @param template returns a channel's resolution result, apart from the addresses
    */
-  public static void findThoseOfRatis(ClientInterceptor calls) {
-    register(new Provider("dns", 6, calls));
-  }
-
-  private static void register(NameResolverProvider provider) {
-    NameResolverRegistry.getDefaultRegistry().register(provider);
+  public static void register(
+      String scheme, Function<NameResolver.Args, ResolutionResult> template) {
+    NameResolverRegistry.getDefaultRegistry().register(new Provider(scheme, template));
   }
 
   /**
@@ -59,11 +50,16 @@ public final class ServerNames {
    * @throws IllegalArgumentException if it is anything else
    */
   public static String target(String endpoint) {
+    return target(SCHEME, endpoint);
+  }
+
+  /** Like {@link #target(String)}, for a {@linkplain #register registered} scheme. */
+  public static String target(String scheme, String endpoint) {
     try {
       if (!ENDPOINT.matcher(endpoint).matches()) {
         throw new IllegalArgumentException("not host:port: " + endpoint);
       }
-      return new URI(SCHEME, "", "/" + endpoint, null).toString();
+      return new URI(scheme, "", "/" + endpoint, null).toString();
     } catch (URISyntaxException e) {
       throw new IllegalArgumentException("not host:port: " + endpoint, e);
     }
@@ -71,17 +67,11 @@ public final class ServerNames {
 
   private static final class Provider extends NameResolverProvider {
     private final String scheme;
-    private final int priority;
-    private final @Nullable ClientInterceptor calls;
+    private final Function<NameResolver.Args, ResolutionResult> template;
 
-    /**
-     * @param priority that of gRPC's own resolver is 5. The highest also resolves targets without a
-     *     scheme
-     */
-    Provider(String scheme, int priority, @Nullable ClientInterceptor calls) {
+    Provider(String scheme, Function<NameResolver.Args, ResolutionResult> template) {
       this.scheme = scheme;
-      this.priority = priority;
-      this.calls = calls;
+      this.template = template;
     }
 
     @Override
@@ -91,7 +81,8 @@ public final class ServerNames {
 
     @Override
     protected int priority() {
-      return priority;
+      // The provider with the highest priority also gets the targets without a scheme.
+      return 0;
     }
 
     @Override
@@ -102,26 +93,7 @@ public final class ServerNames {
     @Override
     public NameResolver newNameResolver(URI target, NameResolver.Args args) {
       Executor executor = Objects.requireNonNull(args.getOffloadExecutor(), "no executor");
-      ResolutionResult.Builder result = ResolutionResult.newBuilder();
-      if (calls != null) {
-        ConfigOrError config = args.getServiceConfigParser().parseServiceConfig(Map.of());
-        result.setServiceConfig(config).setAttributes(intercept(config, calls));
-      }
-      return new Resolver(target.getPath().substring(1), executor, result.build());
-    }
-
-    private static Attributes intercept(ConfigOrError config, ClientInterceptor calls) {
-      InternalConfigSelector selector =
-          new InternalConfigSelector() {
-            @Override
-            public Result selectConfig(PickSubchannelArgs call) {
-              return Result.newBuilder()
-                  .setConfig(config.getConfig())
-                  .setInterceptor(calls)
-                  .build();
-            }
-          };
-      return Attributes.newBuilder().set(InternalConfigSelector.KEY, selector).build();
+      return new Resolver(target.getPath().substring(1), executor, template.apply(args));
     }
   }
 

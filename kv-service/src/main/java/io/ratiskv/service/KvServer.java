@@ -1,6 +1,7 @@
 package io.ratiskv.service;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.server.RatisServer;
@@ -12,8 +13,9 @@ import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.PlainText;
 import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.service.config.TestHooks;
+import io.ratiskv.service.http.HttpServer;
 import io.ratiskv.service.monitor.HttpData;
-import io.ratiskv.service.monitor.MonitoringServer;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.Fatal;
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class KvServer implements AutoCloseable {
   private final Surroundings around;
   private final DataDirectory folder;
+  private final PeerGate gate;
   private final RatisServer raft;
   private final KvService service;
   private final MembershipWatch membership;
@@ -39,11 +42,13 @@ public final class KvServer implements AutoCloseable {
   private KvServer(
       Surroundings around,
       DataDirectory folder,
+      PeerGate gate,
       RatisServer raft,
       KvService service,
       MembershipWatch membership) {
     this.around = around;
     this.folder = folder;
+    this.gate = gate;
     this.raft = raft;
     this.service = service;
     this.membership = membership;
@@ -81,7 +86,7 @@ public final class KvServer implements AutoCloseable {
       throws IOException {
     // Before anything is written.
     check(config);
-    Surroundings around = Surroundings.open(config, fatal, hears, status);
+    Surroundings around = Surroundings.open(config, fatal, TestHooks.of(hears), status);
     KvServer server = null;
     try {
       Rejoin rejoin = Rejoin.byItself(config, around.security(), around.status());
@@ -89,7 +94,7 @@ public final class KvServer implements AutoCloseable {
       String id = server.folder.incarnation().server().server();
       // A leader that fails may take back the change after it has listed the new member.
       while (!id.equals(config.id()) && !server.folder.wasMember()) {
-        rejoin.join(config.as(id).self(), server.raft::isCutOff);
+        rejoin.join(config.as(id).self(), server.gate::isClosed);
       }
       server.membership.start();
       return server;
@@ -135,24 +140,22 @@ public final class KvServer implements AutoCloseable {
   /** What a server has before its data folder is opened, and after it is closed. */
   private record Surroundings(
       Security security,
-      @Nullable MonitoringServer observation,
-      Predicate<String> hears,
+      @Nullable HttpServer http,
+      TestHooks hooks,
       Consumer<String> status,
       Fatal fatal)
       implements Closeable {
     static Surroundings open(
-        ServerConfig config, Fatal fatal, Predicate<String> hears, Consumer<String> status)
+        ServerConfig config, Fatal fatal, TestHooks hooks, Consumer<String> status)
         throws IOException {
       Security security = Security.open(config.security());
       try {
-        Member.Endpoint http = config.http();
-        if (http == null) {
-          return new Surroundings(security, null, hears, status, fatal);
+        Member.Endpoint port = config.http();
+        if (port == null) {
+          return new Surroundings(security, null, hooks, status, fatal);
         }
-        MonitoringServer observation =
-            MonitoringServer.open(http.address(), security, config.httpHosts());
-        return new Surroundings(
-            security, observation, hears, status.andThen(observation::starting), fatal);
+        HttpServer http = HttpServer.open(port.address(), security, config.httpHosts());
+        return new Surroundings(security, http, hooks, status.andThen(http::starting), fatal);
       } catch (IOException | RuntimeException e) {
         security.close();
         throw e;
@@ -160,8 +163,8 @@ public final class KvServer implements AutoCloseable {
     }
 
     void closePort() {
-      if (observation != null) {
-        observation.close();
+      if (http != null) {
+        http.close();
       }
     }
 
@@ -179,14 +182,17 @@ public final class KvServer implements AutoCloseable {
             configured.data(), new ServerIdentity(configured.cluster(), configured.id()));
     RatisServer raft = null;
     try {
-      MembershipWatch.checkFirstStart(configured, folder, around.security(), around.status());
+      if (!around.hooks().skipsFormerClusterCheck()) {
+        MembershipWatch.checkFirstStart(configured, folder, around.security(), around.status());
+      }
       FirstStart.run(configured, folder, around.security(), around.status());
       ServerConfig config = configured.as(folder.incarnation().server().server());
       around.status().accept("reading data");
       RaftConfig ratis = RatisMapping.config(config, around.security());
       folder.prepareRaft(ratis.self(), ratis.members());
       rejoin.check(folder);
-      raft = new RatisServer(ratis, folder, around.hears(), around.fatal());
+      PeerGate gate = new PeerGate(around.hooks().isConnected());
+      raft = new RatisServer(ratis, folder, gate, around.fatal());
       raft.start();
       folder.update(folder.incarnation().asRunning());
       MembershipWatch membership = new MembershipWatch(configured, folder, raft, around.security());
@@ -197,14 +203,14 @@ public final class KvServer implements AutoCloseable {
               config.clientListener().address(),
               config.limits(),
               around.security(),
-              raft::hears,
+              gate,
               raft.fatal(),
               raft::checkFiles);
       service.start();
-      if (around.observation() != null) {
-        around.observation().show(service.status());
+      if (around.http() != null) {
+        around.http().show(service.status());
       }
-      return new KvServer(around, folder, raft, service, membership);
+      return new KvServer(around, folder, gate, raft, service, membership);
     } catch (IOException | RuntimeException e) {
       endAll(raft == null ? () -> {} : raft, folder::close);
       throw e;
@@ -233,8 +239,8 @@ public final class KvServer implements AutoCloseable {
 
   /** Lets this answer the requests for the data at the HTTP port, if there is one. */
   public void serve(HttpData answers) {
-    if (around.observation() != null) {
-      around.observation().serve(answers);
+    if (around.http() != null) {
+      around.http().serve(answers);
     }
   }
 
@@ -245,7 +251,7 @@ public final class KvServer implements AutoCloseable {
     endAll(
         membership,
         around::closePort,
-        raft::cutOff,
+        gate::close,
         service::abort,
         raft,
         folder::close,

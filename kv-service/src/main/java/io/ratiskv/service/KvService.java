@@ -3,6 +3,7 @@ package io.ratiskv.service;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.BootstrapState;
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.metrics.RatisRegistries;
 import io.ratiskv.ratis.server.LeadershipTransfer;
@@ -46,7 +47,6 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptors;
 import org.jspecify.annotations.Nullable;
@@ -96,8 +96,6 @@ public final class KvService implements AutoCloseable {
    *     both, and the highest feature level that the server knows
    * @param address to listen on; port 0 means any free port
    * @param security of the port; null for plain text
-   * @param reachable whether this server exchanges messages with another, by its id. Tests use it
-   *     to cut servers off. Called for each message, by any thread
    * @param fatal told when the server can't go on
    * @param check run twice a second; must not block
    */
@@ -107,7 +105,7 @@ public final class KvService implements AutoCloseable {
       InetSocketAddress address,
       ServiceLimits limits,
       @Nullable Security security,
-      Predicate<String> reachable,
+      PeerGate gate,
       Fatal fatal,
       Runnable check) {
     this.raft = raft;
@@ -121,7 +119,7 @@ public final class KvService implements AutoCloseable {
     RaftHealth health = new RaftHealth(raft, leadershipTransfer);
 
     // Writes and reads
-    readIndex = new ReadIndex(raft, asking, reachable);
+    readIndex = new ReadIndex(raft, asking, gate);
     committer = new Committer(limits, raft, readIndex, metrics, System::nanoTime);
 
     // Clients
@@ -175,7 +173,7 @@ public final class KvService implements AutoCloseable {
             recent::measure,
             featureLevel::check,
             check);
-    Relay relay = new Relay(raft, asking, reachable, metrics);
+    Relay relay = new Relay(raft, asking, gate, metrics);
     server =
         ClientPort.open(address, security)
             // Event loops only check, queue and submit requests. Another thread would cost more.
@@ -184,7 +182,7 @@ public final class KvService implements AutoCloseable {
             .intercept(new EpochCheck(() -> raft.state().clusterEpoch()))
             .addService(ServerInterceptors.intercept(clients, relay))
             .addService(ServerInterceptors.intercept(admin, relay))
-            .addService(new PeerHandler(raft, reachable))
+            .addService(new PeerHandler(raft, gate))
             .build();
   }
 

@@ -15,6 +15,7 @@ import io.ratiskv.ratis.storage.NewCluster;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.service.config.TestHooks;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.testing.Slow;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +36,26 @@ class KvServerTest {
   @TempDir Path folder;
 
   private final Member self = new Member("n1", endpoint(), endpoint());
+
+  @Test
+  void onlyTheTestHookSkipsTheCheckForAFormerCluster() throws IOException {
+    Consumer<String> failAtCheck =
+        status -> {
+          if (status.contains("no existing cluster")) {
+            throw new IllegalStateException(status);
+          }
+        };
+    System.clearProperty(TestHooks.SKIP_FORMER_CLUSTER_CHECK);
+    try {
+      assertThatThrownBy(
+              () -> KvServer.start(config(false), KvServerTest::fail, peer -> true, failAtCheck))
+          .hasMessage("checking that no existing cluster has this server as a member");
+    } finally {
+      System.setProperty(TestHooks.SKIP_FORMER_CLUSTER_CHECK, "true");
+    }
+
+    KvServer.start(config(false), KvServerTest::fail, peer -> true, failAtCheck).close();
+  }
 
   @Test
   void aServerThatJoinsRemovesWhatAnInterruptedBootstrapLeft() throws Exception {

@@ -1,10 +1,10 @@
 package io.ratiskv.ratis.server;
 
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -46,14 +46,14 @@ final class FastFailover {
   /** Longer than a machine takes to refuse a connection. */
   private static final int CONNECT_MILLIS = 500;
 
-  private final Predicate<String> hears;
+  private final PeerGate gate;
 
   /** Whether a thread checks a leader. Each has two streams, which end at the same time. */
   private final AtomicBoolean busy = new AtomicBoolean();
 
-  /** A leader is not replaced if {@code hears} says that this server is cut off from it. */
-  FastFailover(Predicate<String> hears) {
-    this.hears = hears;
+  /** Creates a failover that never replaces a leader that the gate blocks. */
+  FastFailover(PeerGate gate) {
+    this.gate = gate;
   }
 
   /** To be called when a stream ends on which a leader sent its log. Returns at once. */
@@ -95,7 +95,7 @@ final class FastFailover {
 
   private boolean follows(RaftServer.Division division, RaftPeerId leader) {
     DivisionInfo info = division.getInfo();
-    return info.isFollower() && leader.equals(info.getLeaderId()) && hears.test(leader.toString());
+    return info.isFollower() && leader.equals(info.getLeaderId()) && gate.allows(leader.toString());
   }
 
   /** The end of this server's log, or of the snapshot in its place; null if it has neither. */

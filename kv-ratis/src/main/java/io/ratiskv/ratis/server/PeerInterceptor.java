@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server;
 
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.PendingTruncations;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
@@ -65,7 +65,7 @@ final class PeerInterceptor implements ServerInterceptor {
   private static final String SERVICE = RaftServerProtocolServiceGrpc.SERVICE_NAME;
 
   private final RaftServer server;
-  private final Predicate<String> hears;
+  private final PeerGate gate;
   private final FastFailover failover;
   private final UnknownCandidates candidates = new UnknownCandidates();
   private final Backpressure backpressure = new Backpressure();
@@ -77,14 +77,13 @@ final class PeerInterceptor implements ServerInterceptor {
   /**
    * Creates the interceptor of one server.
    *
-   * @param hears as for {@link RaftPorts}
    * @param leaderProgress raised to the highest log index that a leader reports as committed
    */
-  PeerInterceptor(RaftServer server, Predicate<String> hears, AtomicLong leaderProgress) {
+  PeerInterceptor(RaftServer server, PeerGate gate, AtomicLong leaderProgress) {
     this.leaderProgress = leaderProgress;
     this.server = server;
-    this.hears = hears;
-    this.failover = new FastFailover(hears);
+    this.gate = gate;
+    this.failover = new FastFailover(gate);
   }
 
   @Override
@@ -168,7 +167,7 @@ final class PeerInterceptor implements ServerInterceptor {
         close(
             Status.FAILED_PRECONDITION.withDescription("this is " + self + ", not " + to),
             new Metadata());
-      } else if (!hears.test(from)) {
+      } else if (!gate.allows(from)) {
         close(Status.UNAVAILABLE.withDescription("cut off"), new Metadata());
       } else if (!closed && message instanceof AppendEntriesRequestProto append) {
         led = led == null ? followerOf(request.getRaftGroupId()) : led;
@@ -252,7 +251,7 @@ final class PeerInterceptor implements ServerInterceptor {
       if (closed) {
         return;
       }
-      if (!hears.test(from)) {
+      if (!gate.allows(from)) {
         close(Status.UNAVAILABLE.withDescription("cut off"), new Metadata());
       } else if (message instanceof AppendEntriesReplyProto reply && isPremature(reply)) {
         sendAgain(

@@ -54,7 +54,9 @@ public final class PeerRpcType implements RpcType {
     @Override
     public GrpcServices newRaftServerRpc(RaftServer server) {
       ports.open(server);
-      return super.newRaftServerRpc(server);
+      GrpcServices transport = super.newRaftServerRpc(server);
+      PeerChannels.install(transport);
+      return transport;
     }
 
     @Override

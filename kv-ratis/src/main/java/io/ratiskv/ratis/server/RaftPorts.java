@@ -2,13 +2,12 @@ package io.ratiskv.ratis.server;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.protocol.ServerNames;
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.PortTls;
 import io.ratiskv.ratis.RaftConfig;
 import java.util.EnumSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Predicate;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -39,10 +38,6 @@ public final class RaftPorts implements GrpcServices.Customizer {
   /** How long calls may go on after that. A leader's calls never end by themselves. */
   private static final long LAST_CALLS_SECONDS = 1;
 
-  static {
-    ServerNames.findThoseOfRatis(new ReplicationCalls());
-  }
-
   final PeerLinks links = new PeerLinks();
 
   /** The highest log index that a leader has reported as committed; -1 before its first message. */
@@ -50,19 +45,18 @@ public final class RaftPorts implements GrpcServices.Customizer {
 
   private final RaftConfig.Port own;
   private final RaftConfig.@Nullable Port admin;
-  private final Predicate<String> hears;
+  private final PeerGate gate;
   private @Nullable RaftServer server;
 
   /**
    * Creates the ports of one server; see {@link RaftConfig}.
    *
-   * @param hears whether this server may communicate with another, by its id; called for each
-   *     request and before each answer, by any thread; if it returns false, the call ends
+   * @param gate checked for each request and before each response; if it blocks, the call fails
    */
-  public RaftPorts(RaftConfig.Port own, RaftConfig.@Nullable Port admin, Predicate<String> hears) {
+  public RaftPorts(RaftConfig.Port own, RaftConfig.@Nullable Port admin, PeerGate gate) {
     this.own = own;
     this.admin = admin;
-    this.hears = hears;
+    this.gate = gate;
   }
 
   /**
@@ -118,7 +112,7 @@ public final class RaftPorts implements GrpcServices.Customizer {
         .maxConnectionAgeGrace(LAST_CALLS_SECONDS, TimeUnit.SECONDS);
     return isForServers
         ? builder
-            .intercept(new PeerInterceptor(raft, hears, leaderProgress))
+            .intercept(new PeerInterceptor(raft, gate, leaderProgress))
             .intercept(new PeerPing(raft))
         : builder.intercept(new AdminInterceptor(port, raft));
   }

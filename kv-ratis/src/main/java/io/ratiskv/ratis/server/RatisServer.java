@@ -1,6 +1,7 @@
 package io.ratiskv.ratis.server;
 
 import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.Incarnation;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Predicate;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -39,32 +39,30 @@ public final class RatisServer implements Closeable {
   }
 
   private final RaftGroupId group;
-  private final Predicate<String> hears;
+  private final PeerGate gate;
   private final RaftMetaGuard guard;
   private final RaftServer server;
   private final AtomicReference<@Nullable FormerCluster> formerCluster = new AtomicReference<>();
-  private volatile boolean isCutOff;
   private volatile RaftServer.@Nullable Division started;
 
   /**
    * Creates a server that waits for {@link #start}.
    *
    * @param folder its files were checked
-   * @param hears whether this server may communicate with another, by its id. Called for each
-   *     message, by any thread
-   * @param fatal told when the server must end because of a failure. It is cut off before
+   * @param gate closed when this server stops or fails
+   * @param fatal told when the server must end because of a failure. The gate is closed first
    */
-  public RatisServer(RaftConfig config, DataDirectory folder, Predicate<String> hears, Fatal fatal)
+  public RatisServer(RaftConfig config, DataDirectory folder, PeerGate gate, Fatal fatal)
       throws IOException {
     this.group = folder.incarnation().raftGroup();
-    this.hears = hears;
-    this.guard = new RaftMetaGuard(folder, this::cutOff, fatal);
+    this.gate = gate;
+    this.guard = new RaftMetaGuard(folder, gate::close, fatal);
     guard.reserve();
     RaftProperties properties = new RaftProperties();
     RaftSettings.apply(properties, config.segmentBytes());
     RaftSettings.electionTimeout(properties, config.electionTimeout());
     RaftSettings.storage(properties, folder.raft());
-    RaftPorts ports = new RaftPorts(config.peerPort(), config.adminPort(), this::hears);
+    RaftPorts ports = new RaftPorts(config.peerPort(), config.adminPort(), gate);
     Parameters parameters = ports.configure(properties);
     FormerCluster.Watch watch = new FormerCluster.Watch(config.self(), group, formerCluster::set);
     GrpcConfigKeys.Server.setServicesCustomizer(
@@ -149,23 +147,9 @@ public final class RatisServer implements Closeable {
     guard.check();
   }
 
-  /** Whether this server may communicate with another now. Any thread may ask. */
-  public boolean hears(String other) {
-    return !isCutOff && hears.test(other);
-  }
-
-  /** Cuts this server off from all others for good, because it may not keep a promise to them. */
-  public void cutOff() {
-    isCutOff = true;
-  }
-
-  public boolean isCutOff() {
-    return isCutOff;
-  }
-
   @Override
   public void close() throws IOException {
-    cutOff();
+    gate.close();
     // Already before Ratis is closed, which can take long.
     guard.checkStopped();
     awaitRoleChange();

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the streams of a leader's log appender to its {@link PeerLink}, and chooses the thread
- * that handles their responses.
+ * that handles their responses. {@link PeerChannels} installs it.
  *
  * <p>The event loop handles a successful acknowledgement itself, which saves two thread switches
  * per entry. Anything else can make Ratis wait for a disk, and is handled on another thread.

@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.ratis.PeerGate;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -55,7 +56,7 @@ class FastFailoverTest {
   }
 
   private void streamEnds() {
-    new FastFailover(other -> hears).replace(N1, division());
+    new FastFailover(new PeerGate(other -> hears)).replace(N1, division());
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.ratiskv.ratis.server;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.statemachine.PendingTruncations;
 import java.io.IOException;
@@ -135,7 +136,7 @@ final class RaftServers implements AutoCloseable {
           properties, List.of(folder.resolve(peer.toString()).toFile()));
       settings.accept(properties);
       RaftConfig.Port port = new RaftConfig.Port("127.0.0.1", ports.get(i), null);
-      RaftPorts own = new RaftPorts(port, null, other -> true);
+      RaftPorts own = new RaftPorts(port, null, new PeerGate());
       if (!checked) {
         GrpcConfigKeys.Server.setPort(properties, port.number());
       }

@@ -1,6 +1,5 @@
 package io.ratiskv.service.bootstrap;
 
-import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.ratis.Peer;
@@ -87,11 +86,7 @@ public final class MembershipWatch implements Closeable {
   public static void checkFirstStart(
       ServerConfig config, DataDirectory folder, Security security, Consumer<String> status)
       throws IOException {
-    // No cluster can know a port that this process has just chosen, as tests do.
-    if (FreePorts.Unused.take(config.self().raft().port())
-        || folder.incarnation().isMember()
-        || config.joins()
-        || config.members().size() > 1) {
+    if (folder.incarnation().isMember() || config.joins() || config.members().size() > 1) {
       return;
     }
     status.accept("checking that no existing cluster has this server as a member");

@@ -65,10 +65,6 @@ public record ServerConfig(
   /** Leaves room for what a server appends to its id when it has lost its data. */
   private static final int MAX_REJOINING_ID = 55;
 
-  /** Tests set the property for a server in another process. */
-  private static final int FEATURE_LEVEL =
-      Integer.getInteger("kv.feature.level", FeatureLevel.NEWEST);
-
   public ServerConfig {
     members = List.copyOf(members);
     httpHosts = List.copyOf(httpHosts);
@@ -244,7 +240,7 @@ public record ServerConfig(
     private SecurityConfig security = SecurityConfig.NONE;
     private Member.@Nullable Endpoint ratisAdmin;
     private Member.@Nullable Endpoint redis;
-    private int featureLevel = FEATURE_LEVEL;
+    private int featureLevel = TestHooks.FEATURE_LEVEL;
     private Duration electionTimeout = DEFAULT_ELECTION_TIMEOUT;
     private Member.@Nullable Endpoint listenClient;
     private Member.@Nullable Endpoint listenPeer;

@@ -53,7 +53,7 @@ public final class Answer {
   }
 
   /** An HTML page with one style and one script, which may call this server only. */
-  static Answer html(String page) {
+  public static Answer html(String page) {
     return new Answer(200, "text/html; charset=utf-8", page.getBytes(UTF_8))
         .with(
             POLICY,
@@ -78,15 +78,15 @@ public final class Answer {
     return this;
   }
 
-  int status() {
+  public int status() {
     return status;
   }
 
-  byte[] body() {
+  public byte[] body() {
     return body;
   }
 
-  HttpHeaders headers() {
+  public HttpHeaders headers() {
     return headers;
   }
 }

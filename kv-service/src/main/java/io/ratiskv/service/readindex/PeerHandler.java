@@ -3,8 +3,8 @@ package io.ratiskv.service.readindex;
 import io.ratiskv.protocol.v1.PeerGrpc;
 import io.ratiskv.protocol.v1.TermAnswer;
 import io.ratiskv.protocol.v1.TermQuestion;
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.RatisRaft;
-import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
@@ -16,16 +16,12 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
  */
 public final class PeerHandler extends PeerGrpc.PeerImplBase {
   private final RatisRaft raft;
-  private final Predicate<String> reachable;
+  private final PeerGate gate;
 
-  /**
-   * Answers for a server.
-   *
-   * @param reachable whether to answer another one, by its id; if not, its stream is ended
-   */
-  public PeerHandler(RatisRaft raft, Predicate<String> reachable) {
+  /** Creates a handler that closes the stream of a peer that the gate blocks. */
+  public PeerHandler(RatisRaft raft, PeerGate gate) {
     this.raft = raft;
-    this.reachable = reachable;
+    this.gate = gate;
   }
 
   @Override
@@ -53,7 +49,7 @@ public final class PeerHandler extends PeerGrpc.PeerImplBase {
                 String.format(
                     "this is server %s, but the request was for %s in this or another cluster",
                     raft.id(), question.getServer())));
-      } else if (!reachable.test(question.getFrom()) || !out.isReady()) {
+      } else if (!gate.allows(question.getFrom()) || !out.isReady()) {
         end(
             Status.UNAVAILABLE.withDescription(
                 "the peer is partitioned or is not reading responses"));

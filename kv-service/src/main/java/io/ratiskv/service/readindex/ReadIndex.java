@@ -5,6 +5,7 @@ import io.ratiskv.protocol.ServerNames;
 import io.ratiskv.protocol.v1.PeerGrpc;
 import io.ratiskv.protocol.v1.TermAnswer;
 import io.ratiskv.protocol.v1.TermQuestion;
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.RatisRaft.Lead;
 import io.ratiskv.ratis.server.RatisRaft.Voter;
@@ -18,7 +19,6 @@ import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
-import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
@@ -53,7 +53,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
 
   private final RatisRaft raft;
   private final @Nullable SslContext tls;
-  private final Predicate<String> reachable;
+  private final PeerGate gate;
 
   /** This field and the one below are guarded by this. */
   private final Map<Voter, PeerStream> streams = new HashMap<>();
@@ -64,12 +64,11 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
    * Creates an object without connections.
    *
    * @param credentials of this server; null for plain text
-   * @param reachable whether to count the answers of a server, by its id
    */
-  public ReadIndex(RatisRaft raft, @Nullable Credentials credentials, Predicate<String> reachable) {
+  public ReadIndex(RatisRaft raft, @Nullable Credentials credentials, PeerGate gate) {
     this.raft = raft;
     this.tls = credentials == null ? null : credentials.asking();
-    this.reachable = reachable;
+    this.gate = gate;
   }
 
   @Override
@@ -149,7 +148,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
             .setFrom(raft.id())
             .setGroup(raft.group())
             .build();
-    return new PeerStream(question, channel, reachable);
+    return new PeerStream(question, channel, gate);
   }
 
   @Override
@@ -163,7 +162,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
   static final class PeerStream implements StreamObserver<TermAnswer> {
     private final TermQuestion question;
     private final ManagedChannel channel;
-    private final Predicate<String> reachable;
+    private final PeerGate gate;
     private final StreamObserver<TermQuestion> questions;
 
     /**
@@ -175,10 +174,10 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
     private volatile boolean hasEnded;
     private volatile long endNanos;
 
-    private PeerStream(TermQuestion question, ManagedChannel channel, Predicate<String> reachable) {
+    private PeerStream(TermQuestion question, ManagedChannel channel, PeerGate gate) {
       this.question = question;
       this.channel = channel;
-      this.reachable = reachable;
+      this.gate = gate;
       // This may fail at once, and call onError before it returns.
       this.questions = PeerGrpc.newStub(channel).askTerm(this);
     }
@@ -201,7 +200,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
       synchronized (this) {
         first = unanswered.poll();
       }
-      if (first != null && reachable.test(question.getServer())) {
+      if (first != null && gate.allows(question.getServer())) {
         first.accept(answer.getTerm());
       }
     }

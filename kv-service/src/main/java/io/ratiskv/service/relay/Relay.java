@@ -8,6 +8,7 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.ServerNames;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.Leader;
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.grpc.Authentication;
 import io.ratiskv.service.metrics.Metrics;
@@ -15,7 +16,6 @@ import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Principal;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
@@ -51,23 +51,19 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
 
   private final Raft raft;
   private final @Nullable Credentials credentials;
-  private final Predicate<String> reachable;
+  private final PeerGate gate;
   private final Counter calls;
 
   /**
    * Creates the relay of one server.
    *
    * @param credentials for the leader's client port; null for plaintext
-   * @param reachable whether this server may communicate with another, by its id
    */
   public Relay(
-      Raft raft,
-      @Nullable Credentials credentials,
-      Predicate<String> reachable,
-      PrometheusRegistry metrics) {
+      Raft raft, @Nullable Credentials credentials, PeerGate gate, PrometheusRegistry metrics) {
     this.raft = raft;
     this.credentials = credentials;
-    this.reachable = reachable;
+    this.gate = gate;
     this.calls =
         Metrics.counter(
             metrics,
@@ -110,7 +106,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
   /** An older leader would ignore the caller's identity, and apply this server's permissions. */
   private boolean mayRelay(Leader leader, Principal caller) {
     return !leader.getEndpoint().isEmpty()
-        && reachable.test(leader.getServer())
+        && gate.allows(leader.getServer())
         && (caller.equals(Principal.NOBODY) || raft.state().featureLevel() >= FeatureLevel.RELAY);
   }
 

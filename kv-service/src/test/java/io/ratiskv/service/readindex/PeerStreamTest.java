@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.ratiskv.protocol.v1.PeerGrpc;
 import io.ratiskv.protocol.v1.TermAnswer;
 import io.ratiskv.protocol.v1.TermQuestion;
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.RatisRaft.Voter;
 import io.ratiskv.service.StubbedRaft;
@@ -46,11 +47,11 @@ class PeerStreamTest {
   private volatile long term = 7;
   private Server server;
   private int port;
-  private final ReadIndex streams = new ReadIndex(raft("n1", GROUP), null, other -> true);
+  private final ReadIndex streams = new ReadIndex(raft("n1", GROUP), null, new PeerGate());
 
   @BeforeEach
   void start() throws IOException {
-    server = listen(0, new PeerHandler(raft("n2", GROUP), other -> other.equals("n1")));
+    server = listen(0, new PeerHandler(raft("n2", GROUP), new PeerGate("n1"::equals)));
     port = server.getPort();
   }
 
@@ -87,7 +88,7 @@ class PeerStreamTest {
     server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
     ask("n2");
 
-    server = listen(port, new PeerHandler(raft("n2", GROUP), other -> true));
+    server = listen(port, new PeerHandler(raft("n2", GROUP), new PeerGate()));
     await()
         .until(
             () -> {
@@ -126,7 +127,8 @@ class PeerStreamTest {
     assertThat(refusal("n2", GROUP, "n4")).contains("partitioned");
 
     List<String> cutOff = new CopyOnWriteArrayList<>();
-    try (ReadIndex some = new ReadIndex(raft("n1", GROUP), null, id -> !cutOff.add(id))) {
+    try (ReadIndex some =
+        new ReadIndex(raft("n1", GROUP), null, new PeerGate(id -> !cutOff.add(id)))) {
       some.ask(List.of(voter("n2")), terms::add);
       await().until(() -> cutOff.contains("n2"));
     }

@@ -2,6 +2,7 @@ package io.ratiskv.service.readindex;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.RatisRaft.Voter;
 import io.ratiskv.service.StubbedRaft;
@@ -80,7 +81,7 @@ class ReadIndexTest {
             .answer("getCurrentTerm", TERM)
             .answer("isLeaderReady", false)
             .answer("getLastCommittedIndex", COMMITTED);
-    new ReadIndex(follower.raft(), null, any -> true).begin(told::add);
+    new ReadIndex(follower.raft(), null, new PeerGate()).begin(told::add);
     assertThat(told).containsExactly(LeadershipCheck.FAILED);
   }
 

@@ -213,7 +213,7 @@ final class HttpWrite {
     if (etags.size() == 1) {
       return version(etags.get(0));
     }
-    String present = DataPort.etag(kv.get(key).version());
+    String present = DataApi.etag(kv.get(key).version());
     return etags.contains(present) ? version(present) : NO_VERSION;
   }
 
@@ -240,7 +240,7 @@ final class HttpWrite {
 
   private Answer answer(long version, boolean created) {
     Answer answer = Answer.text(created ? 201 : 200, done + ", version " + version);
-    return done.equals("deleted") ? answer : answer.with("ETag", DataPort.etag(version));
+    return done.equals("deleted") ? answer : answer.with("ETag", DataApi.etag(version));
   }
 
   private HttpError conditionFailed(long version) {
@@ -251,7 +251,7 @@ final class HttpWrite {
     return version == 0
         ? new HttpError(412, begin + "there is no such key")
         : new HttpError(
-            Answer.text(412, begin + "the key has ETag " + DataPort.etag(version))
-                .with("ETag", DataPort.etag(version)));
+            Answer.text(412, begin + "the key has ETag " + DataApi.etag(version))
+                .with("ETag", DataApi.etag(version)));
   }
 }

@@ -1,4 +1,7 @@
-/** The data by HTTP, for curl and the page in a browser. It stands on the Java client. */
+/**
+ * The handler for {@code /kv/} that {@code kv server} plugs into the service's {@code HttpServer}.
+ * It is built on the Java client.
+ */
 @NullMarked
 package io.ratiskv.cli.http;
 

@@ -2,7 +2,7 @@ package io.ratiskv.cli.server;
 
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
-import io.ratiskv.cli.http.DataPort;
+import io.ratiskv.cli.http.DataApi;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.Tls;
@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
  * A server's optional front ends: the HTTP API and the Redis port. Each acts as a client of the
  * whole cluster.
  */
-record ServerPorts(@Nullable DataPort http, @Nullable RedisServer redis) {
+record ServerPorts(@Nullable DataApi http, @Nullable RedisServer redis) {
   /** Opens the front ends that are configured. */
   static ServerPorts open(ServerConfig config, KvServer server) throws IOException {
     RedisServer redis =
         config.redis() == null ? null : RedisServer.start(client(config), config.redis().address());
-    DataPort http = config.http() == null ? null : new DataPort(client(config));
+    DataApi http = config.http() == null ? null : new DataApi(client(config));
     if (redis != null) {
       gauge(
           server,

@@ -33,8 +33,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
-/** Answers the requests for the data at the HTTP port of a server, as a client of the cluster. */
-public final class DataPort implements HttpData, AutoCloseable {
+/** Serves the {@code /kv/} routes of a server's HTTP port, as a client of the cluster. */
+public final class DataApi implements HttpData, AutoCloseable {
   private static final String VALUE = "application/octet-stream";
   private static final int MAX_STREAMS = 64;
 
@@ -60,7 +60,7 @@ public final class DataPort implements HttpData, AutoCloseable {
   /**
    * @param cluster for a client that may use all keys
    */
-  public DataPort(KvClientBuilder cluster) {
+  public DataApi(KvClientBuilder cluster) {
     writers.allowCoreThreadTimeOut(true);
     kv = cluster.callbackExecutor(writers).build();
   }

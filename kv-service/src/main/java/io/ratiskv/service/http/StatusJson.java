@@ -1,6 +1,7 @@
-package io.ratiskv.service.monitor;
+package io.ratiskv.service.http;
 
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.service.monitor.Json;
 import java.util.List;
 import java.util.Locale;
 import org.apache.ratis.thirdparty.com.google.protobuf.Descriptors.EnumValueDescriptor;

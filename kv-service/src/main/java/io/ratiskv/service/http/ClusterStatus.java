@@ -1,9 +1,10 @@
-package io.ratiskv.service.monitor;
+package io.ratiskv.service.http;
 
 import static java.util.Objects.requireNonNullElse;
 
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.NoAnswer;
+import io.ratiskv.service.monitor.Json;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

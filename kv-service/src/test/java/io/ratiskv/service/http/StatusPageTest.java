@@ -1,10 +1,12 @@
-package io.ratiskv.service.monitor;
+package io.ratiskv.service.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.service.monitor.Answer;
+import io.ratiskv.service.monitor.Json;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -162,7 +164,7 @@ class StatusPageTest {
   private String render(Supplier<String> cluster) throws Exception {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    serve(server, "/", () -> MonitoringServer.HTML);
+    serve(server, "/", () -> io.ratiskv.service.http.HttpServer.HTML);
     serve(server, "/cluster", () -> Answer.json(cluster.get()));
     serve(server, "/kv/", () -> Answer.json(keys));
     server.start();

@@ -1,6 +1,7 @@
-package io.ratiskv.service.monitor;
+package io.ratiskv.service.http;
 
 import io.ratiskv.service.client.Quotas;
+import io.ratiskv.service.monitor.Answer;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Security;
@@ -57,7 +58,7 @@ final class HttpAccess {
   }
 
   /** Counts a request. Returns null if it may be answered, or else the answer that says why not. */
-  @Nullable Answer refusal(HttpCall call) {
+  @Nullable Answer refusal(NettyCall call) {
     if (security.config().knowsClients()
         && call.caller().equals(Principal.NOBODY)
         && !forAll.contains(call.path())) {
@@ -95,7 +96,7 @@ final class HttpAccess {
   }
 
   /** Browsers send these headers themselves; pages can't change them. */
-  private boolean isFromElsewhere(HttpCall call, @Nullable String host) {
+  private boolean isFromElsewhere(NettyCall call, @Nullable String host) {
     String site = call.header("Sec-Fetch-Site");
     String origin = call.header("Origin");
     // An old browser sends only the origin. Behind a proxy that differs from what we see.

@@ -1,4 +1,4 @@
-package io.ratiskv.service.monitor;
+package io.ratiskv.service.http;
 
 import java.util.LinkedHashSet;
 import java.util.Set;

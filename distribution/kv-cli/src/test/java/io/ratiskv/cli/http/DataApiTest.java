@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.protocol.FreePorts;
-import io.ratiskv.service.monitor.MonitoringServer;
+import io.ratiskv.service.http.HttpServer;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.testing.Slow;
@@ -39,13 +39,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Slow
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(KvClusterExtension.class)
-class DataPortTest {
+class DataApiTest {
   private static final List<Integer> PORTS = FreePorts.next(2);
   private static final String CHUNKED = "Transfer-Encoding: chunked\r\n\r\n";
   private static final List<AutoCloseable> OPEN = new ArrayList<>();
 
   /** That of the last port. */
-  private static DataPort data;
+  private static DataApi data;
 
   private final HttpClient http = HttpClient.newHttpClient();
 
@@ -54,12 +54,12 @@ class DataPortTest {
     Security security = Security.open(SecurityConfig.NONE);
     OPEN.add(security);
     for (int port : PORTS) {
-      MonitoringServer server =
-          MonitoringServer.open(
+      HttpServer server =
+          HttpServer.open(
               new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
               security,
               List.of("Proxy.Example"));
-      data = new DataPort(cluster.client().timeout(Duration.ofSeconds(3)));
+      data = new DataApi(cluster.client().timeout(Duration.ofSeconds(3)));
       server.serve(data);
       OPEN.addAll(List.of(data, server));
     }

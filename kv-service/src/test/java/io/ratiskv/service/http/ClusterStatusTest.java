@@ -1,4 +1,4 @@
-package io.ratiskv.service.monitor;
+package io.ratiskv.service.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,9 +1,11 @@
-package io.ratiskv.service.monitor;
+package io.ratiskv.service.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.service.monitor.Answer;
+import io.ratiskv.service.monitor.HttpCall;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.testing.Slow;
@@ -25,13 +27,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
-class MonitoringServerTest {
+class HttpServerTest {
   private static final Duration SILENCE = Duration.ofSeconds(1);
 
   private final CountDownLatch held = new CountDownLatch(1);
   private final CountDownLatch streamEnded = new CountDownLatch(1);
   private Security security;
-  private MonitoringServer server;
+  private HttpServer server;
 
   @BeforeEach
   void open() throws IOException {
@@ -44,7 +46,7 @@ class MonitoringServerTest {
   }
 
   private void open(InetAddress address, Duration silence) throws IOException {
-    server = new MonitoringServer(new InetSocketAddress(address, 0), security, List.of(), silence);
+    server = new HttpServer(new InetSocketAddress(address, 0), security, List.of(), silence);
     server.serve(this::data);
   }
 

@@ -1,9 +1,10 @@
-package io.ratiskv.service.monitor;
+package io.ratiskv.service.http;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.apache.ratis.thirdparty.io.netty.handler.timeout.IdleState.ALL_IDLE;
 
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.service.monitor.Answer;
 import java.io.ByteArrayOutputStream;
 import java.util.Date;
 import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
@@ -48,7 +49,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     ENDS
   }
 
-  final MonitoringServer server;
+  final HttpServer server;
   final Channel channel;
   private ByteArrayOutputStream body = new ByteArrayOutputStream(0);
   private State state = State.READS;
@@ -59,7 +60,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private @Nullable Future<?> deadline;
   private boolean hasPlace;
 
-  HttpConnection(MonitoringServer server, Channel channel) {
+  HttpConnection(HttpServer server, Channel channel) {
     this.server = server;
     this.channel = channel;
   }
@@ -88,7 +89,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       refuse(refusal);
     } else if (part instanceof LastHttpContent && request != null) {
       // Before the state changes: if this throws, closing the connection returns the place.
-      HttpCall call = new HttpCall(this, request, body.toByteArray());
+      NettyCall call = new NettyCall(this, request, body.toByteArray());
       state = State.ANSWERS;
       stopClock();
       // The next request has to wait.
@@ -129,7 +130,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (length > Limits.MAX_VALUE_BYTES) {
       return tooLarge(Long.toString(length));
     }
-    if (HttpCall.isForData(head)) {
+    if (NettyCall.isForData(head)) {
       hasPlace = server.places.tryAcquire();
       if (!hasPlace) {
         return Answer.text(503, "not applied: too many requests are in progress; retry later");

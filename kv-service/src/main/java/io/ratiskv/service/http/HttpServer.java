@@ -1,4 +1,4 @@
-package io.ratiskv.service.monitor;
+package io.ratiskv.service.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
@@ -6,6 +6,9 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.service.bootstrap.PeerAdminClient;
 import io.ratiskv.service.metrics.Metrics;
+import io.ratiskv.service.monitor.Answer;
+import io.ratiskv.service.monitor.HttpData;
+import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.io.IOException;
@@ -39,18 +42,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Metrics, health, status and the data by HTTP. It starts before the server joins its cluster:
- * until then the server is alive and not ready.
+ * The HTTP server, for metrics, health, status and the data API. It starts before the server joins
+ * its cluster: until then the server is alive and not ready.
  *
  * <p>The connections and the requests for the data at a time are limited, so monitoring can't slow
  * down the server.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Nothing follows from a failed close.
-public final class MonitoringServer implements AutoCloseable {
+public final class HttpServer implements AutoCloseable {
   static final Answer HTML =
       Answer.html(resource("status.html").replace("// keys.js\n", resource("keys.js")));
 
-  private static final Logger LOG = LoggerFactory.getLogger(MonitoringServer.class);
+  private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
 
   private static final String ALIVE = "/livez";
   private static final String READY = "/readyz";
@@ -110,8 +113,7 @@ public final class MonitoringServer implements AutoCloseable {
    * @param silence how long a client may send nothing when it is its turn, and half of how long it
    *     may read nothing
    */
-  MonitoringServer(
-      InetSocketAddress address, Security security, List<String> hosts, Duration silence)
+  HttpServer(InetSocketAddress address, Security security, List<String> hosts, Duration silence)
       throws IOException {
     this.security = security;
     access =
@@ -147,9 +149,9 @@ public final class MonitoringServer implements AutoCloseable {
    *
    * @throws IOException if the address can't be used; the message names it
    */
-  public static MonitoringServer open(
-      InetSocketAddress address, Security security, List<String> hosts) throws IOException {
-    return new MonitoringServer(address, security, hosts, Duration.ofSeconds(30));
+  public static HttpServer open(InetSocketAddress address, Security security, List<String> hosts)
+      throws IOException {
+    return new HttpServer(address, security, hosts, Duration.ofSeconds(30));
   }
 
   private void connect(Channel channel) {
@@ -193,7 +195,7 @@ public final class MonitoringServer implements AutoCloseable {
   }
 
   /** Answers a request later. */
-  void handle(HttpCall call) {
+  void handle(NettyCall call) {
     try {
       threads.execute(() -> answer(call));
     } catch (RejectedExecutionException e) {
@@ -201,7 +203,7 @@ public final class MonitoringServer implements AutoCloseable {
     }
   }
 
-  private void answer(HttpCall call) {
+  private void answer(NettyCall call) {
     try {
       Answer refusal = access.refusal(call);
       HttpData answers = data;
@@ -231,7 +233,7 @@ public final class MonitoringServer implements AutoCloseable {
     return Answer.text(500, "internal error; see the server's log");
   }
 
-  private Answer page(HttpCall call) {
+  private Answer page(NettyCall call) {
     if (!PAGES.contains(call.path())) {
       return Answer.text(404, "not found; the pages are " + String.join(", ", PAGES));
     }
@@ -262,7 +264,7 @@ public final class MonitoringServer implements AutoCloseable {
   }
 
   private static String resource(String name) {
-    try (InputStream in = MonitoringServer.class.getResourceAsStream(name)) {
+    try (InputStream in = HttpServer.class.getResourceAsStream(name)) {
       return new String(requireNonNull(in, name).readAllBytes(), UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -1,0 +1,41 @@
+package io.ratiskv.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.service.config.Member;
+import org.junit.jupiter.api.Test;
+
+class PackageOrderTest {
+  /** {@code Member} in {@code service} uses {@code Peer} in {@code ratis}. */
+  private final JavaClasses classes =
+      new ClassFileImporter().importClasses(Member.class, Peer.class);
+
+  private final PackageOrder order = PackageOrder.of("io.ratiskv");
+
+  @Test
+  void aDependencyOnALowerLayerIsAllowed() {
+    assertThat(isViolated(order.layer("ratis").layer("service"))).isFalse();
+  }
+
+  @Test
+  void aDependencyOnAHigherLayerIsAViolation() {
+    assertThat(isViolated(order.layer("service").layer("ratis"))).isTrue();
+  }
+
+  @Test
+  void aDependencyWithinALayerIsAViolation() {
+    assertThat(isViolated(order.layer("ratis", "service"))).isTrue();
+  }
+
+  @Test
+  void anUndeclaredPackageIsAViolation() {
+    assertThat(isViolated(order.layer("ratis"))).isTrue();
+  }
+
+  private boolean isViolated(PackageOrder declared) {
+    return declared.rule().evaluate(classes).hasViolation();
+  }
+}

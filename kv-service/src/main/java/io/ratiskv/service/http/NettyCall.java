@@ -1,0 +1,121 @@
+package io.ratiskv.service.http;
+
+import io.ratiskv.service.monitor.Answer;
+import io.ratiskv.service.monitor.HttpCall;
+import io.ratiskv.service.security.Action;
+import io.ratiskv.service.security.Principal;
+import java.util.List;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.netty.buffer.Unpooled;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelFutureListener;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http.DefaultHttpContent;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http.HttpRequest;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http.LastHttpContent;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
+import org.jspecify.annotations.Nullable;
+
+/** A request on an {@link HttpConnection}. Thread-safe. */
+final class NettyCall extends HttpCall {
+  /** The paths of the data begin with it. */
+  private static final String DATA = "/kv/";
+
+  private final HttpConnection connection;
+  private final HttpRequest request;
+  private final String target;
+  private final byte[] body;
+  private final Principal caller;
+
+  /** To be made on the thread of the connection. */
+  NettyCall(HttpConnection connection, HttpRequest request, byte[] body) {
+    this.connection = connection;
+    this.request = request;
+    this.target = target(request);
+    this.body = body;
+    SslHandler tls = connection.channel.pipeline().get(SslHandler.class);
+    this.caller =
+        Principal.ofSession(tls == null ? null : tls.engine().getSession())
+            .orElse(Principal.NOBODY);
+  }
+
+  private static String target(HttpRequest request) {
+    // A client may put the address of the server before it.
+    return request.uri().replaceFirst("^(?i:https?)://[^/?]*(?=/)", "");
+  }
+
+  static boolean isForData(HttpRequest request) {
+    return target(request).startsWith(DATA);
+  }
+
+  boolean isForData() {
+    return target.startsWith(DATA);
+  }
+
+  @Override
+  public String method() {
+    return request.method().name();
+  }
+
+  @Override
+  public String target() {
+    return target;
+  }
+
+  @Override
+  public String path() {
+    int end = target.indexOf('?');
+    return end < 0 ? target : target.substring(0, end);
+  }
+
+  @Override
+  public @Nullable String header(String name) {
+    List<String> lines = request.headers().getAll(name);
+    return lines.isEmpty() ? null : String.join(", ", lines);
+  }
+
+  @Override
+  public byte[] body() {
+    return body.clone();
+  }
+
+  @Override
+  public Principal caller() {
+    return caller;
+  }
+
+  @Override
+  public boolean may(Action action, byte[] key) {
+    return connection.server.security.rules().allows(caller, action, ByteString.copyFrom(key));
+  }
+
+  @Override
+  public void answer(Answer answer) {
+    String accepted = header("Accept");
+    // A browser that follows events gives up for ever after an error, and comes again after an end.
+    boolean comesAgain =
+        answer.status() == 503 && accepted != null && accepted.contains(Answer.EVENTS);
+    connection.answer(comesAgain ? new Answer(200, Answer.EVENTS, new byte[0]) : answer);
+  }
+
+  @Override
+  public void begin(Answer beginning, Runnable gone) {
+    connection.begin(beginning, gone);
+  }
+
+  @Override
+  public boolean send(byte[] part) {
+    return connection
+        .channel
+        .writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(part)))
+        .awaitUninterruptibly()
+        .isSuccess();
+  }
+
+  @Override
+  public void end() {
+    var unused =
+        connection
+            .channel
+            .writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT)
+            .addListener(ChannelFutureListener.CLOSE);
+  }
+}
