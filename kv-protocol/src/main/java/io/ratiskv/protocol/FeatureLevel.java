@@ -4,26 +4,26 @@ import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 
 /**
- * The feature levels of a cluster, which {@code log.proto} explains: each has operations that older
- * servers don't know.
+ * The feature levels of a cluster; see {@code log.proto}. Each level adds behavior that older
+ * servers don't support.
  */
 public final class FeatureLevel {
-  /** The first. */
+  /** The initial level. */
   public static final int BASIC = 1;
 
   /** Leases, and keys that expire. */
   public static final int EXPIRY = 2;
 
-  /** Sessions remember what became of writes whose replies were dropped. */
+  /** Sessions remember the outcome of writes whose replies were discarded. */
   public static final int PAST_WRITES = 2;
 
-  /** The leader may refuse single operations of a batch for other reasons than the access rules. */
+  /** The leader may reject individual operations of a batch for reasons other than access rules. */
   public static final int REFUSALS = 2;
 
-  /** Conditions on the number that a value shows. */
+  /** Conditions that compare a value as an integer. */
   public static final int NUMBER_CONDITIONS = 3;
 
-  /** Leases that have expired end before keys that have: somebody may wait for a lock. */
+  /** Expired leases are removed before expired keys, because a client may be waiting for a lock. */
   public static final int LEASES_FIRST = 3;
 
   /** Selectors, and opening and closing a lease in a transaction. */
@@ -41,12 +41,12 @@ public final class FeatureLevel {
   /** The condition that a key has no lease. */
   public static final int LEASE_CONDITION = 5;
 
-  /** The highest that this version knows. */
+  /** The highest level that this release supports. */
   public static final int NEWEST = KEEP_EXPIRY;
 
   private FeatureLevel() {}
 
-  /** The level that an operation needs. Of a transaction, that of its parts. */
+  /** Returns the level that an operation needs; for a transaction, the highest among its parts. */
   public static int of(Operation operation) {
     int level = of(operation.getKind());
     for (Condition condition : operation.getTransaction().getWhenList()) {

@@ -5,12 +5,13 @@ import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 
 /**
- * What tells one batch from another under the same number: CRC32C of its encoded operations in the
- * high half, CRC32 in the low one. Together they are a cyclic redundancy check of 64 bits, and both
- * are at hand in every language. It is against mistakes, not against malice: who may use a session
- * may write anything.
+ * A checksum that distinguishes batches with the same sequence number: CRC32C of the encoded
+ * operations in the high 32 bits, and CRC32 in the low 32 bits. Together they form a 64-bit CRC,
+ * and both are available in every language. It detects mistakes, not attacks: a client that may use
+ * a session can write anything anyway.
  *
- * <p>It is stored with replies and so decides what an entry of the log does: it never changes.
+ * <p>Fingerprints are stored with replies and affect how a log entry is applied, so the algorithm
+ * must never change.
  */
 public final class Fingerprint {
   private Fingerprint() {}
@@ -23,7 +24,7 @@ public final class Fingerprint {
     return high.getValue() << 32 | low.getValue();
   }
 
-  /** Of what remains in {@code bytes}, which stays as it is. */
+  /** Returns the fingerprint of the remaining bytes, without changing the buffer's position. */
   public static long of(ByteBuffer bytes) {
     CRC32C high = new CRC32C();
     high.update(bytes.duplicate());

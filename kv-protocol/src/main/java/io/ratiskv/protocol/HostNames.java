@@ -6,16 +6,17 @@ import java.net.UnknownHostException;
 import java.util.Arrays;
 import java.util.List;
 
-/** Finds the addresses of a host name as Java does, whatever characters the name has. */
+/** Resolves host names with the JDK's resolver, whatever characters they contain. */
 public final class HostNames {
   private HostNames() {}
 
   /**
-   * Asks the system, which can take seconds.
+   * Resolves an endpoint, which can block for seconds.
    *
-   * @param endpoint {@code host:port}; an IPv6 address stands in brackets
+   * @param endpoint {@code host:port}, with an IPv6 address in brackets
    * @return all addresses of the host, with the port
-   * @throws UnknownHostException if there are none; the message is for a person
+   * @throws UnknownHostException with a human-readable message, if the endpoint is malformed or its
+   *     host cannot be resolved
    */
   public static List<InetSocketAddress> addresses(String endpoint) throws UnknownHostException {
     int colon = Math.max(endpoint.lastIndexOf(':'), 0);

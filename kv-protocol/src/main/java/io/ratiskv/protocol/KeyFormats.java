@@ -7,9 +7,9 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Java reads private keys in PKCS #8 only. The older formats for RSA (PKCS #1, RFC 8017) and
- * elliptic curves (SEC 1, RFC 5915) are contained in it unchanged, behind the name of the
- * algorithm.
+ * Converts private keys to PKCS #8, the only format that Java reads. PKCS #8 wraps the older
+ * formats for RSA (PKCS #1, RFC 8017) and elliptic curves (SEC 1, RFC 5915) unchanged, after an
+ * algorithm identifier.
  */
 final class KeyFormats {
   private static final int INTEGER = 0x02;
@@ -18,19 +18,19 @@ final class KeyFormats {
   private static final int CURVE = 0xa0;
   private static final byte[] VERSION = {INTEGER, 1, 0};
 
-  /** 1.2.840.113549.1.1.1, and no parameters. */
+  /** The DER encoding of the RSA OID 1.2.840.113549.1.1.1, with null parameters. */
   private static final byte[] RSA = HexFormat.of().parseHex("06092a864886f70d0101010500");
 
-  /** 1.2.840.10045.2.1; the curve follows. */
+  /** The DER encoding of the EC OID 1.2.840.10045.2.1. The curve's OID must follow it. */
   private static final byte[] EC = HexFormat.of().parseHex("06072a8648ce3d0201");
 
   private KeyFormats() {}
 
   /**
-   * Returns the key in PKCS #8; null if the format is another one.
+   * Returns the key in PKCS #8, or null if its format is not supported.
    *
-   * @param label as in the first line of the file
-   * @throws IllegalArgumentException if the bytes are of no key
+   * @param label the label in the PEM {@code BEGIN} line
+   * @throws IllegalArgumentException if the key is malformed
    */
   static byte @Nullable [] pkcs8(String label, byte[] key) {
     return switch (label) {
@@ -64,11 +64,11 @@ final class KeyFormats {
     return out.toByteArray();
   }
 
-  /** The name of the curve, which stands behind the version and the number. */
+  /** Returns the curve OID of a SEC 1 key, which follows the version and the private scalar. */
   private static byte[] curve(byte[] key) {
     try {
       ByteBuffer fields = ByteBuffer.wrap(key);
-      // The length of the whole has one byte or two.
+      // Skip the outer sequence's tag and its length, which takes one or two bytes.
       fields.position(fields.get(1) < 0 ? 3 : 2);
       content(fields, INTEGER);
       content(fields, OCTETS);
@@ -78,7 +78,7 @@ final class KeyFormats {
     }
   }
 
-  /** Of an element of less than 128 bytes. */
+  /** Reads the content of a DER element that is shorter than 128 bytes. */
   private static byte[] content(ByteBuffer from, int tag) {
     if ((from.get() & 0xff) != tag) {
       throw new IllegalArgumentException("missing DER element with tag " + tag);

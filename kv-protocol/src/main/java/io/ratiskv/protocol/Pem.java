@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Pem {
   /**
-   * Who one side of TLS is.
+   * A private key and its certificate chain, which identify one side of a TLS connection.
    *
-   * @param chain begins with the certificate of the key; each is followed by that of its issuer
+   * @param chain starts with the key's certificate; each certificate is followed by its issuer's
    */
   public record Identity(PrivateKey key, List<X509Certificate> chain) {}
 
@@ -45,12 +45,12 @@ public final class Pem {
 
   private Pem() {}
 
-  /** Reads a key and the certificates that belong to it. */
+  /** Reads a private key and its certificate chain. */
   public static Identity identity(Path certificates, Path key) throws IOException {
     PrivateKey own = key(key);
     List<X509Certificate> all = certificates(certificates);
     for (X509Certificate certificate : all) {
-      if (fits(own, certificate)) {
+      if (isKeyOf(own, certificate)) {
         return new Identity(own, chain(certificate, all));
       }
     }
@@ -129,7 +129,7 @@ public final class Pem {
     throw new IOException(file + " contains no valid private key of type " + ALGORITHMS);
   }
 
-  private static boolean fits(PrivateKey key, X509Certificate certificate) {
+  private static boolean isKeyOf(PrivateKey key, X509Certificate certificate) {
     byte[] challenge = new byte[32];
     new SecureRandom().nextBytes(challenge);
     try {
@@ -142,12 +142,12 @@ public final class Pem {
       signature.update(challenge);
       return signature.verify(signed);
     } catch (GeneralSecurityException e) {
-      // The algorithms differ.
+      // The key and the certificate use different algorithms.
       return false;
     }
   }
 
-  /** Reads a file, whatever it holds. */
+  /** Reads a file of at most 1 MiB as ASCII text, without parsing it. */
   public static String text(Path file) throws IOException {
     if (file.toString().contains("PRIVATE KEY-----")) {
       throw new IOException("expected a file name, but got the contents of a private key");

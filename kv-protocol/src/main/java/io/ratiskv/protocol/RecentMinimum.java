@@ -3,8 +3,9 @@ package io.ratiskv.protocol;
 import java.time.Duration;
 
 /**
- * The minimum of the samples in the last one to two periods. Of response times, this is the part
- * that distance causes: queueing and CPU contention delay some responses, distance delays all.
+ * The minimum of the samples in the last one to two periods. For response times, it estimates the
+ * network latency: queueing and CPU contention delay only some responses, but distance delays all
+ * of them.
  *
  * <p>Not thread-safe.
  */
@@ -28,7 +29,7 @@ public final class RecentMinimum {
     current = Math.min(current, sample);
   }
 
-  /** Returns the minimum, or 0 before the first sample. It changes only when one is added. */
+  /** Returns the minimum, or 0 before the first sample. It changes only when a sample is added. */
   public long get() {
     return current == Long.MAX_VALUE ? 0 : Math.min(previous, current);
   }

@@ -1,34 +1,34 @@
 package io.ratiskv.protocol;
 
 /**
- * Text that people type or paste: settings, addresses, access rules. From web pages and word
- * processors it brings characters that look like an ordinary blank, or like nothing, and that would
- * become part of a name. Not for keys and values, which may have any characters.
+ * Cleans text that users type or paste: settings, addresses and access rules. Text from web pages
+ * and word processors can contain invisible characters and non-breaking spaces, which would become
+ * part of a name. Not for keys and values, which may contain any character.
  */
 public final class TypedText {
   private TypedText() {}
 
-  /** Without blanks at its ends, also those that nobody sees. */
+  /** Removes leading and trailing whitespace and invisible characters. */
   public static String strip(String text) {
     int start = 0;
     int end = text.length();
-    while (start < end && isBlank(text.charAt(start))) {
+    while (start < end && isStrippable(text.charAt(start))) {
       start++;
     }
-    while (start < end && isBlank(text.charAt(end - 1))) {
+    while (start < end && isStrippable(text.charAt(end - 1))) {
       end--;
     }
     return text.substring(start, end);
   }
 
   /**
-   * Returns the text.
+   * Returns the text unchanged if it contains no invisible character.
    *
-   * @throws IllegalArgumentException if it has a character that nobody sees; names it and its place
+   * @throws IllegalArgumentException naming the first invisible character and its position
    */
   public static String check(String text) {
     for (int i = 0; i < text.length(); i++) {
-      if (isUnseen(text.charAt(i))) {
+      if (isInvisible(text.charAt(i))) {
         throw new IllegalArgumentException(
             String.format(
                 "invisible character U+%04X after [%s]: delete it",
@@ -39,9 +39,9 @@ public final class TypedText {
   }
 
   /**
-   * Strips and checks a text.
+   * Applies {@link #strip} and then {@link #check} to a text.
    *
-   * @param name of the text, for the message
+   * @param name identifies the text in the error message
    */
   public static String clean(String name, String text) {
     try {
@@ -51,12 +51,15 @@ public final class TypedText {
     }
   }
 
-  private static boolean isBlank(char c) {
-    return Character.isWhitespace(c) || isUnseen(c);
+  private static boolean isStrippable(char c) {
+    return Character.isWhitespace(c) || isInvisible(c);
   }
 
-  /** Not the wide blank of Chinese and Japanese, nor what joins letters in Persian and Hindi. */
-  private static boolean isUnseen(char c) {
+  /**
+   * Returns whether a character is invisible or looks like an ordinary space. The ideographic space
+   * and the zero-width joiners are allowed, because Chinese, Japanese, Persian and Hindi use them.
+   */
+  private static boolean isInvisible(char c) {
     return c > '~'
         && c != '\u3000'
         && c != '\u200C'

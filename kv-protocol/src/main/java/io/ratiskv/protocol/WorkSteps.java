@@ -26,7 +26,7 @@ public final class WorkSteps {
 
   private static final int OF_LEASE = PER_BATCH * Limits.MAX_LEASE_KEYS / Limits.MAX_DELETED_KEYS;
 
-  /** A few bytes of suffix can stand for a key of the greatest length. */
+  /** Suffixed operations count as work, because a short suffix can expand to a very long key. */
   private static final int SUFFIXED_PER_STEP = 128;
 
   private WorkSteps() {}
@@ -72,7 +72,10 @@ public final class WorkSteps {
     return steps + suffixed / SUFFIXED_PER_STEP;
   }
 
-  /** A key costs one unit, at most one for each byte of the mark, and the comparison. */
+  /**
+   * Returns the steps of a selector. Each examined key costs one unit, plus at most one per byte of
+   * {@code unless_suffix}, plus the pattern comparison.
+   */
   private static int of(Selector selector) {
     int more =
         selector.getUnlessSuffix().size() + selector.getPattern().size() / PATTERN_BYTES_PER_UNIT;

@@ -1,6 +1,6 @@
 /**
- * The contract between clients and servers, and of the log: the messages are generated into {@code
- * v1}.
+ * The client-server protocol, the log entry format and their shared limits. The protobuf messages
+ * are generated into the package {@code v1}.
  */
 @NullMarked
 package io.ratiskv.protocol;

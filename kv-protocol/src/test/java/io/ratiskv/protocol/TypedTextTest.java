@@ -7,15 +7,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class TypedTextTest {
-  /** As web pages, French typography, word processors, editors and Windows dialogs have them. */
+  /** These characters come from web pages, French typography, editors and Windows dialogs. */
   @ParameterizedTest
   @ValueSource(chars = {'\u00A0', '\u2007', '\u202F', '\u200B', '\uFEFF', '\u202A', '\u00AD'})
-  void whatNobodySeesIsTakenAwayAtTheEndsAndRefusedElsewhere(char unseen) {
-    assertThat(TypedText.strip(" " + unseen + "/data " + unseen)).isEqualTo("/data");
-    assertThat(TypedText.strip("" + unseen)).isEmpty();
-    assertThatThrownBy(() -> TypedText.check("a:1," + unseen + "b:2"))
+  void invisibleCharactersAreStrippedAtTheEndsAndRejectedElsewhere(char invisible) {
+    assertThat(TypedText.strip(" " + invisible + "/data " + invisible)).isEqualTo("/data");
+    assertThat(TypedText.strip("" + invisible)).isEmpty();
+    assertThatThrownBy(() -> TypedText.check("a:1," + invisible + "b:2"))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("invisible character U+%04X after [a:1,]: delete it", (int) unseen);
+        .hasMessage("invisible character U+%04X after [a:1,]: delete it", (int) invisible);
   }
 
   @ParameterizedTest
@@ -27,7 +27,7 @@ class TypedTextTest {
         "/\uD83D\uDC68\u200D\uD83D\uDCBB",
         ""
       })
-  void wordsOfAllLanguagesStay(String text) {
+  void textInAnyLanguageIsLeftUnchanged(String text) {
     assertThat(TypedText.strip(text)).isEqualTo(text);
     assertThat(TypedText.check(text)).isEqualTo(text);
   }
