@@ -265,7 +265,7 @@ public final class AsyncKvClient implements AutoCloseable {
     CompletableFuture<Long> result = new CompletableFuture<>();
     ScanCall call = calls.scan(Scan.of(range).countOnly());
     call.onChange(() -> counted(call, result));
-    // Cancelling the future ends the scan.
+    // Cancelling the future closes the scan.
     var unused = result.whenComplete((count, failure) -> call.close());
     return result;
   }
@@ -351,10 +351,10 @@ public final class AsyncKvClient implements AutoCloseable {
    * are also fenced if they are still unresolved after half the timeout.
    *
    * <p>The servers remember whether a write was applied for the lifetime of its session. They
-   * discard its version and number once the writing client has acknowledged the response, and
-   * report both as 0; that client itself caches the last 1,024 results that no caller received. The
-   * result is {@link Resolution.Lost} if the session was closed or has expired, if the cluster was
-   * restored from a backup, or possibly if over 500 later writes of the session had no effect.
+   * discard its version and numeric result once the writing client has acknowledged the response,
+   * and report both as 0; that client itself caches the last 1,024 results that no caller received.
+   * The result is {@link Resolution.Lost} if the session was closed or has expired, if the cluster
+   * was restored from a backup, or possibly if over 500 later writes of the session had no effect.
    */
   public CompletableFuture<Resolution> resolve(RequestId id) {
     return attempt(() -> calls.resolve(id));
@@ -375,7 +375,9 @@ public final class AsyncKvClient implements AutoCloseable {
     calls.engine().close(closeTimeoutNanos);
   }
 
-  /** Has the future fail if an argument breaks a limit. */
+  /**
+   * Runs a call, and returns a failed future instead of throwing if an argument exceeds a limit.
+   */
   private <R> KvFuture<R> attempt(Supplier<KvFuture<R>> call) {
     try {
       return call.get();

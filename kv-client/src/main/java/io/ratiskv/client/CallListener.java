@@ -1,8 +1,8 @@
 package io.ratiskv.client;
 
 /**
- * Is notified when a call completes, typically to record metrics. Scans and counts are not
- * reported.
+ * A listener that is notified when a call completes, typically to record metrics. Scans and counts
+ * are not reported.
  *
  * <p>The listener is invoked concurrently from several threads, before the call's future completes.
  * It must return quickly and must not call the client. Exceptions that it throws are logged and

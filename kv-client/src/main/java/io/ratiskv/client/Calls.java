@@ -31,14 +31,14 @@ import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the user's calls: checks the arguments, encodes the operation, submits it to the {@link
- * Engine}, and makes the result of the answer.
+ * Implements the calls of the API: validates the arguments, encodes the operation, submits it to
+ * the {@link Engine}, and converts the reply to a result.
  */
 final class Calls {
-  /** What one request has deleted of a range. */
+  /** The progress of one request of a range deletion. */
   record PartDeleted(long keys, boolean isLast) {}
 
-  /** Makes the result of a write. */
+  /** Builds the result of a write from the reply to its batch. */
   @FunctionalInterface
   private interface Result<R> {
     R of(BatchAnswer answer, int position);
@@ -52,9 +52,11 @@ final class Calls {
   private final boolean direct;
 
   /**
+   * Creates the calls of one client.
+   *
    * @param listener null for none
-   * @param direct whether the futures are private to the synchronous client: completing them runs
-   *     no code of the user's, so any thread may do it
+   * @param direct whether the futures are private to the blocking client. Completing them runs no
+   *     application code, so any thread may do it
    */
   Calls(Engine engine, @Nullable CallListener listener, long timeoutNanos, boolean direct) {
     this.engine = engine;
@@ -67,7 +69,7 @@ final class Calls {
     return new Calls(engine, listener, nanos, direct);
   }
 
-  /** The same for the synchronous client. */
+  /** Returns a view for the blocking client, whose futures bypass the callback executor. */
   Calls direct() {
     return new Calls(engine, listener, timeoutNanos, true);
   }
@@ -76,7 +78,7 @@ final class Calls {
     return engine;
   }
 
-  /** Runs a task on the client's own threads, whatever the callback executor is. */
+  /** Runs a task on the client's own threads instead of the callback executor. */
   void inBackground(Runnable task) {
     engine.execute((ClientThreads.Task) task::run);
   }
@@ -194,7 +196,7 @@ final class Calls {
     return conditions.length == 0 ? operation : transaction(conditions, operation);
   }
 
-  /** All operations are about the same key. */
+  /** Wraps operations on one key in a transaction with conditions on that key. */
   private static Operation transaction(If[] conditions, Operation... operations) {
     Transaction.Builder transaction = Transaction.newBuilder().addAllThen(List.of(operations));
     for (If condition : conditions) {
@@ -216,7 +218,10 @@ final class Calls {
         .build();
   }
 
-  /** Opens, renews or closes a lease. The answer is a moment before that was first sent. */
+  /**
+   * Opens, renews or closes a lease. The future's value is a {@link System#nanoTime} from before
+   * the request was first sent.
+   */
   KvFuture<Long> lease(Operation.Kind kind, long lease, long millis) {
     Operation operation =
         Operation.newBuilder().setKind(kind).setLease(lease).setMillis(millis).build();
@@ -269,7 +274,7 @@ final class Calls {
       Kind kind, PendingCall<A> call, Function<A, R> result, KvFuture<R> future) {
     Failure failure = call.failure();
     if (listener != null) {
-      tell(listener, kind, call);
+      notifyListener(listener, kind, call);
     }
     if (failure != null && failure.kind() == Failure.Kind.CANCELLED) {
       return;
@@ -281,7 +286,7 @@ final class Calls {
         future.completeExceptionally(exception(kind, failure, call));
       }
     } catch (RuntimeException | Error e) {
-      // For example, no memory for the value. The future must complete anyway.
+      // For example, the value does not fit in memory. The future must still complete.
       future.completeExceptionally(e);
     }
   }
@@ -291,7 +296,7 @@ final class Calls {
     return KvException.of(name, failure, call.id());
   }
 
-  private static void tell(CallListener listener, Kind kind, PendingCall<?> call) {
+  private static void notifyListener(CallListener listener, Kind kind, PendingCall<?> call) {
     Failure failure = call.failure();
     End end = End.DONE;
     if (failure != null) {
@@ -309,7 +314,7 @@ final class Calls {
     return engine.scan(scan.request(), timeoutNanos);
   }
 
-  /** Waits for the next reply to a scan; null if there is no more. */
+  /** Waits for the next reply of a scan. Returns null after the last reply. */
   static @Nullable ScanReply next(ScanCall scan) {
     try {
       return taken(scan.take(), scan);
@@ -319,7 +324,7 @@ final class Calls {
     }
   }
 
-  /** Returns a reply that was taken; throws if there is none because the scan or watch failed. */
+  /** Returns a polled reply, or throws if it is null because the scan or watch has failed. */
   static <A extends MessageLite> @Nullable A taken(@Nullable A reply, StreamCall<A> from) {
     Failure failure = reply == null ? from.failure() : null;
     if (failure != null) {
@@ -331,7 +336,7 @@ final class Calls {
   /**
    * Encodes text as UTF-8.
    *
-   * @throws IllegalArgumentException for half a surrogate pair: it has no UTF-8 encoding, and
+   * @throws IllegalArgumentException for an unpaired surrogate: it has no UTF-8 encoding, and
    *     replacing it would make different keys equal
    */
   static byte[] utf8(String text, String name) {
@@ -348,7 +353,7 @@ final class Calls {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** As {@link #utf8(String, String)}, of each key. */
+  /** Encodes each key with {@link #utf8(String, String)}. */
   static List<byte[]> utf8(List<String> keys) {
     return keys.stream().map(key -> utf8(key, "key")).toList();
   }

@@ -9,11 +9,13 @@ public final class Change {
   private final boolean deleted;
   private final boolean expired;
 
-  /** Null if the watch didn't ask for it. */
+  /** Null unless the watch requested previous values. */
   private final @Nullable GetResult previous;
 
   /**
-   * @param hasPrevious whether the watch asked for what the key was before
+   * Wraps a protocol message.
+   *
+   * @param hasPrevious whether the watch requested previous values
    */
   Change(io.ratiskv.protocol.v1.Change change, boolean hasPrevious) {
     ByteString key = change.getKey();
@@ -25,7 +27,7 @@ public final class Change {
     this.previous = hasPrevious ? GetResult.of(before) : null;
   }
 
-  /** The key with its new value. */
+  /** Returns the key with its new value. */
   Entry entry() {
     return entry;
   }

@@ -49,7 +49,10 @@ public interface Codec<T> {
     return "the type of " + getClass().getName();
   }
 
-  /** Creates a codec from two functions, which follow the contracts of the two methods. */
+  /**
+   * Creates a codec from two functions, which implement {@link #encode} and {@link
+   * #decode(byte[])}.
+   */
   static <T> Codec<T> of(
       Class<T> type, Function<? super T, byte[]> encoder, Function<byte[], ? extends T> decoder) {
     return new FunctionCodec<>(type.getTypeName(), encoder, decoder);

@@ -31,7 +31,7 @@ final class Contention {
   private final KvClient kv;
   private final long timeoutNanos;
 
-  /** Has only the keys that a thread is retrying. */
+  /** The queue of each key that a thread is currently retrying. */
   private final Map<ByteString, KeyQueue> queues = new ConcurrentHashMap<>();
 
   private record KeyQueue(Lock lock, int threads) {

@@ -17,7 +17,7 @@ public final class Entry {
   private final ByteString value;
   private final long version;
 
-  /** 0 if the key never expires. */
+  /** The remaining TTL; 0 if the key never expires, or {@link #UNKNOWN_EXPIRY}. */
   private final long expiresAfterMillis;
 
   Entry(ByteString key, ByteString value, long version) {

@@ -7,29 +7,29 @@ import org.jspecify.annotations.Nullable;
 
 /** The result of reading a key. Immutable. */
 public final class GetResult {
-  private final ReadResult answer;
+  private final ReadResult result;
 
-  GetResult(ReadResult answer) {
-    this.answer = answer;
+  GetResult(ReadResult result) {
+    this.result = result;
   }
 
-  /** Null if there is none. */
+  /** Returns the result for an entry, or a not-found result if the entry is null. */
   static GetResult of(@Nullable Entry entry) {
-    ReadResult.Builder answer = ReadResult.newBuilder();
+    ReadResult.Builder result = ReadResult.newBuilder();
     if (entry != null) {
-      answer.setFound(true).setValue(entry.valueBytes()).setVersion(entry.version());
+      result.setFound(true).setValue(entry.valueBytes()).setVersion(entry.version());
     }
-    return new GetResult(answer.build());
+    return new GetResult(result.build());
   }
 
   /** Returns whether the key exists. An existing key may have an empty value. */
   public boolean found() {
-    return answer.getFound();
+    return result.getFound();
   }
 
   /** Returns a copy of the value; empty if the key was not found. */
   public byte[] value() {
-    return answer.getValue().toByteArray();
+    return result.getValue().toByteArray();
   }
 
   /**
@@ -37,7 +37,7 @@ public final class GetResult {
    * not found.
    */
   public String valueAsString() {
-    return answer.getValue().toStringUtf8();
+    return result.getValue().toStringUtf8();
   }
 
   /** Returns {@link #valueAsString()}, or {@code otherwise} if the key was not found. */
@@ -50,7 +50,7 @@ public final class GetResult {
    * increase monotonically across all keys.
    */
   public long version() {
-    return answer.getVersion();
+    return result.getVersion();
   }
 
   /**
@@ -59,20 +59,21 @@ public final class GetResult {
    * sources it is always empty.
    */
   public Optional<Duration> expiresAfter() {
-    long millis = answer.getExpiresAfterMillis();
+    long millis = result.getExpiresAfterMillis();
     return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
   }
 
   /**
-   * Returns whether the key is attached to a {@link Lease}. Known only where {@link #expiresAfter}
-   * is. Servers before 0.3.0 report every expiring key as leased.
+   * Returns whether the key is attached to a {@link Lease}. As with {@link #expiresAfter}, only a
+   * client's {@code get} and {@code getAll} report this. Servers before 0.3.0 report every expiring
+   * key as leased.
    */
   public boolean leased() {
-    return answer.getExpiresAfterMillis() != 0 && !answer.getHasTtl();
+    return result.getExpiresAfterMillis() != 0 && !result.getHasTtl();
   }
 
   @Override
   public String toString() {
-    return found() ? answer.getValue().size() + " bytes, version " + version() : "not found";
+    return found() ? result.getValue().size() + " bytes, version " + version() : "not found";
   }
 }

@@ -21,7 +21,7 @@ public final class If {
   }
 
   /**
-   * Requires that the key has this version, which means that it was not written since.
+   * Requires that the key has this version, that is, it has not been written since that version.
    *
    * @param version 0 for a key that doesn't exist
    */
@@ -62,7 +62,7 @@ public final class If {
   /**
    * Requires that the value has this length in bytes, for example to append at a known offset.
    *
-   * @param bytes 0 also for a key that doesn't exist
+   * @param bytes 0 also matches a key that doesn't exist
    */
   public static If length(int bytes) {
     if (bytes > Limits.MAX_VALUE_BYTES) {

@@ -11,7 +11,7 @@ import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A lease that the client renews once it is open. */
+/** A lease that the client keeps alive with periodic renewals once it is open. */
 final class KeptLease implements Lease {
   private enum State {
     UNOPENED,
@@ -23,44 +23,46 @@ final class KeptLease implements Lease {
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final long MIN_TTL_MILLIS = 1_000;
 
-  /** It is renewed so often in its time to live. */
-  private static final int RENEWALS = 3;
+  /** The number of renewals per TTL. */
+  private static final int RENEWALS_PER_TTL = 3;
 
-  /** After a failure, the next attempt follows after this part of its time to live. */
-  private static final int RETRIES = 30;
+  /** A failed renewal is retried after the TTL divided by this number. */
+  private static final int RETRIES_PER_TTL = 30;
 
   private final Calls calls;
   private final Duration ttl;
   private final long millis;
   private final LongSupplier clock;
 
-  /** Not 0. */
+  /** A random ID. It is never 0, which means "no lease" in the protocol. */
   private final long id = RANDOM.nextLong() | 1;
 
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
-  private final Runnable ending = this::closeSoon;
-  private final Runnable reset = this::lose;
+  private final Runnable onClientClose = this::closeSoon;
+  private final Runnable onClusterReset = this::lose;
 
-  /** Guarded by this object, as all below. */
+  /** Guarded by {@code this}, as are the fields below. */
   private State state = State.UNOPENED;
 
-  /** The transaction that may open it; null if there is none. */
+  /** The transaction that may open the lease; null if there is none. */
   private @Nullable PendingWrite opening;
 
-  /** From then on, the servers may have ended it. */
+  /** The earliest time at which the servers may expire the lease. */
   private long endNanos;
 
-  /** The next one. */
+  /** The next scheduled renewal. */
   private Future<?> renewal = CompletableFuture.completedFuture(null);
 
-  /** The servers have been told to close it. */
-  private boolean isTold;
+  /** Whether a close request was sent, or none is needed because the lease was never opened. */
+  private boolean isCloseSent;
 
   /**
-   * @param calls opening and closing it may take their timeout
-   * @param clock as {@link System#nanoTime}
-   * @throws IllegalArgumentException if {@code ttl} is shorter than a second, or longer than any
-   *     time to live may be
+   * Creates an unopened lease.
+   *
+   * @param calls its timeout applies to opening and closing the lease
+   * @param clock a monotonic clock, such as {@link System#nanoTime}
+   * @throws IllegalArgumentException if {@code ttl} is shorter than a second or exceeds the maximum
+   *     TTL
    */
   KeptLease(Calls calls, Duration ttl, LongSupplier clock) {
     this.calls = calls.direct();
@@ -96,12 +98,12 @@ final class KeptLease implements Lease {
     return isHeld() ? Duration.ofNanos(Math.max(0, leftNanos())) : Duration.ZERO;
   }
 
-  /** Opens it. The answer is for {@link #opened}. */
+  /** Sends the request that opens the lease. Pass the future's value to {@link #opened}. */
   KvFuture<Long> open(Calls by) {
     return by.lease(Operation.Kind.OPEN_LEASE, id, millis);
   }
 
-  /** It is open, by a request that was sent then: keeps it alive from now on. */
+  /** Starts renewing the lease, which a request sent at {@code sentNanos} has opened. */
   void opened(long sentNanos) {
     synchronized (this) {
       if (state != State.UNOPENED) {
@@ -111,8 +113,8 @@ final class KeptLease implements Lease {
       opening = null;
       extended(sentNanos);
     }
-    calls.engine().atReset(reset);
-    calls.engine().atClose(ending);
+    calls.engine().atReset(onClusterReset);
+    calls.engine().atClose(onClientClose);
   }
 
   synchronized void openingBy(PendingWrite transaction) {
@@ -128,7 +130,7 @@ final class KeptLease implements Lease {
     }
   }
 
-  /** Returns whether a transaction that opens it is pending, or was sent and has no result. */
+  /** Returns whether a transaction that opens the lease is pending or has an unknown outcome. */
   private boolean mayBeOpening() {
     return opening != null && (opening.failure() == null || opening.id() != null);
   }
@@ -139,19 +141,19 @@ final class KeptLease implements Lease {
         return;
       }
       state = State.CLOSED;
-      isTold = true;
+      isCloseSent = true;
       renewal.cancel(false);
     }
-    calls.engine().forget(ending);
-    calls.engine().forget(reset);
+    calls.engine().forget(onClientClose);
+    calls.engine().forget(onClusterReset);
     // This may be a network thread, which must not run the application's dependent actions.
     calls.inBackground(() -> lost.cancel(false));
   }
 
-  /** A request that was first sent then has opened or renewed it. */
+  /** Extends the deadline from the time at which a successful open or renewal was first sent. */
   private synchronized void extended(long sentNanos) {
     endNanos = sentNanos + ttl.toNanos() - ttl.toNanos() / 100;
-    renewAt(sentNanos + ttl.toNanos() / RENEWALS);
+    renewAt(sentNanos + ttl.toNanos() / RENEWALS_PER_TTL);
   }
 
   private synchronized void renewAt(long nanos) {
@@ -160,7 +162,7 @@ final class KeptLease implements Lease {
     }
   }
 
-  /** Renews it, if it is held. */
+  /** Renews the lease if it is still held, and otherwise reports it as lost. */
   void renew() {
     if (!isHeld()) {
       lose();
@@ -183,13 +185,13 @@ final class KeptLease implements Lease {
     } else if (sentNanos != null) {
       extended(sentNanos);
     } else {
-      renewAt(System.nanoTime() + ttl.toNanos() / RETRIES);
+      renewAt(System.nanoTime() + ttl.toNanos() / RETRIES_PER_TTL);
     }
   }
 
   private void lose() {
-    calls.engine().forget(ending);
-    calls.engine().forget(reset);
+    calls.engine().forget(onClientClose);
+    calls.engine().forget(onClusterReset);
     synchronized (this) {
       if (state == State.CLOSED) {
         return;
@@ -209,18 +211,18 @@ final class KeptLease implements Lease {
     closeSoon().ifPresent(call -> call.awaitUninterruptibly(maxWait));
   }
 
-  /** As {@link #close()}, without waiting. Returns the call; empty if there is nothing to close. */
+  /** Closes the lease without waiting. Returns the call, or empty if no request is needed. */
   Optional<KvFuture<Long>> closeSoon() {
     boolean isLost;
     boolean isKnownClosed;
     synchronized (this) {
-      isTold |= state == State.UNOPENED && !mayBeOpening();
+      isCloseSent |= state == State.UNOPENED && !mayBeOpening();
       if (isHeld() || state == State.UNOPENED) {
         state = State.CLOSED;
         renewal.cancel(false);
       }
       isLost = state == State.LOST;
-      isKnownClosed = isTold;
+      isKnownClosed = isCloseSent;
     }
     if (isKnownClosed) {
       lost.cancel(false);
@@ -230,13 +232,14 @@ final class KeptLease implements Lease {
       lose();
       return Optional.empty();
     }
-    // Also if another thread has closed it just now: that one may be too late.
+    // Send the request even if another thread has just marked the lease as closed: that thread's
+    // request may be submitted too late.
     KvFuture<Long> call = calls.lease(Operation.Kind.CLOSE_LEASE, id, 0);
     synchronized (this) {
-      isTold = true;
+      isCloseSent = true;
     }
-    calls.engine().forget(ending);
-    calls.engine().forget(reset);
+    calls.engine().forget(onClientClose);
+    calls.engine().forget(onClusterReset);
     lost.cancel(false);
     return Optional.of(call);
   }

@@ -35,11 +35,11 @@ public final class KeyRange {
    */
   public static KeyRange prefix(byte[] prefix) {
     OperationFactory.checkKey(prefix, "prefix");
-    return new KeyRange(ByteString.copyFrom(prefix), behindAll(prefix));
+    return new KeyRange(ByteString.copyFrom(prefix), prefixEnd(prefix));
   }
 
-  /** The first key behind all that begin with these bytes; empty if there is none. */
-  private static ByteString behindAll(byte[] prefix) {
+  /** Returns the first key after all keys with this prefix; empty if there is none. */
+  private static ByteString prefixEnd(byte[] prefix) {
     int length = prefix.length;
     while (length > 0 && prefix[length - 1] == -1) {
       length--;
@@ -104,7 +104,7 @@ public final class KeyRange {
     return end.isEmpty() || ORDER.compare(key, end) < 0;
   }
 
-  /** The keys of this range that come before another one. */
+  /** Returns the part of this range that sorts before a key. */
   KeyRange before(ByteString key) {
     if (ORDER.compare(key, from) <= 0) {
       return new KeyRange(from, from);
@@ -112,25 +112,25 @@ public final class KeyRange {
     return isBeforeEnd(key) ? new KeyRange(from, key) : this;
   }
 
-  /** The keys of this range that come after another one. */
+  /** Returns the part of this range that sorts after a key. */
   KeyRange after(ByteString key) {
-    // Between a key and the same one with a zero byte at its end there is no other.
+    // The immediate successor of a key is that key followed by a zero byte.
     ByteString next =
         key.size() < Limits.MAX_KEY_BYTES
             ? key.concat(ByteString.copyFrom(new byte[1]))
-            : behindAll(key.toByteArray());
+            : prefixEnd(key.toByteArray());
     if (next.isEmpty() || !isBeforeEnd(next)) {
       return new KeyRange(key, key);
     }
     return ORDER.compare(next, from) > 0 ? new KeyRange(next, end) : this;
   }
 
-  /** Empty for the first key of all. */
+  /** Returns the inclusive start; empty if the range has no lower bound. */
   ByteString from() {
     return from;
   }
 
-  /** Empty if the range has no end. */
+  /** Returns the exclusive end; empty if the range has no upper bound. */
   ByteString end() {
     return end;
   }

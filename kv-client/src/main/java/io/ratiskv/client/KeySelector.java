@@ -50,7 +50,10 @@ public final class KeySelector {
     return with(next -> next.setBeforeVersion(version));
   }
 
-  /** Considers only keys for which no key exists that consists of the key and this suffix. */
+  /**
+   * Considers only unmarked keys. A key is marked if the key formed by appending this suffix to it
+   * exists.
+   */
   public KeySelector unlessMarked(String suffix) {
     return with(next -> next.setUnlessSuffix(bytes(suffix, "suffix")));
   }
@@ -72,8 +75,8 @@ public final class KeySelector {
   }
 
   /**
-   * Also returns the value of the selected key if it has at most this many bytes. The smaller the
-   * number, the more such transactions share a request.
+   * Also returns the value of the selected key if it has at most this many bytes. A smaller limit
+   * lets the client batch more such transactions into one request.
    *
    * @param bytes at most 48 KiB
    */

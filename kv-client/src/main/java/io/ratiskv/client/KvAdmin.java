@@ -40,9 +40,9 @@ import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Administers a cluster. Each call connects to the server that it names, waits for the response,
- * and throws a {@link KvException} if it fails. A follower relays the calls that need the leader;
- * before release 0.3.0 it rejects them. Thread-safe.
+ * Administers a cluster. Each call connects to the given server, waits for the response, and throws
+ * a {@link KvException} if it fails. A follower relays calls that need the leader; servers before
+ * release 0.3.0 reject them instead. Thread-safe.
  */
 public final class KvAdmin implements AutoCloseable {
   private final long timeoutNanos;
@@ -57,7 +57,7 @@ public final class KvAdmin implements AutoCloseable {
   }
 
   /**
-   * Creates a client without TLS. It connects on each call.
+   * Creates an admin client without TLS. Each call opens a new connection.
    *
    * @param timeout the timeout of each call; must be positive
    */
@@ -66,9 +66,10 @@ public final class KvAdmin implements AutoCloseable {
   }
 
   /**
-   * Creates a client. It connects on each call.
+   * Creates an admin client. Each call opens a new connection.
    *
-   * @param tls null for plain text
+   * @param timeout the timeout of each call; must be positive
+   * @param tls the TLS configuration; null for plaintext
    */
   public static KvAdmin withTimeout(Duration timeout, @Nullable Tls tls) {
     return new KvAdmin(
@@ -82,7 +83,7 @@ public final class KvAdmin implements AutoCloseable {
    * @param endpoint {@code host:port}
    */
   public ServerStatus status(String endpoint) {
-    return statusOf(ask(endpoint, stub -> stub.getStatus(GetStatusRequest.getDefaultInstance())));
+    return statusOf(invoke(endpoint, stub -> stub.getStatus(GetStatusRequest.getDefaultInstance())));
   }
 
   /**
@@ -95,7 +96,7 @@ public final class KvAdmin implements AutoCloseable {
    */
   public List<MemberStatus> otherMembers(String endpoint, Collection<String> except) {
     var request = GetMemberStatusesRequest.newBuilder().addAllExcept(except).build();
-    return ask(endpoint, stub -> stub.getMemberStatuses(request)).getMembersList().stream()
+    return invoke(endpoint, stub -> stub.getMemberStatuses(request)).getMembersList().stream()
         .map(
             member ->
                 new MemberStatus(
@@ -114,12 +115,12 @@ public final class KvAdmin implements AutoCloseable {
    * @return the log index of the snapshot
    */
   public long snapshot(String endpoint) {
-    return ask(endpoint, stub -> stub.takeSnapshot(TakeSnapshotRequest.getDefaultInstance()))
+    return invoke(endpoint, stub -> stub.takeSnapshot(TakeSnapshotRequest.getDefaultInstance()))
         .getIndex();
   }
 
   /**
-   * Sets how long an idle session lives, for the whole cluster. Idempotent.
+   * Sets the cluster-wide time after which an idle session expires. Idempotent.
    *
    * @param endpoint {@code host:port} of any server
    * @param ttl from one second to thirty days, with millisecond precision
@@ -132,18 +133,18 @@ public final class KvAdmin implements AutoCloseable {
     ChangeParametersRequest request =
         ChangeParametersRequest.newBuilder().setSessionTtlMillis(millis).build();
     return Duration.ofMillis(
-        ask(endpoint, stub -> stub.changeParameters(request)).getSessionTtlMillis());
+        invoke(endpoint, stub -> stub.changeParameters(request)).getSessionTtlMillis());
   }
 
   /**
-   * Returns the members.
+   * Returns the cluster's members and retired IDs.
    *
    * @param endpoint {@code host:port} of any server
    * @throws UnavailableException if the server cannot reach a leader
    */
   public ClusterMembers members(String endpoint) {
     return membersOf(
-        ask(endpoint, stub -> stub.listMembers(ListMembersRequest.getDefaultInstance())));
+        invoke(endpoint, stub -> stub.listMembers(ListMembersRequest.getDefaultInstance())));
   }
 
   /**
@@ -164,7 +165,7 @@ public final class KvAdmin implements AutoCloseable {
                     .setEndpoint(member.endpoint())
                     .setRaftEndpoint(member.raftEndpoint()))
             .build();
-    return membersOf(ask(endpoint, stub -> stub.addMember(request)));
+    return membersOf(invoke(endpoint, stub -> stub.addMember(request)));
   }
 
   /**
@@ -178,30 +179,30 @@ public final class KvAdmin implements AutoCloseable {
   public ClusterMembers removeMember(String endpoint, String id) {
     RemoveMemberRequest request =
         RemoveMemberRequest.newBuilder().setServer(requireNonNull(id, "id")).build();
-    return membersOf(ask(endpoint, stub -> stub.removeMember(request)));
+    return membersOf(invoke(endpoint, stub -> stub.removeMember(request)));
   }
 
   /**
-   * Transfers the leadership to another member, and waits until it is the leader. Idempotent.
+   * Transfers leadership to another member, and waits until that member is the leader. Idempotent.
    *
    * @param endpoint {@code host:port} of any server
-   * @param id of the new leader
+   * @param id the ID of the new leader
    * @throws RefusedException if there is no such member
    * @throws UnavailableException if the server cannot reach a leader, or the transfer fails
    */
   public void transferLeadership(String endpoint, String id) {
     TransferLeadershipRequest request =
         TransferLeadershipRequest.newBuilder().setServer(requireNonNull(id, "id")).build();
-    var unused = ask(endpoint, stub -> stub.transferLeadership(request));
+    var unused = invoke(endpoint, stub -> stub.transferLeadership(request));
   }
 
   /**
-   * Writes a backup to {@code out}, with every write that was acknowledged before the call. Check
+   * Writes a backup to {@code out}, with every write that was acknowledged before the call. Verify
    * the backup before you rely on it.
    *
    * @param endpoint {@code host:port} of any server
    * @param out is not closed; after a failure it may contain a partial backup
-   * @return the number of bytes
+   * @return the number of bytes written
    * @throws UnavailableException if the server cannot reach a leader, or another backup is in
    *     progress
    * @throws IOException if {@code out} throws it
@@ -212,7 +213,8 @@ public final class KvAdmin implements AutoCloseable {
 
   /**
    * Writes a backup of one server's local state, which needs no quorum. Acknowledged writes may be
-   * missing; the backup records the version that it has. Otherwise as {@link #backup}.
+   * missing; the backup records the last version that it includes. In other respects this method
+   * behaves like {@link #backup}.
    */
   public long staleBackup(String endpoint, OutputStream out) throws IOException {
     return backup(parse(endpoint), BackupRequest.newBuilder().setStale(true).build(), out);
@@ -221,7 +223,7 @@ public final class KvAdmin implements AutoCloseable {
   private long backup(Endpoint server, BackupRequest request, OutputStream out) throws IOException {
     requireNonNull(out, "out");
     try {
-      return ask(server, stub -> receive(stub.backup(request), out));
+      return invoke(server, stub -> receive(stub.backup(request), out));
     } catch (UncheckedIOException e) {
       throw requireNonNull(e.getCause());
     }
@@ -248,35 +250,35 @@ public final class KvAdmin implements AutoCloseable {
     return received;
   }
 
-  /** Rejects further calls. */
+  /** Closes this client, so that further calls fail with {@link ClientClosedException}. */
   @Override
   public void close() {
     closed = true;
   }
 
-  private <R> R ask(String endpoint, Function<AdminBlockingStub, R> question) {
-    return ask(parse(endpoint).relay(), question);
+  private <R> R invoke(String endpoint, Function<AdminBlockingStub, R> rpc) {
+    return invoke(parse(endpoint).relay(), rpc);
   }
 
   private static Endpoint parse(String endpoint) {
     return Endpoint.parse(requireNonNull(endpoint, "endpoint"));
   }
 
-  private <R> R ask(Endpoint server, Function<AdminBlockingStub, R> question) {
+  private <R> R invoke(Endpoint server, Function<AdminBlockingStub, R> rpc) {
     if (closed) {
       throw KvException.of(
           server.toString(), new Failure(Kind.CLOSED, "the client is closed"), null);
     }
     NetworkThreads.join();
     try {
-      return call(server, question);
+      return call(server, rpc);
     } finally {
       NetworkThreads.leave();
       NetworkThreads.forgetThisThread();
     }
   }
 
-  private <R> R call(Endpoint server, Function<AdminBlockingStub, R> question) {
+  private <R> R call(Endpoint server, Function<AdminBlockingStub, R> rpc) {
     ManagedChannel channel;
     try {
       channel = channels.open(server, NetworkThreads.next());
@@ -285,7 +287,7 @@ public final class KvAdmin implements AutoCloseable {
       throw KvException.of(server.toString(), new Failure(Kind.UNTRUSTED, text, e), null);
     }
     try {
-      return question.apply(
+      return rpc.apply(
           AdminGrpc.newBlockingStub(channel)
               .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(server.headers()))
               .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS));

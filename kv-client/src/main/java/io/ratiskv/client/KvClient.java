@@ -244,13 +244,14 @@ public final class KvClient implements AutoCloseable {
    */
   public Stream<Entry> scan(Scan scan) {
     ScanCall call = calls.scan(scan);
-    // Begins with an empty reply, so that nobody waits before the stream is read.
+    // Seed the stream with an empty reply, so that nothing blocks until the stream is consumed.
     Iterator<Entry> entries =
         Stream.iterate(ScanReply.getDefaultInstance(), Objects::nonNull, last -> Calls.next(call))
             .flatMap(reply -> reply.getEntriesList().stream())
             .map(Entry::of)
             .iterator();
-    // A parallel reader takes a thousand elements at a time: of entries, not of replies.
+    // A parallel stream prefetches about a thousand elements, so split it by entries, not by
+    // replies.
     return StreamSupport.stream(
             Spliterators.spliteratorUnknownSize(entries, Spliterator.ORDERED), false)
         .onClose(call::close);
@@ -286,7 +287,10 @@ public final class KvClient implements AutoCloseable {
     return async.watchChanges(range, after, listener);
   }
 
-  /** Also includes previous values; see {@link AsyncKvClient#watchChangesWithPrevious}. */
+  /**
+   * Watches a range without its initial state, and includes previous values; see {@link
+   * AsyncKvClient#watchChangesWithPrevious}.
+   */
   public Watch watchChangesWithPrevious(KeyRange range, String after, WatchListener listener) {
     return async.watchChangesWithPrevious(range, after, listener);
   }

@@ -38,7 +38,7 @@ public final class KvClientBuilder {
 
   /**
    * Sets the addresses of some or all servers. One reachable server suffices to find the leader.
-   * These addresses define the cluster: the client also uses the members that it learns of, but
+   * These addresses define the cluster: the client also uses the members that it discovers, but
    * only if they belong to the same cluster.
    *
    * @param hostAndPorts each {@code host:port} or {@code [v6]:port}
@@ -53,7 +53,10 @@ public final class KvClientBuilder {
     return this;
   }
 
-  /** Sets the expected cluster name; others are rejected. Default: that of the first server. */
+  /**
+   * Sets the expected cluster name. The client rejects servers of other clusters. Default: the name
+   * that the first server reports.
+   */
   public KvClientBuilder cluster(String name) {
     cluster = TypedText.clean("the cluster's name", requireNonNull(name, "name"));
     return this;
@@ -70,7 +73,7 @@ public final class KvClientBuilder {
     return this;
   }
 
-  /** Uses TLS with these files. Default: plaintext. */
+  /** Enables TLS with these files. Default: plaintext. */
   public KvClientBuilder tls(Tls files) {
     Channels channels = new Channels(requireNonNull(files, "files").files());
     transport = () -> new GrpcTransport(channels);
@@ -120,15 +123,16 @@ public final class KvClientBuilder {
    * tasks on the calling thread: a slow callback would delay all calls of the client.
    *
    * <p>By default, all clients of a JVM complete their futures on one small pool. If callbacks
-   * block all its threads, other futures complete about 40 ms late, and further threads then take
-   * over.
+   * block all its threads, other futures complete about 40 ms late, and additional threads then
+   * take over.
    *
-   * <p>Synchronous calls, leases and recipes do not depend on this executor, unless it leaves more
-   * than {@link #maxPendingBytes} of asynchronously read values undelivered.
+   * <p>Synchronous calls, leases and recipes do not depend on this executor, unless more than
+   * {@link #maxPendingBytes} of asynchronously read values are waiting for it.
    *
    * <p>Futures whose results arrive together complete together, and the calls that their callbacks
-   * make are then sent as one batch. If a callback waits for such a call with {@code get} or {@code
-   * join} on the call's future, the batch is sent immediately; otherwise about 20 ms later.
+   * make are then sent as one batch. If a callback blocks on such a call with {@code get} or {@code
+   * join} on the call's future, the batch is sent immediately. If it blocks in any other way, the
+   * batch is sent about 20 ms later.
    */
   public KvClientBuilder callbackExecutor(Executor executor) {
     callbackExecutor = requireNonNull(executor, "executor");
@@ -141,13 +145,13 @@ public final class KvClientBuilder {
     return this;
   }
 
-  /** For tests. */
+  /** Replaces the network transport, for tests. */
   KvClientBuilder transport(Supplier<Transport> supplier) {
     transport = supplier;
     return this;
   }
 
-  /** For tests. */
+  /** Replaces the internal timeouts, for tests. */
   KvClientBuilder tuning(Tuning times) {
     tuning = times;
     return this;

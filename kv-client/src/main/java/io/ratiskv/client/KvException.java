@@ -14,7 +14,7 @@ public abstract class KvException extends RuntimeException {
 
   private final Outcome outcome;
 
-  /** Written before the caller sees the exception. */
+  /** Set before the exception is published to the caller. */
   private @Nullable RequestId requestId;
 
   KvException(Reason reason) {
@@ -22,14 +22,14 @@ public abstract class KvException extends RuntimeException {
     this.outcome = reason.outcome;
   }
 
-  /** What an exception says. */
+  /** The message, outcome and cause of an exception. */
   record Reason(String text, Outcome outcome, @Nullable Throwable cause) {}
 
   /**
-   * Makes the exception for a failure.
+   * Creates the exception for a failure.
    *
-   * @param call what was called
-   * @param id of the write that it is about; null if there is none
+   * @param call the name of the call, for the message
+   * @param id the ID of the affected write; null if there is none
    */
   static KvException of(String call, Failure failure, @Nullable WriteId id) {
     Outcome outcome = failure.isUnknown() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
@@ -61,14 +61,14 @@ public abstract class KvException extends RuntimeException {
     return exception;
   }
 
-  /** The calling thread was interrupted while it waited. It stays interrupted. */
+  /** Creates the exception for an interrupted wait, and restores the thread's interrupt status. */
   static KvException interrupted(String call, InterruptedException cause) {
     Thread.currentThread().interrupt();
     return of(
         call, new Failure(Failure.Kind.INTERRUPTED, "the thread was interrupted", cause), null);
   }
 
-  /** Gives an exception that was made on another thread the caller's stack. */
+  /** Replaces the stack trace of an exception from another thread with the caller's. */
   static RuntimeException atCaller(Throwable failure) {
     failure.fillInStackTrace();
     if (failure instanceof Error error) {

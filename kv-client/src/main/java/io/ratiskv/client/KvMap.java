@@ -57,7 +57,8 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
   /**
    * Creates a map without contacting the cluster.
    *
-   * @param prefix not empty; every key in the store that starts with it is an entry of the map
+   * @param prefix must not be empty; every key in the store that starts with it is an entry of the
+   *     map
    */
   public static <K, V> KvMap<K, V> of(KvClient kv, String prefix, Codec<K> keys, Codec<V> values) {
     return new KvMap<>(new MapStore<>(kv, prefix, keys, values), Expiry.never());
@@ -249,7 +250,7 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
     return value -> Objects.deepEquals(expected, value);
   }
 
-  /** The codec throws a {@link ClassCastException} for a key of another type, as Map permits. */
+  /** Casts a key. The codec throws {@link ClassCastException} for a wrong type, as Map permits. */
   @SuppressWarnings("unchecked")
   private K cast(Object key) {
     return (K) key;

@@ -5,8 +5,8 @@ import io.ratiskv.client.internal.engine.PendingWrite;
 /**
  * An operation of a transaction that opens or closes a lease. It reports the outcome to the lease.
  *
- * @param opens false if it closes the lease
- * @param ifApplied whether it is in the branch that runs if the conditions hold
+ * @param opens true if the operation opens the lease, false if it closes it
+ * @param ifApplied whether the operation is in the branch that runs if the conditions hold
  * @param position its index in that branch
  */
 record LeaseStep(KeptLease lease, boolean opens, boolean ifApplied, int position) {
@@ -17,6 +17,8 @@ record LeaseStep(KeptLease lease, boolean opens, boolean ifApplied, int position
   }
 
   /**
+   * Updates the lease from the transaction's result.
+   *
    * @param executed the number of operations of the branch that were executed
    */
   void answered(PendingWrite call, boolean applied, int executed) {

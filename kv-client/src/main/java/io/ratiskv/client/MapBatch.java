@@ -19,10 +19,12 @@ final class MapBatch implements AutoCloseable {
   private static final int MAX_BYTES = 512 << 10;
 
   /**
+   * A pending write.
+   *
    * @param value null for a deletion
    * @param retry null if the write is unconditional
    */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
+  @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
   private record Write(
       byte[] name, byte @Nullable [] value, long version, @Nullable BooleanSupplier retry) {}
 
@@ -43,7 +45,7 @@ final class MapBatch implements AutoCloseable {
   }
 
   /**
-   * As {@link #write}, provided that the key still has this version.
+   * Adds a write like {@link #write}, on condition that the key still has this version.
    *
    * @param retry runs instead if the key has changed, and returns whether it wrote the key
    */
@@ -79,7 +81,7 @@ final class MapBatch implements AutoCloseable {
 
   private void flush() {
     List<Write> writes = pending;
-    // First, so that a failed commit is never repeated.
+    // Clear the pending writes first, so that a failed commit is never repeated.
     pending = new ArrayList<>();
     pendingBytes = 0;
     if (!writes.isEmpty()) {
@@ -87,7 +89,7 @@ final class MapBatch implements AutoCloseable {
     }
   }
 
-  /** Halves the writes after a conflict, so that only the changed keys are retried one by one. */
+  /** Commits writes, bisecting them on a conflict so that only changed keys are retried singly. */
   private void commit(List<Write> writes) {
     TransactionResult result = kv.commit(transaction(writes));
     boolean deletes = writes.get(0).value() == null;

@@ -5,15 +5,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the changes to a {@link KvMap}. As with a {@link WatchListener}, its methods run one at
- * a time on the client's callback executor, and the watch ends if one of them throws.
+ * a time on the client's callback executor, and the watch terminates if one of them throws.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
  */
 public interface MapListener<K, V> {
   /**
-   * Receives all entries at one point in time: at the start, and again if changes were missed
-   * because the client was too slow or disconnected for too long. They replace all earlier ones.
+   * Receives a consistent snapshot of all entries, which replaces all earlier state. Called when
+   * the watch starts, and again if it missed changes because the client was too slow or
+   * disconnected for too long.
    */
   void state(Map<K, V> entries);
 
@@ -26,9 +27,9 @@ public interface MapListener<K, V> {
   void changed(K key, @Nullable V previous, @Nullable V current);
 
   /**
-   * Is called instead of reporting a key or a new value that cannot be decoded. When such a value
-   * is replaced or deleted, {@link #changed} is called as usual. The default throws the exception,
-   * which ends the watch.
+   * Reports a key or a new value that cannot be decoded. When such a value is replaced or deleted,
+   * {@link #changed} is called as usual. The default throws the exception, which terminates the
+   * watch.
    *
    * <p>If several stored keys decode to the same key, such as {@code 042} and {@code 42}, only one
    * is reported, preferably the one that {@link KvMap#get} reads. The others count as undecodable.
@@ -37,6 +38,6 @@ public interface MapListener<K, V> {
     throw failure;
   }
 
-  /** Is called last, when the watch has ended; see {@link WatchListener#ended}. */
+  /** Reports that the watch has terminated; see {@link WatchListener#ended}. */
   default void ended(KvException reason) {}
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Encodes the operations of a {@link KvMap} as calls of the client. Thread-safe. */
 final class MapStore<K, V> {
-  /** A page of an iteration ends at either limit. */
+  /** A page of an iteration is bounded by both its number of entries and its size. */
   private static final int PAGE_ENTRIES = 1_000;
 
   private static final int PAGE_BYTES = 4 << 20;
@@ -79,7 +79,7 @@ final class MapStore<K, V> {
   }
 
   /**
-   * Atomically replaces a value that meets a condition. Null stands for no entry.
+   * Atomically replaces a value that meets a condition. Null means that the entry is absent.
    *
    * <p>Only a write whose version check failed is retried. The client deduplicates resent writes,
    * so that check never fails because of the write itself.
@@ -92,7 +92,7 @@ final class MapStore<K, V> {
     return updateStored(encodeKey(key), condition, function, expiry);
   }
 
-  /** As {@link #update}, for a stored key, which the codec might encode differently. */
+  /** Updates an entry by its stored key, which the codec might encode differently. */
   Update<V> updateStored(
       byte[] name,
       Predicate<@Nullable V> condition,
@@ -138,8 +138,8 @@ final class MapStore<K, V> {
   }
 
   /**
-   * Reads the entries after a key. No scan stays open, because iterators cannot be closed. A scan
-   * that breaks off yields a short page, and the next page resumes after it.
+   * Reads the page of entries after a key. No scan stays open, because iterators cannot be closed.
+   * An interrupted scan yields a short page, and the next page resumes after it.
    */
   Page page(byte[] after, boolean keysOnly) {
     Scan scan = Scan.of(range).after(after).limit(PAGE_ENTRIES);
@@ -155,7 +155,7 @@ final class MapStore<K, V> {
       return new Page(entries, bytes < PAGE_BYTES && entries.size() < PAGE_ENTRIES);
     } catch (UnavailableException | DeadlineExceededException e) {
       if (entries.isEmpty()) {
-        // Until its first entry, the scan itself has retried for the whole timeout.
+        // A scan without any entry has already retried for the whole timeout.
         throw e;
       }
       return new Page(entries, false);

@@ -166,7 +166,10 @@ final class MapViews {
       }
     }
 
-    /** Keeps an entry whose value has changed since the filter saw it. */
+    /**
+     * Removes matching entries. An entry that changes concurrently is removed only if it still
+     * matches.
+     */
     @Override
     public boolean removeIf(Predicate<? super Map.Entry<K, V>> filter) {
       requireNonNull(filter, "filter");

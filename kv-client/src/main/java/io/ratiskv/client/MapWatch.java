@@ -17,7 +17,7 @@ final class MapWatch<K, V> implements WatchListener {
   private final MapStore<K, V> store;
   private final MapListener<K, V> listener;
 
-  /** For each key of the listener, as the codec encodes it: the stored key that it stands for. */
+  /** Maps each key that the listener sees, in its canonical encoding, to its stored key. */
   private final Map<ByteString, ByteString> sources = new HashMap<>();
 
   MapWatch(MapStore<K, V> store, MapListener<K, V> listener) {

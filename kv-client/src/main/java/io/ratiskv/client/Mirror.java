@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * throw an {@link UnavailableException}.
  */
 public final class Mirror implements AutoCloseable {
-  /** Most writes show sooner. Afterwards the mirror asks how far the cluster is. */
+  /** How long to wait for a version before querying the server. Most writes arrive sooner. */
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final KeyRange range;
@@ -35,21 +35,23 @@ public final class Mirror implements AutoCloseable {
   private final long timeoutNanos;
   private final OpenWatch watch;
 
-  /** Guards itself and all below. */
+  /** The mirrored entries. This map is also the lock for itself and the fields below. */
   private final NavigableMap<ByteString, Entry> entries =
       new TreeMap<>(ByteString.unsignedLexicographicalComparator());
 
-  /** -1 before the first state. */
+  /** The version that the entries reflect; -1 before the initial state. */
   private long version = -1;
 
-  /** Up to which version the actions have run; -1 before the first state. */
-  private long told = -1;
+  /** The version up to which the change actions have run; -1 before the initial state. */
+  private long notifiedVersion = -1;
 
   private @Nullable KvException end;
 
   /**
-   * @param calls reads wait for their timeout
-   * @param firstNanos how long the first state may take; then the mirror ends
+   * Starts a mirror.
+   *
+   * @param calls its timeout applies to reads of the mirror
+   * @param firstNanos the mirror fails if the initial state takes longer than this
    */
   Mirror(Calls calls, KeyRange range, long firstNanos) {
     this.range = range;
@@ -65,8 +67,8 @@ public final class Mirror implements AutoCloseable {
   }
 
   /**
-   * Without actions an update runs no application code, so it need not wait for the callback
-   * executor. The lock keeps an action from being added meanwhile.
+   * Runs an update. Without change actions it runs no application code, so it bypasses the callback
+   * executor. The lock prevents an action from being added in the meantime.
    */
   private void update(Runnable task) {
     synchronized (actions) {
@@ -78,11 +80,12 @@ public final class Mirror implements AutoCloseable {
     callbacks.execute(task);
   }
 
-  /** Waits for the first state. The mirror ends if there is none in time. */
+  /** Waits for the initial state. Closes the mirror and throws if it does not arrive in time. */
   void awaitFirst() {
     try {
-      // The user's actions hear nothing of the first state.
-      await(() -> told >= 0, Long.MAX_VALUE / 2);
+      // Wait until it is fully delivered, so that actions added later don't run for the initial
+      // state.
+      await(() -> notifiedVersion >= 0, Long.MAX_VALUE / 2);
     } catch (KvException e) {
       RuntimeException why = end == null ? e : KvException.atCaller(end);
       close();
@@ -140,26 +143,26 @@ public final class Mirror implements AutoCloseable {
   public void awaitVersion(long wanted) {
     long deadline = System.nanoTime() + timeoutNanos;
     long pause = FIRST_PAUSE_NANOS;
-    while (!await(() -> told >= wanted, Math.min(pause, deadline - System.nanoTime()))) {
+    while (!await(() -> notifiedVersion >= wanted, Math.min(pause, deadline - System.nanoTime()))) {
       if (deadline - System.nanoTime() <= 0) {
-        throw late("timed out at version " + watch.version() + " while waiting for " + wanted);
+        throw timedOut("timed out at version " + watch.version() + " while waiting for " + wanted);
       }
-      watch.askHowFar();
+      watch.requestPosition();
       pause *= 2;
     }
   }
 
   private void awaitState() {
     if (!await(() -> version >= 0, timeoutNanos)) {
-      throw late("timed out waiting for the initial state");
+      throw timedOut("timed out waiting for the initial state");
     }
   }
 
-  private static KvException late(String why) {
+  private static KvException timedOut(String why) {
     return KvException.of("mirror", new Failure(Kind.LATE, why), null);
   }
 
-  /** Returns whether the condition, which is run with the lock, holds in time. */
+  /** Waits for a condition, which is evaluated under the lock. Returns false on timeout. */
   private boolean await(BooleanSupplier condition, long nanos) {
     long end = System.nanoTime() + nanos;
     synchronized (entries) {
@@ -199,10 +202,10 @@ public final class Mirror implements AutoCloseable {
   }
 
   /**
-   * Submits an action to an executor after each change, and after the first state if it has not
+   * Submits an action to an executor after each change, and after the initial state if it has not
    * arrived yet. Unlike with {@link #onChange(Runnable)}, the mirror does not wait for the action
    * and does not depend on the callback executor. The executor is called on a network thread: it
-   * must not block, and if it throws, the mirror ends.
+   * must not block, and if it throws, the mirror is closed.
    */
   public void onChange(Runnable action, Executor executor) {
     requireNonNull(action, "action");
@@ -254,7 +257,7 @@ public final class Mirror implements AutoCloseable {
         actions.forEach(Runnable::run);
       }
       synchronized (entries) {
-        told = next;
+        notifiedVersion = next;
         entries.notifyAll();
       }
     }

@@ -18,7 +18,7 @@ final class OpenWatch implements Watch {
   private volatile long version;
   private volatile String position = "";
 
-  /** Used by the delivery alone. */
+  /** Accessed only by the delivery task. */
   private boolean hasEnded;
 
   private OpenWatch(WatchListener listener, boolean hasPrevious, WatchCall call) {
@@ -28,9 +28,9 @@ final class OpenWatch implements Watch {
   }
 
   /**
-   * Begins a watch. If the first answer isn't there within the timeout, it ends.
+   * Starts a watch, which fails if its first reply does not arrive within the timeout.
    *
-   * @param request where it begins, and whether changes have what the keys were before
+   * @param request specifies the start position, and whether changes include previous values
    */
   static OpenWatch begin(
       Calls calls, KeyRange range, WatchRequest.Builder request, WatchListener listener) {
@@ -53,7 +53,7 @@ final class OpenWatch implements Watch {
     return watch;
   }
 
-  /** The beginning of a watch without the state, behind a position or with the next change. */
+  /** Returns a request for the changes after a position, or from now on if it is empty. */
   static WatchRequest.Builder after(String position) {
     if (position.isEmpty()) {
       return WatchRequest.newBuilder().setStart(WatchRequest.Start.NEXT_CHANGE);
@@ -69,9 +69,9 @@ final class OpenWatch implements Watch {
         .setAfterVersion(Long.parseLong(numbers.group(2)));
   }
 
-  /** As {@link WatchCall#askHowFar}. */
-  void askHowFar() {
-    call.askHowFar();
+  /** Asks the server for its current position; see {@link WatchCall#requestPosition}. */
+  void requestPosition() {
+    call.requestPosition();
   }
 
   @Override
@@ -102,7 +102,7 @@ final class OpenWatch implements Watch {
         return;
       }
       try {
-        pass(whole);
+        dispatch(whole);
       } catch (RuntimeException | Error e) {
         close();
         String text = "the listener of a watch threw " + e;
@@ -112,7 +112,7 @@ final class OpenWatch implements Watch {
     }
   }
 
-  private void pass(WatchReply whole) {
+  private void dispatch(WatchReply whole) {
     if (whole.getIsState()) {
       listener.state(whole.getStateList().stream().map(Entry::of).toList());
     }

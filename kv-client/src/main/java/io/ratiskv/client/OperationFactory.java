@@ -7,7 +7,7 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Operation;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
-/** Checks the user's arguments and makes operations of them, which share the arrays. */
+/** Validates arguments and builds operations from them. The arrays are wrapped, not copied. */
 final class OperationFactory {
   private OperationFactory() {}
 
@@ -69,9 +69,9 @@ final class OperationFactory {
   }
 
   /**
-   * Checks a key, or the bound of a range.
+   * Checks the length of a key or a range bound.
    *
-   * @param name what the caller knows it as
+   * @param name the argument's name, for the error message
    */
   static void checkKey(byte[] key, String name) {
     requireNonNull(key, name);

@@ -22,7 +22,7 @@ public sealed interface Resolution {
   /**
    * The write was applied exactly once.
    *
-   * @param version the version of the write; this and {@code number} are 0 if the servers have
+   * @param version the version of the write; both it and {@code number} are 0 if the servers have
    *     discarded the result
    * @param number for a put or append, the resulting value length in bytes; for an increment, the
    *     sum; for a delete, the number of keys deleted; for a transaction or conditional write, 1 if

@@ -7,7 +7,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 public final class Scan {
   private final KeyRange range;
 
-  /** Empty for the whole range. */
+  /** The key after which the scan starts; empty for the whole range. */
   private final ByteString after;
 
   private final ScanRequest options;
@@ -67,12 +67,12 @@ public final class Scan {
     return with(options.toBuilder().setKeysOnly(true));
   }
 
-  /** The same as a mere count. */
+  /** Returns a scan that only counts the keys. */
   Scan countOnly() {
     return with(options.toBuilder().setCountOnly(true));
   }
 
-  /** The same from one server's local state. */
+  /** Returns a scan that reads one server's local state, which may be stale. */
   Scan stale() {
     return with(options.toBuilder().setStale(true));
   }

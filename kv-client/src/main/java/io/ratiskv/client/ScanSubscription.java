@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
 final class ScanSubscription implements Flow.Subscription {
   private final Flow.Subscriber<? super Entry> subscriber;
 
-  /** Entries that the subscriber has asked for and not received. */
+  /** The number of entries that the subscriber has requested but not yet received. */
   private final AtomicLong demand = new AtomicLong();
 
   private final ScanCall scan;
-  private volatile boolean isOver;
-  private volatile @Nullable IllegalArgumentException mistake;
+  private volatile boolean isTerminated;
+  private volatile @Nullable IllegalArgumentException invalidRequest;
 
-  /** Used by one thread at a time, as all below. */
+  /** Accessed only by the delivery task, which never runs concurrently, as is the field below. */
   private Iterator<io.ratiskv.protocol.v1.Entry> page = Collections.emptyIterator();
 
   private boolean isLastPage;
@@ -42,7 +42,7 @@ final class ScanSubscription implements Flow.Subscription {
   @Override
   public void request(long entries) {
     if (entries < 1) {
-      mistake =
+      invalidRequest =
           new IllegalArgumentException(
               "request(n) needs n >= 1 (Reactive Streams rule 3.9), got " + entries);
     } else {
@@ -53,13 +53,13 @@ final class ScanSubscription implements Flow.Subscription {
 
   @Override
   public void cancel() {
-    isOver = true;
+    isTerminated = true;
     scan.close();
   }
 
   private void deliver() {
-    while (!isOver) {
-      IllegalArgumentException wrong = mistake;
+    while (!isTerminated) {
+      IllegalArgumentException wrong = invalidRequest;
       if (wrong != null) {
         end(wrong);
       } else if (page.hasNext()) {
@@ -81,7 +81,7 @@ final class ScanSubscription implements Flow.Subscription {
     }
   }
 
-  /** Null if there is none yet, or no more. */
+  /** Returns the next reply, or null if none is available or the scan has failed. */
   private @Nullable ScanReply next() {
     try {
       return Calls.taken(scan.poll(), scan);
@@ -95,14 +95,14 @@ final class ScanSubscription implements Flow.Subscription {
     try {
       subscriber.onNext(entry);
     } catch (RuntimeException | Error e) {
-      // A subscriber that throws gets nothing more.
+      // A subscriber that throws receives no further signals.
       cancel();
       throw e;
     }
   }
 
   private void end(@Nullable Throwable failure) {
-    if (isOver) {
+    if (isTerminated) {
       return;
     }
     cancel();

@@ -49,7 +49,7 @@ public record ServerStatus(
       long snapshotIndex,
       long logBytes,
       long lastIndex) {
-    /** The constructor of release 0.3.0. */
+    /** Creates a Raft state whose {@code lastIndex} is 0, for compatibility with release 0.3.0. */
     public Raft(
         Role role,
         long term,

@@ -16,8 +16,8 @@ import java.util.function.Consumer;
  * the store version that the server had reached. Never base a lock or a fencing check on them.
  *
  * <p>Reads go to the first of the client's endpoints that responds, and return to an earlier one
- * within seconds after it recovers. So list the nearest server first. If no endpoint responds,
- * other members serve them. Servers before release 0.3.0 redirect them to the leader. A cluster
+ * within seconds after it recovers. List the nearest server first. If no endpoint responds, other
+ * members serve the reads. Servers before release 0.3.0 redirect them to the leader. A cluster
  * reset affects them like other calls; see {@link KvClientBuilder#rejectClusterReset}.
  */
 public final class StaleReads {

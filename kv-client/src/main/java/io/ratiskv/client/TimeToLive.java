@@ -8,7 +8,7 @@ import java.time.Duration;
 /**
  * An expiry after a fixed time.
  *
- * @param millis 0 for never, -1 for the expiry that the key already has
+ * @param millis 0 if the key never expires; -1 to keep the key's current expiry
  */
 record TimeToLive(long millis) implements Expiry {
   static final TimeToLive NEVER = new TimeToLive(0);
@@ -22,7 +22,7 @@ record TimeToLive(long millis) implements Expiry {
   /**
    * Returns the milliseconds of a duration, rounded up.
    *
-   * @throws IllegalArgumentException if it is shorter or longer than allowed
+   * @throws IllegalArgumentException if the duration is outside the given bounds
    */
   static long millis(Duration duration, String name, long min, long max) {
     requireNonNull(duration, name);

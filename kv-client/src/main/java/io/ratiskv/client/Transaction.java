@@ -32,8 +32,8 @@ public final class Transaction {
   private boolean otherwise;
 
   /**
-   * Adds conditions on a key, which no operation needs to use. All conditions are evaluated before
-   * the first operation, wherever they are added.
+   * Adds conditions on a key, which need not be a key that the transaction writes. All conditions
+   * are evaluated before the first operation, regardless of the order of the calls.
    *
    * @throws IllegalStateException after {@link #otherwise}
    */
@@ -90,9 +90,8 @@ public final class Transaction {
   }
 
   /**
-   * Sets a key's value and expiry. Counts as two operations, a put and an expire, also for the
-   * positions in the {@link TransactionResult}. The positions are the same with {@link
-   * Expiry#keep}.
+   * Sets a key's value and expiry. This counts as two operations, a put and an expire, so it takes
+   * two positions in the {@link TransactionResult}, even with {@link Expiry#keep}.
    */
   public Transaction put(byte[] key, byte[] value, Expiry expiry) {
     if (Expiry.keep().equals(expiry)) {

@@ -21,7 +21,9 @@ public final class TransactionResult {
   private final List<GetResult> values = new ArrayList<>();
 
   /**
-   * @param branch the operations of the branch that was executed, as they were sent
+   * Wraps a protocol result.
+   *
+   * @param branch the operations of the executed branch, as they were sent
    */
   TransactionResult(
       boolean applied,
@@ -38,7 +40,8 @@ public final class TransactionResult {
       gets.set(numbers.size(), kind == Operation.Kind.GET);
       numbers.add(result.getNumbers(i));
       if (kind == Operation.Kind.PUT_KEEPING_EXPIRY) {
-        // Every put with an expiry has a second position: an expire that found its key.
+        // The API gives every put with an expiry two positions, so add the result of a successful
+        // expire.
         numbers.add(1L);
       }
     }
@@ -68,7 +71,7 @@ public final class TransactionResult {
   }
 
   /**
-   * Returns what a get read.
+   * Returns the result of the get at a position.
    *
    * @throws IllegalArgumentException if the operation is not a get, or was not executed
    */

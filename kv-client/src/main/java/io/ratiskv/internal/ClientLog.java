@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
  * System.Logger}. On the module path these libraries are automatic modules, which cannot require
  * SLF4J, so it is resolved only if the application uses it too.
  *
- * <p>As in SLF4J, each <code>{}</code> in a message is replaced by an argument, and a last argument
- * that is left over is the exception. Thread-safe.
+ * <p>As in SLF4J, each <code>{}</code> in a message is replaced by an argument, and an extra last
+ * argument is the exception. Thread-safe.
  */
 public final class ClientLog {
   private interface Destination {

@@ -1,4 +1,4 @@
-/** What the client and the recipes share. Not part of the API. */
+/** Utilities that the client and the recipes share. Not part of the API. */
 @NullMarked
 package io.ratiskv.internal;
 

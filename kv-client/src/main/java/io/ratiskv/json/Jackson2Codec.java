@@ -33,14 +33,14 @@ public final class Jackson2Codec<T> implements Codec<T> {
   }
 
   /**
-   * Returns a writer that leaves the mapper's cache alone. The cached serializer would drop the
-   * properties of subclasses wherever the mapper meets this container type.
+   * Returns a writer that bypasses the mapper's serializer cache. A cached serializer would drop
+   * the properties of subclasses wherever the mapper later writes this container type.
    */
   private static ObjectWriter isolatedWriter(ObjectMapper mapper, JavaType type) {
     try {
       return mapper.copy().writerFor(type);
     } catch (IllegalStateException e) {
-      // A subclass of the mapper that cannot be copied.
+      // The mapper is a subclass that does not support copy().
       return mapper.writer().forType(type);
     }
   }
@@ -69,7 +69,7 @@ public final class Jackson2Codec<T> implements Codec<T> {
     return write(declaredWriter, value);
   }
 
-  /** Type arguments are kept, because they determine which elements get type IDs. */
+  /** Writes a value as its runtime class, keeping the type arguments, which determine type IDs. */
   private byte[] asActual(T value) {
     if (hasElements()) {
       return write(writer.forType(type), value);

@@ -33,8 +33,8 @@ public final class Jackson3Codec<T> implements Codec<T> {
   }
 
   /**
-   * Returns a writer that leaves the mapper's cache alone. The cached serializer would drop the
-   * properties of subclasses wherever the mapper meets this container type.
+   * Returns a writer that bypasses the mapper's serializer cache. A cached serializer would drop
+   * the properties of subclasses wherever the mapper later writes this container type.
    */
   private static ObjectWriter isolatedWriter(ObjectMapper mapper, JavaType type) {
     return mapper.rebuild().build().writerFor(type);
@@ -64,7 +64,7 @@ public final class Jackson3Codec<T> implements Codec<T> {
     return write(declaredWriter, value);
   }
 
-  /** Type arguments are kept, because they determine which elements get type IDs. */
+  /** Writes a value as its runtime class, keeping the type arguments, which determine type IDs. */
   private byte[] asActual(T value) {
     if (hasElements()) {
       return write(writer.forType(type), value);

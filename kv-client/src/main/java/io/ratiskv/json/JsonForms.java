@@ -19,7 +19,8 @@ record JsonForms<T>(
     Function<byte[], T> reader,
     Function<byte[], T> lenientReader) {
   /**
-   * Returns the declared form, unless it loses something and the actual form is readable.
+   * Serializes a value as its declared type, unless that loses data and the JSON for its actual
+   * class is readable.
    *
    * @throws IllegalArgumentException if only the declared form is readable, and it loses a property
    *     of the class that it is read as

@@ -3,19 +3,19 @@ package io.ratiskv.client.internal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why something failed. Its user hears of it by an exception that names the call.
+ * An internal error, which the API converts to an exception that names the call.
  *
- * @param text in words. If a limit was broken, only the quantity that it is about
- * @param actual that quantity; 0 if it is about no limit
- * @param limit the limit; 0 if there is none
- * @param isUnknown whether what was asked for may have happened, or may still happen
+ * @param text the description; for a violated limit, only the name of the limited quantity
+ * @param actual the value of that quantity; 0 if no limit was violated
+ * @param limit the violated limit; 0 if there is none
+ * @param isUnknown whether the request may have been applied, or may be applied later
  * @param cause null for none
  */
 public record Failure(
     Kind kind, String text, long actual, long limit, boolean isUnknown, @Nullable Throwable cause) {
   /** Determines the type of the exception and, for a rejection, its code. */
   public enum Kind {
-    /** The caller completes his future himself. */
+    /** The caller cancelled the call, and completes its future itself. */
     CANCELLED,
     CLOSED,
     DENIED,
@@ -33,7 +33,7 @@ public record Failure(
     UNAVAILABLE,
     UNSUPPORTED,
     WRONG_CLUSTER,
-    /** Unavailable, because the certificates of either side don't allow a connection. */
+    /** The server is unavailable because one side rejected the other's TLS certificate. */
     UNTRUSTED
   }
 
@@ -46,22 +46,22 @@ public record Failure(
   }
 
   /**
-   * There was no answer in time.
+   * Returns the failure for a call that timed out.
    *
-   * @param last what went wrong before
+   * @param last the last error before the timeout
    */
   public static Failure late(long timeoutNanos, Failure last) {
     String text = "timed out after " + timeoutNanos / 1_000_000 + " ms; last error: " + last.text;
     return new Failure(Kind.LATE, text, last.cause);
   }
 
-  /** The same, of a request whose outcome is unknown. */
+  /** Returns this failure with an unknown outcome. */
   public Failure asUnknown() {
     return isUnknown ? this : new Failure(kind, text, actual, limit, true, cause);
   }
 
-  /** The same with words before its text. */
-  public Failure behind(String words) {
+  /** Returns this failure with a prefix added to its text. */
+  public Failure withPrefix(String words) {
     return new Failure(kind, words + text, actual, limit, isUnknown, cause);
   }
 }

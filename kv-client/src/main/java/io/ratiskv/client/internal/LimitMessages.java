@@ -35,10 +35,10 @@ public final class LimitMessages {
 
   private LimitMessages() {}
 
-  /** Returns the problem, the values and the remedy. */
+  /** Returns a message with the violated limit, the actual value and the remedy. */
   public static String of(String quantity, long actual, long limit) {
     if (quantity.equals(STORE)) {
-      // Rounded apart, so that the two never look equal.
+      // Round in opposite directions, so that the two sizes never look equal.
       return "Store is full: %s needed, limit %s. Delete keys or raise max-data."
           .formatted(size(actual, RoundingMode.UP), size(limit, RoundingMode.DOWN));
     }

@@ -15,7 +15,7 @@ public final class Refusals {
 
   private Refusals() {}
 
-  /** Whether the same request may succeed later. */
+  /** Returns whether a request that was rejected with this code is retryable. */
   public static boolean isRetryable(Code code) {
     return switch (code) {
       case OVERLOADED, UNAVAILABLE, OUT_OF_ORDER, WINDOW_EXCEEDED -> true;
@@ -23,17 +23,18 @@ public final class Refusals {
     };
   }
 
-  /** Why a request failed. */
+  /** Returns the failure for a rejected request. */
   public static Failure failure(Refusal refusal) {
     Failure otherwise = new Failure(Kind.PROTOCOL, describe(refusal));
     return failure(refusal.getCode(), refusal.getActual(), refusal.getLimit(), otherwise);
   }
 
-  /** Why one operation of an applied batch failed. */
+  /** Returns the failure for one rejected operation of an applied batch. */
   public static Failure failure(OperationRefusal refusal) {
     Code code = refusal.getCode();
     if (code == Code.OVERLOADED) {
-      // An operation that can exhaust the work of a batch is sent alone.
+      // Such an expensive operation is sent in a batch by itself, so a retry would exceed the limit
+      // again.
       return limit(LimitMessages.WORK, refusal.getActual(), refusal.getLimit());
     }
     Failure otherwise = new Failure(Kind.REFUSED, "rejected with " + code);
@@ -84,7 +85,7 @@ public final class Refusals {
     return new Failure(Kind.LIMIT, what, actual, limit, false, null);
   }
 
-  /** The cluster's feature level is below the one that a write needs. */
+  /** Returns the failure for a write that needs a higher feature level than the cluster has. */
   public static Failure levelTooLow(long actual, long needed) {
     return new Failure(
         Kind.UNSUPPORTED,

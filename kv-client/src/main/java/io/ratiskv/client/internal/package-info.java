@@ -1,10 +1,10 @@
 /**
- * What is behind the client's API: why something failed. Of this package and those below it nothing
- * is for users, who can't rely on any of it.
+ * The client's implementation. This package holds its error types. Neither it nor its subpackages
+ * are part of the API, and they may change in any release.
  *
- * <p>From top to bottom: {@code engine} sends calls again until they are answered; {@code stream}
- * does so with scans and watches; {@code leader} finds the leader; {@code net} knows gRPC. Each
- * knows those below it, and none knows the API.
+ * <p>The layers, from top to bottom: {@code engine} batches and retries calls; {@code stream}
+ * retries scans and watches; {@code leader} finds the leader; {@code net} wraps gRPC. Each layer
+ * depends only on those below it, and none depends on the API.
  */
 @NullMarked
 package io.ratiskv.client.internal;

@@ -3,8 +3,8 @@ package io.ratiskv.client.internal.leader;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Pauses before something is tried again. They double up to a greatest one, until something
- * succeeds. Each is shortened at random by up to half.
+ * Exponential backoff with jitter. The delay doubles up to a maximum until it is reset, and each
+ * delay is randomly shortened by up to half.
  */
 public final class Backoff {
   private final long minNanos;
@@ -19,24 +19,24 @@ public final class Backoff {
     nanos = minNanos;
   }
 
-  /** The length of the next pause. */
+  /** Returns the next delay in nanoseconds. */
   public long next() {
     return next(maxNanos);
   }
 
-  /** The length of the next pause, {@code most} at most. */
+  /** Returns the next delay, capped at {@code most} nanoseconds. */
   long next(long most) {
     long whole = Math.min(nanos, most);
     nanos = Math.min(2 * nanos, maxNanos);
     return whole - ThreadLocalRandom.current().nextLong(whole / 2 + 1);
   }
 
-  /** Something has succeeded. */
+  /** Resets the delay to its minimum, after a success. */
   public void reset() {
     nanos = minNanos;
   }
 
-  /** Begins a pause, unless one is on: several refusals begin one. */
+  /** Starts a backoff period unless one is running, so a burst of refusals starts only one. */
   public void start(long now) {
     if (!on) {
       on = true;
@@ -53,7 +53,7 @@ public final class Backoff {
     on = false;
   }
 
-  /** When the pause ends; the given moment if that is earlier, or if there is no pause. */
+  /** Returns the end of the running backoff period, or {@code moment} if that is earlier. */
   public long endOr(long moment) {
     return on && endNanos - moment < 0 ? endNanos : moment;
   }

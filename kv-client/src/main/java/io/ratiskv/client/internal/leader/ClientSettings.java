@@ -7,8 +7,8 @@ import java.util.concurrent.Executor;
 /**
  * The settings of one client.
  *
- * @param cluster empty for any
- * @param rejectsReset whether calls fail once the cluster has another epoch
+ * @param cluster the expected cluster name; empty to accept any
+ * @param rejectsReset whether calls fail once the cluster's epoch has changed
  */
 public record ClientSettings(
     List<Endpoint> endpoints,

@@ -16,34 +16,34 @@ import org.jspecify.annotations.Nullable;
  * Decides whether a server belongs to the client's cluster, by the name and the epoch in its {@link
  * Welcome}. Every call needs a {@link Route}, which only this class creates. Thread-safe.
  *
- * <p>The configured endpoints define the cluster. An address that a server named, and a relay, may
- * lead anywhere, so they never introduce an epoch.
+ * <p>The configured endpoints define the cluster. A redirect address or a relay may lead to any
+ * cluster, so the client never accepts a new epoch from them alone.
  *
- * <p>An epoch is suspect if it is not the only one seen so far, or if its cluster has fewer members
- * than the client has endpoints. The client then asks the other servers before it accepts that
- * epoch. Each new or restored cluster has its own random epoch; 0 means that a server has no state
- * yet.
+ * <p>An epoch is suspect if the client has seen a different one, or if its cluster has fewer
+ * members than the client has endpoints. The client then surveys the other servers before it
+ * accepts that epoch. Each new or restored cluster has its own random epoch; 0 means that a server
+ * has no state yet.
  */
 final class ClusterGuard {
   private static final ClientLog LOG = ClientLog.of(ClusterGuard.class);
   private static final int PROTOCOL_VERSION = 1;
 
-  /** A survey is discarded after so many timeouts, which leave time to reconnect. */
+  /** A survey is discarded after this many timeouts, which leaves enough time to reconnect. */
   private static final int SURVEY_TIMEOUTS = 2 + LeaderFinder.MAX_TIMES;
 
-  /** What the client does with a server. */
+  /** The decision whether the client may use a server. */
   sealed interface Verdict {}
 
   /** Calls may go to the server. */
   record Admitted(Route route) implements Verdict {}
 
-  /** The other servers are being asked; the server may be offered again when they have replied. */
+  /** A survey of the other servers is in progress; ask again when it has completed. */
   record Undecided() implements Verdict {}
 
   /**
    * No call may go to the server.
    *
-   * @param isFatal whether waiting calls fail, instead of trying other servers
+   * @param isFatal whether pending calls fail instead of trying other servers
    */
   record Rejected(Failure why, boolean isFatal) implements Verdict {}
 
@@ -51,25 +51,30 @@ final class ClusterGuard {
   private final Transport transport;
   private final Runnable onReset;
 
-  /** If the user names no cluster, it is that of the first server. */
+  /** The expected cluster name. If none is configured, the first server's name is adopted. */
   private volatile String cluster;
 
-  /** The epoch in use; 0 before the first. */
+  /** The epoch in use; 0 until a server is admitted. */
   private volatile long epoch;
 
-  /** The members' addresses that are not configured. */
+  /** The member addresses that were discovered from servers and are not configured endpoints. */
   private volatile List<Endpoint> learned = List.of();
 
-  /** The epoch of the last configured endpoint that knew a leader. Guarded by this, as below. */
+  /**
+   * The epoch last reported by a configured endpoint that knew a leader. Guarded by {@code this},
+   * as are the fields below.
+   */
   private long vouched;
 
-  /** Whether such endpoints have reported different epochs. */
+  /** Whether configured endpoints that knew a leader have reported different epochs. */
   private boolean isDisputed;
 
   private @Nullable Survey survey;
 
   /**
-   * @param onReset run when the client starts to use a new epoch; must not block
+   * Creates the guard of one client.
+   *
+   * @param onReset runs when the client switches to a new epoch; must not block
    */
   ClusterGuard(ClientSettings settings, Transport transport, Runnable onReset) {
     this.settings = settings;
@@ -94,27 +99,27 @@ final class ClusterGuard {
     return new Probe(transport, server, hello(false), deadlineNanos, onChange);
   }
 
-  /** Asks a server with the usual timeout. */
+  /** Probes a server with the default timeout. */
   Probe probe(Endpoint server) {
     return probe(server, System.nanoTime() + settings.tuning().silenceNanos(), () -> {});
   }
 
-  /** Returns whether the user gave this address. False for a relay. */
+  /** Returns whether this address is a configured endpoint. False for a relay. */
   boolean isConfigured(Endpoint server) {
     return settings.endpoints().contains(server);
   }
 
-  /** Returns the addresses of members that are not configured. They may be of no use from here. */
+  /** Returns the discovered member addresses, which may be unreachable from this client. */
   List<Endpoint> learned() {
     return learned;
   }
 
-  /** Returns the configured endpoints, followed by the learned ones. */
+  /** Returns the configured endpoints, followed by the discovered addresses. */
   List<Endpoint> servers() {
     return Stream.concat(settings.endpoints().stream(), learned.stream()).toList();
   }
 
-  /** Replaces the members' addresses with those from an admitted server. */
+  /** Replaces the discovered addresses with those that an admitted server reported. */
   void learn(List<Endpoint> members) {
     learned =
         members.stream()
@@ -129,7 +134,10 @@ final class ClusterGuard {
     return route.epoch() == epoch;
   }
 
-  /** Returns why the client must not even believe what a server says of the leader, or null. */
+  /**
+   * Checks a server's protocol version, cluster name and epoch. Returns null if they are
+   * acceptable; otherwise the client must not even follow the server's redirects.
+   */
   synchronized @Nullable Rejected check(Endpoint server, Welcome welcome) {
     boolean isConfigured = isConfigured(server);
     if (welcome.getProtocolVersion() != PROTOCOL_VERSION) {
@@ -158,9 +166,9 @@ final class ClusterGuard {
   }
 
   /**
-   * Decides whether calls may go to a server. This may start a new epoch.
+   * Decides whether calls may go to a server. This may switch the client to a new epoch.
    *
-   * @param via where scans and watches reach the server
+   * @param via the address that scans and watches use to reach the server
    */
   synchronized Verdict admit(Endpoint server, Welcome welcome, Endpoint via, long now) {
     Verdict objection = check(server, welcome);
@@ -174,7 +182,7 @@ final class ClusterGuard {
     return objection != null ? objection : new Admitted(new Route(transport, via, cluster, epoch));
   }
 
-  /** Returns why the client cannot start to use the epoch of this server, or null. */
+  /** Returns why the client cannot switch to this server's epoch, or null if it can. */
   private @Nullable Verdict verify(Endpoint server, Welcome welcome, long now) {
     long offered = welcome.getEpoch();
     if (epoch != 0 && !welcome.hasLeader()) {
@@ -212,7 +220,7 @@ final class ClusterGuard {
     Rejected conflict = null;
     for (Survey.Reply reply : replies) {
       long other = reply.welcome().getEpoch();
-      // A leftover of a former cluster has no leader, and does no harm.
+      // A server left over from a former cluster has no leader, and is harmless.
       if (!reply.welcome().hasLeader() || other == 0 || other == offered) {
         continue;
       }
@@ -225,7 +233,8 @@ final class ClusterGuard {
         return new Rejected(new Failure(Kind.WRONG_CLUSTER, text), true);
       }
       if (other == epoch) {
-        // The cluster has moved to other servers, and another one has its former address.
+        // The client's cluster has moved to other servers, and a different cluster now uses its
+        // former address.
         conflict = new Rejected(new Failure(Kind.WRONG_CLUSTER, text), false);
       }
     }
@@ -247,7 +256,7 @@ final class ClusterGuard {
     }
   }
 
-  /** Returns whether a verdict still waits for other servers. */
+  /** Returns whether a survey is still waiting for replies. */
   synchronized boolean isSurveying(long now) {
     return survey != null && !survey.isDone(now);
   }

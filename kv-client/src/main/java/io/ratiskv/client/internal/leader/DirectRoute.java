@@ -35,7 +35,7 @@ final class DirectRoute {
     this.dueNanos = now + pauseNanos;
   }
 
-  /** Starts a probe if one is due. Returns the result of each probe once. */
+  /** Starts a probe if one is due. Returns a finished probe's result once, otherwise UNKNOWN. */
   State check(long now) {
     if (probe == null && now - dueNanos >= 0) {
       probe = probes.apply(leader);

@@ -18,22 +18,22 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the leader and keeps the client's one connection to it. Scans and watches have others, and
- * get their {@link Route} here, so they fail over when this connection does. Guarded by the
- * engine's lock, but for what they ask.
+ * Finds the leader and maintains the client's main connection to it. Scans and watches use separate
+ * connections but get their {@link Route} here, so they fail over with the main connection. Guarded
+ * by the engine's lock, except for the methods that scans and watches call.
  */
 public final class LeaderConnection {
   private static final ClientLog LOG = ClientLog.of(LeaderConnection.class);
 
-  private static final Failure OTHERS_ANSWERED =
+  private static final Failure REQUEST_STALLED =
       new Failure(
           Kind.UNAVAILABLE, "the leader responds to other requests, but has not answered this one");
-  private static final Failure WORKING =
+  private static final Failure LEADER_SLOW =
       new Failure(
           Kind.UNAVAILABLE, "the leader is responsive, but the network or its disks are slow");
 
-  private record Past(Failure failure, long nanos) {
-    static @Nullable Failure since(long nanos, @Nullable Past past) {
+  private record TimedFailure(Failure failure, long nanos) {
+    static @Nullable Failure since(long nanos, @Nullable TimedFailure past) {
       return past != null && past.nanos - nanos >= 0 ? past.failure : null;
     }
   }
@@ -46,37 +46,40 @@ public final class LeaderConnection {
   private final MemberSearch search;
   private final StaleRoute stale;
 
-  /** Null unless the connection is relayed. */
+  /** Probes for a direct connection to the leader; null unless the connection is relayed. */
   private @Nullable DirectRoute direct;
 
   private @Nullable Connection connection;
   private long connectAtNanos = System.nanoTime();
 
-  /** Null unless the connection is at the leader. */
+  /** The route for scans and watches; null unless the client is connected to the leader. */
   private volatile @Nullable Route route;
 
-  /** The last route, unless it has fallen silent, and the leader that it led to. */
+  /** The last route and its leader. The route is cleared if the leader stops responding. */
   private @Nullable Route lastRoute;
 
   private Leader lastLeader = Leader.getDefaultInstance();
 
-  /** A scan or watch has failed on the route, so the server may no longer lead. */
-  private volatile boolean isDoubted;
+  /** Whether a scan or watch has failed on the route, so that leadership needs to be rechecked. */
+  private volatile boolean needsLeaderCheck;
 
-  /** The next attempt waits for the guard's verdict. */
+  /** Whether the next connection attempt waits for the guard's survey. */
   private boolean isUndecided;
 
-  /** Why calls have no answer, for error messages. */
-  private volatile Failure trouble = new Failure(Kind.UNAVAILABLE, "no server has responded yet");
+  /** The most recent reason why calls have no response, for error messages. */
+  private volatile Failure lastFailure = new Failure(Kind.UNAVAILABLE, "no server has responded yet");
 
-  /** What the leader has refused last, though it may succeed later. */
-  private volatile @Nullable Past refusal;
+  /** The most recent rejection that did not fail the pending calls. */
+  private volatile @Nullable TimedFailure refusal;
 
-  /** The last failure that another attempt won't mend. */
-  private volatile @Nullable Past hopeless;
+  /** The most recent failure that a retry cannot fix. */
+  private volatile @Nullable TimedFailure fatalFailure;
 
   /**
-   * @param onReset run when the client finds its cluster replaced; must not block
+   * Creates an instance that is not yet connected.
+   *
+   * @param onReset runs when the client detects that its cluster was reinitialized or restored;
+   *     must not block
    */
   public LeaderConnection(
       ClientSettings settings, Transport transport, Connection.Owner owner, Runnable onReset) {
@@ -97,16 +100,16 @@ public final class LeaderConnection {
     return tuning;
   }
 
-  /** Returns the route to the leader; null while there is none. Any thread may call. */
+  /** Returns the route to the leader, or null while there is none. Thread-safe. */
   public @Nullable Route route() {
     Route present = route;
     return present != null && guard.isCurrent(present) ? present : null;
   }
 
-  /** A scan or watch has failed on a route to the leader. Any thread may call. */
+  /** Reports that a scan or watch has failed on a route to the leader. Thread-safe. */
   public void failed(Route which) {
     if (which == route) {
-      isDoubted = true;
+      needsLeaderCheck = true;
     }
   }
 
@@ -114,21 +117,22 @@ public final class LeaderConnection {
     return stale;
   }
 
-  /** How a call fails that has waited for the leader since then; null if it may go on. */
+  /** Returns the last fatal failure since the given time, or null if calls may keep retrying. */
   public @Nullable Failure hopelessSince(long nanos) {
-    return Past.since(nanos, hopeless);
+    return TimedFailure.since(nanos, fatalFailure);
   }
 
   /**
-   * Why a call that waits since then has no answer. A refusal says more than what came after it,
-   * such as a redirect back to the same server.
+   * Returns why a call that has waited since the given time has no response. A rejection takes
+   * precedence, because it is more informative than what follows it, such as a redirect back to the
+   * same server.
    */
   public Failure troubleSince(long nanos) {
-    Failure refused = Past.since(nanos, refusal);
-    return refused == null ? trouble : refused;
+    Failure refused = TimedFailure.since(nanos, refusal);
+    return refused == null ? lastFailure : refused;
   }
 
-  /** When to connect next; the given moment if that is earlier. */
+  /** Returns the time of the next connection attempt, or {@code moment} if that is earlier. */
   public long connectAtOr(long moment) {
     return connectAtNanos - moment < 0 ? connectAtNanos : moment;
   }
@@ -148,23 +152,23 @@ public final class LeaderConnection {
       connection = new Connection(finder.next(now), transport, owner, now);
       connection.send(() -> hello);
     } catch (RuntimeException | Error e) {
-      // For example, no memory for a thread.
+      // For example, there is no memory for a new thread.
       lost(new Failure(Kind.UNAVAILABLE, "cannot connect: " + e, e), now);
     }
   }
 
   /**
-   * Learns what a message says of its server, and leaves one that doesn't lead. Returns whether it
-   * has just turned out to be the leader.
+   * Updates the connection state from a message, and disconnects if the server is not the leader.
+   * Returns whether this message has just confirmed that the server is the leader.
    */
   public boolean received(Connection from, ServerMessage message, long now) {
     if (message.hasRefusal()) {
       refused(from, message.getRefusal(), now);
     } else if (message.hasProgress()) {
-      trouble = WORKING;
+      lastFailure = LEADER_SLOW;
     } else if (!message.hasWelcome()) {
       finder.found();
-      trouble = OTHERS_ANSWERED;
+      lastFailure = REQUEST_STALLED;
     } else if (!from.isReady()) {
       welcomed(from, message.getWelcome(), now);
       return from.isReady();
@@ -186,7 +190,8 @@ public final class LeaderConnection {
       return;
     }
     Endpoint advertised = endpoint(welcome.getLeader());
-    // Another address may be a load balancer, whose next connection leads to a follower.
+    // An address other than the advertised one may be a load balancer, which could route the next
+    // connection to a follower.
     boolean isOwn = advertised == null || advertised.equals(by.endpoint());
     ClusterGuard.Verdict verdict =
         guard.admit(by.endpoint(), welcome, isOwn ? by.endpoint() : by.endpoint().relay(), now);
@@ -208,19 +213,23 @@ public final class LeaderConnection {
   }
 
   /**
-   * Leaves a server that the client must not use. Unless that is fatal, it counts as unreachable.
+   * Disconnects from a server that the client must not use. Unless the failure is fatal, the server
+   * is treated as unreachable.
    */
   private void reject(Connection by, Failure why, boolean isFatal, long now) {
     if (isFatal) {
       giveUp(why, now);
     } else {
-      refusal = new Past(why, now);
+      refusal = new TimedFailure(why, now);
       finder.unreachable(by.endpoint(), now);
       lost(why, now);
     }
   }
 
-  /** Whether an error means only that an address, which a server named, is of no use from here. */
+  /**
+   * Returns whether a connection is an unconfirmed attempt at a discovered address. An error then
+   * only means that this client cannot use the address, so it is not fatal.
+   */
   private boolean isUnverifiedHint(Connection to) {
     return !to.isReady() && !guard.isConfigured(to.endpoint().direct());
   }
@@ -228,14 +237,14 @@ public final class LeaderConnection {
   private void reachedLeader(Connection by, Welcome welcome, Route admitted) {
     by.setReady(welcome);
     refusal = null;
-    isDoubted = false;
+    needsLeaderCheck = false;
     search.stop();
     learn(welcome);
     if (lastRoute == null
         || !guard.isCurrent(lastRoute)
         || !lastRoute.endpoint().equals(admitted.endpoint())
         || !lastLeader.equals(welcome.getLeader())) {
-      // Behind a load balancer the address is the same, but open connections lead to the old
+      // With a load balancer the address is unchanged, but open connections still go to the old
       // leader.
       transport.reset();
       lastRoute = admitted;
@@ -277,12 +286,12 @@ public final class LeaderConnection {
       redirected(by, why.getLeader(), now);
       return;
     }
-    Failure failure = Refusals.failure(why).behind(by.endpoint() + " ");
+    Failure failure = Refusals.failure(why).withPrefix(by.endpoint() + " ");
     if (why.getCode() == Code.OVERLOADED || why.getCode() == Code.UNAVAILABLE) {
-      refusal = new Past(failure, now);
+      refusal = new TimedFailure(failure, now);
     }
     if (why.getSubjectCase() == SubjectCase.SUBJECT_NOT_SET) {
-      // It is about the whole client.
+      // A refusal without a subject applies to the whole connection.
       if (Refusals.isRetryable(why.getCode())) {
         lost(failure, now);
       } else {
@@ -293,7 +302,7 @@ public final class LeaderConnection {
 
   private void redirected(Connection by, Leader leader, long now) {
     Endpoint next = endpoint(leader);
-    // A server that was asked to relay and redirects instead cannot relay.
+    // A server that redirects although it was asked to relay is unable to relay.
     boolean hasDeclined = by.endpoint().isRelay() && !by.isReady();
     long pause =
         next == null
@@ -302,7 +311,7 @@ public final class LeaderConnection {
     leave(new Failure(Kind.UNAVAILABLE, by.endpoint() + " " + named(next)), now + pause);
   }
 
-  /** Null where it isn't known. */
+  /** Returns the leader's client address, or null if it is unknown or invalid. */
   public static @Nullable Endpoint endpoint(Leader leader) {
     return parse(leader.getEndpoint());
   }
@@ -316,17 +325,17 @@ public final class LeaderConnection {
     }
   }
 
-  /** What a server has said that doesn't lead. */
+  /** Describes a follower's redirect, for error messages. */
   public static String named(@Nullable Endpoint leader) {
     return leader == null ? "knows no leader" : "redirects to the leader at " + leader;
   }
 
   public void closed(Connection by, Failure why, long now) {
-    Failure failure = why.behind(by.endpoint() + ": ");
+    Failure failure = why.withPrefix(by.endpoint() + ": ");
     if (!by.isReady()) {
       finder.unreachable(by.endpoint(), now);
     }
-    if (why.kind() == Kind.DENIED || finder.isHopeless(why)) {
+    if (why.kind() == Kind.DENIED || finder.shouldFailFast(why)) {
       reject(by, failure, !isUnverifiedHint(by), now);
     } else {
       lost(failure, now);
@@ -334,7 +343,7 @@ public final class LeaderConnection {
   }
 
   private void giveUp(Failure failure, long now) {
-    hopeless = new Past(failure, now);
+    fatalFailure = new TimedFailure(failure, now);
     lost(failure, now);
   }
 
@@ -344,7 +353,7 @@ public final class LeaderConnection {
 
   private void leave(Failure why, long nextAtNanos) {
     LOG.debug("Connection closed: {}", why.text());
-    trouble = why;
+    lastFailure = why;
     connectAtNanos = nextAtNanos;
     disconnect();
   }
@@ -369,10 +378,10 @@ public final class LeaderConnection {
   }
 
   /**
-   * Closes the connection to a server that is silent, or that leaves one request unanswered.
+   * Closes the connection if the server is unresponsive or a request has stalled.
    *
-   * @param isFollowed whether scans or watches depend on the server: then it is asked something if
-   *     it is quiet, to find out whether it still leads
+   * @param isFollowed whether scans or watches depend on the server. If so, an idle server is
+   *     pinged to check that it is still the leader
    */
   public void check(boolean isFollowed, long now) {
     if (direct != null) {
@@ -387,13 +396,13 @@ public final class LeaderConnection {
     }
     long silent = connection.silentNanos(now);
     if (!connection.isAnswerDue() && !connection.isAsked()) {
-      if (isFollowed && (isDoubted || silent > tuning.silenceNanos() / 2)) {
-        isDoubted = false;
+      if (isFollowed && (needsLeaderCheck || silent > tuning.silenceNanos() / 2)) {
+        needsLeaderCheck = false;
         connection.ask(now);
       }
       return;
     }
-    long allowed = connection.isReady() ? tuning.silenceNanos() : finder.firstAnswerNanos();
+    long allowed = connection.isReady() ? tuning.silenceNanos() : finder.welcomeTimeoutNanos();
     if (silent > allowed || (silent > 0 && connection.stalledNanos(now) > tuning.stallNanos())) {
       finder.silent(connection.endpoint(), now);
       if (connection.isReady()) {
@@ -406,7 +415,7 @@ public final class LeaderConnection {
     }
   }
 
-  /** Ends a pending attempt if a member that is not configured turns out to be the leader. */
+  /** Abandons a pending connection attempt if a probe finds the leader at a discovered address. */
   private void searchMembers(long now) {
     if (connection != null && !connection.isReady()) {
       search.proceed(now);

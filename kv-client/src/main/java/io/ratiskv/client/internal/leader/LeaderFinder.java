@@ -11,46 +11,52 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the server to try next, and the pause before. Follows what servers say about the leader;
- * if they say nothing, tries the server that was tried the longest ago. If the leader cannot be
- * reached, asks the server that named it to relay. Guarded by the engine's lock.
+ * Chooses the next server to try, and the backoff before the attempt. Follows redirects; without
+ * one, picks the least recently tried server. If the leader is unreachable, asks the server that
+ * sent the redirect to relay. Guarded by the engine's lock.
  */
 public final class LeaderFinder {
-  /** Most endpoints that are remembered, including those that the user named. */
+  /** The maximum number of known endpoints, including the configured ones. */
   static final int MAX_KNOWN = 64;
 
-  /** Redirects that are followed at once. After more, two servers may be naming each other. */
+  /** The number of redirects that are followed without backoff. More suggest a redirect loop. */
   private static final int PROMPT_REDIRECTS = 2;
 
   /**
-   * The longest pause while some server answers. An election is under way then, which is over
-   * sooner than the pause for unreachable servers.
+   * The maximum backoff while any server responds. An election is then in progress, which finishes
+   * sooner than the backoff for unreachable servers.
    */
   private static final long MAX_ELECTION_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The first attempts wait once, twice and three times as long for a server's first words. */
+  /**
+   * The maximum multiplier of the timeout for a server's first response, which grows per attempt.
+   */
   public static final int MAX_TIMES = 3;
 
   /** How long a failed connection attempt makes the client prefer a relay to that server. */
   private static final long UNREACHABLE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The same for an address that only a server named: it may never be reachable from here. */
+  /** The longer period for a discovered address, which may never be reachable from this client. */
   private static final long UNREACHABLE_HINT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  /** After so many responses without a leader, some seconds, these servers may be a minority. */
+  /**
+   * After this many responses without a leader (a few seconds), the responding servers may be a
+   * minority partition.
+   */
   private static final int MAX_LEADERLESS = 60;
 
   private final List<Endpoint> configured;
 
-  /** Known servers to which no connection could be made, and until when that counts. */
+  /** Known servers that were unreachable, each with the time at which that mark expires. */
   private final Map<Endpoint, Long> unreachableUntil = new HashMap<>();
 
-  /** The one that was tried last is the last. */
+  /** The known servers, from least to most recently tried. */
   private final List<Endpoint> known;
 
   /**
-   * Servers that fell silent, and until when their turn is left out. The others elect a leader
-   * meanwhile, and would name a silent server only if they still heard from it.
+   * Servers that stopped responding, each with the time until which it is tried last. The other
+   * servers elect a leader in the meantime, and redirect to such a server only if they can still
+   * reach it.
    */
   private final Map<Endpoint, Long> silentUntil = new HashMap<>();
 
@@ -60,13 +66,13 @@ public final class LeaderFinder {
   private int redirects;
   private int leaderless;
 
-  /** Connection attempts that have timed out since a request was last answered. */
+  /** The number of connection attempts that have timed out since a request last got a response. */
   private int timeouts;
 
-  /** Calls of {@link #next} since a server last answered. */
+  /** The number of calls to {@link #next} since a server last responded. */
   private int tries;
 
-  /** Some server has answered before. */
+  /** Whether any server has ever responded. */
   private boolean reachedBefore;
 
   LeaderFinder(List<Endpoint> endpoints, Tuning tuning) {
@@ -88,13 +94,13 @@ public final class LeaderFinder {
 
   Endpoint inTurn(long now) {
     silentUntil.values().removeIf(until -> until - now <= 0);
-    // Each unreachable address costs a timeout, so those come last: when nothing else has
-    // responded.
-    boolean isDesperate = tries > 3 * configured.size() || leaderless > MAX_LEADERLESS;
+    // Each unreachable address costs a timeout, so try those only when no other server leads to a
+    // leader.
+    boolean includesUnreachable = tries > 3 * configured.size() || leaderless > MAX_LEADERLESS;
     Endpoint next =
         known.stream()
             .filter(
-                server -> configured.contains(server) || isDesperate || !isUnreachable(server, now))
+                server -> configured.contains(server) || includesUnreachable || !isUnreachable(server, now))
             .min(Comparator.comparing(silentUntil::containsKey))
             .orElseThrow();
     leaderless = configured.contains(next) ? leaderless : 0;
@@ -106,7 +112,7 @@ public final class LeaderFinder {
     return unreachableUntil.containsKey(server);
   }
 
-  /** A connection attempt has ended without any response. */
+  /** Records that a connection attempt failed without any response. */
   void unreachable(Endpoint server, long now) {
     if (known.contains(server)) {
       unreachableUntil.put(
@@ -114,19 +120,19 @@ public final class LeaderFinder {
     }
   }
 
-  /** A connection attempt has timed out. */
+  /** Records that a connection attempt timed out. */
   void timedOut(Endpoint server, long now) {
     timeouts = Math.min(timeouts + 1, MAX_TIMES);
     unreachable(server, now);
   }
 
-  /** This server has responded to a probe, so it is tried next. */
+  /** Makes a server that has responded to a probe the next one to try. */
   void prefer(Endpoint server) {
     unreachableUntil.remove(server);
     hint = server;
   }
 
-  /** A member has responded to a probe, so it gets its turn. */
+  /** Adds a member that has responded to a probe to the rotation. */
   void add(Endpoint member) {
     unreachableUntil.remove(member);
     remember(member);
@@ -143,16 +149,16 @@ public final class LeaderFinder {
     known.removeIf(server -> !configured.contains(server) && !members.contains(server));
   }
 
-  /** A server that knows no leader has responded. Returns the pause in nanoseconds. */
+  /** Records a response from a server that knows no leader. Returns the backoff in nanoseconds. */
   long leaderless() {
     leaderless++;
     return failed();
   }
 
   /**
-   * A server has named the leader. Returns the pause in nanoseconds.
+   * Records a redirect to the leader. Returns the backoff in nanoseconds.
    *
-   * @param relay that server, if it may be asked to relay
+   * @param relay the server that sent the redirect; null if it cannot relay
    */
   long redirected(Endpoint leader, @Nullable Endpoint relay, long now) {
     if (relay == null || !isUnreachable(leader, now)) {
@@ -163,38 +169,39 @@ public final class LeaderFinder {
   }
 
   /**
-   * How long to wait for the welcome of the server that was chosen last. Grows while attempts fail:
-   * connections are expensive, so quick retries would keep an overloaded leader overloaded.
+   * Returns the timeout for the Welcome of the server that was chosen last. It grows while attempts
+   * fail: connections are expensive, so quick retries would keep an overloaded leader overloaded.
    */
-  long firstAnswerNanos() {
+  long welcomeTimeoutNanos() {
     return Math.min(Math.max(tries, timeouts + 1), MAX_TIMES) * tuning.silenceNanos();
   }
 
-  /** The server said nothing for too long. It has {@link #failed} as well. */
+  /** Records that a server stopped responding. The caller must also call {@link #failed}. */
   void silent(Endpoint server, long now) {
     silentUntil.put(server.direct(), now + tuning.silenceNanos());
   }
 
-  /** A server answered, even if it isn't the leader. */
+  /** Records that a server responded, even if it is not the leader. */
   void reached() {
     tries = 0;
     reachedBefore = true;
   }
 
   /**
-   * Whether calls should fail at once, because this failure was about certificates and each server
-   * was tried. A client that could connect before goes on trying: its files may be half replaced.
+   * Returns whether calls should fail immediately, because this is a certificate error and every
+   * server has been tried. A client that has connected before keeps retrying, since its certificate
+   * files may be in the middle of a rotation.
    */
-  boolean isHopeless(Failure failure) {
+  boolean shouldFailFast(Failure failure) {
     return failure.kind() == Failure.Kind.UNTRUSTED && !reachedBefore && tries >= known.size();
   }
 
-  /** The server failed, or knows no leader. Returns the pause in nanoseconds. */
+  /** Records a failed attempt. Returns the backoff in nanoseconds. */
   long failed() {
     return tries > known.size() ? backoff.next() : backoff.next(MAX_ELECTION_PAUSE_NANOS);
   }
 
-  /** A server named the leader. Returns the pause in nanoseconds. */
+  /** Makes a redirect's target the next server to try. Returns the backoff in nanoseconds. */
   long redirected(Endpoint leader) {
     hint = leader;
     remember(leader);
@@ -202,7 +209,7 @@ public final class LeaderFinder {
     return redirects <= PROMPT_REDIRECTS ? 0 : failed();
   }
 
-  /** A request was answered: this is the leader. */
+  /** Records that the leader responded to a request, which resets the backoff. */
   void found() {
     backoff.reset();
     redirects = 0;

@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * While the client has no leader, probes the members that are not configured, with exponential
- * backoff. The probes run alongside the usual attempts, so an address that is unreachable from here
- * does not delay a failover. Guarded by the engine's lock.
+ * While the client has no leader, probes the discovered members with exponential backoff. The
+ * probes run concurrently with the regular connection attempts, so an address that this client
+ * cannot reach does not delay a failover. Guarded by the engine's lock.
  */
 final class MemberSearch {
   private final ClusterGuard guard;
@@ -18,7 +18,7 @@ final class MemberSearch {
   private final long silenceNanos;
   private final List<Probe> probes = new ArrayList<>();
 
-  /** 0 while the client does not search. */
+  /** The current backoff; 0 while no search is in progress. */
   private long pauseNanos;
 
   private long dueNanos;
@@ -29,14 +29,14 @@ final class MemberSearch {
     this.silenceNanos = tuning.silenceNanos();
   }
 
-  /** Starts probes if they are due. The usual attempts have a head start. */
+  /** Starts probes if they are due. The regular connection attempts get a head start. */
   void proceed(long now) {
     if (pauseNanos == 0) {
       pauseNanos = silenceNanos / 4;
       dueNanos = now + pauseNanos;
     } else if (probes.isEmpty() && now - dueNanos >= 0) {
       for (Endpoint member : guard.learned()) {
-        probes.add(guard.probe(member, now + finder.firstAnswerNanos(), () -> {}));
+        probes.add(guard.probe(member, now + finder.welcomeTimeoutNanos(), () -> {}));
       }
       pauseNanos = Math.min(2 * pauseNanos, silenceNanos);
       dueNanos = now + pauseNanos;

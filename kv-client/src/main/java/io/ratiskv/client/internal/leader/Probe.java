@@ -19,7 +19,9 @@ final class Probe implements Transport.Listener<ServerMessage> {
   private volatile @Nullable Failure failure;
 
   /**
-   * @param onChange run on a transport thread when the server responds or the connection ends
+   * Connects to a server and sends the Hello.
+   *
+   * @param onChange runs on a transport thread when the server responds or the connection closes
    */
   Probe(
       Transport transport,
@@ -38,22 +40,22 @@ final class Probe implements Transport.Listener<ServerMessage> {
     return endpoint;
   }
 
-  /** Whether the server has responded, failed or timed out. */
+  /** Returns whether the server has responded, or the probe has failed or timed out. */
   boolean isDone(long now) {
     return welcome != null || failure != null || now - deadlineNanos > 0;
   }
 
-  /** Returns what the server sent, or null if it sent no welcome. */
+  /** Returns the server's Welcome, or null if none has arrived. */
   @Nullable Welcome welcome() {
     return welcome;
   }
 
-  /** Returns why the server refused the connection, or why it ended; null while it is open. */
+  /** Returns why the connection was rejected or closed; null while it is open. */
   @Nullable Failure failure() {
     return failure;
   }
 
-  /** Closes the connection. Returns what the server sent, or null if it sent no welcome. */
+  /** Closes the connection. Returns the server's Welcome, or null if none has arrived. */
   @Nullable Welcome finish() {
     stream.cancel();
     return welcome;

@@ -8,10 +8,10 @@ import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 
 /**
- * An address that the {@link ClusterGuard} has admitted, and the only access of scans and watches
- * to the network. Each call names the cluster and its epoch, because a new connection to the
- * address may lead elsewhere. Calls fail over when their route is replaced by another object.
- * Thread-safe.
+ * An address that the {@link ClusterGuard} has admitted. Scans and watches reach the network only
+ * through a route. Each call carries the cluster name and epoch, because a new connection to the
+ * address may reach a different cluster. Calls fail over when their route is replaced by another
+ * instance. Thread-safe.
  */
 public final class Route {
   private final Transport transport;

@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the server for stale reads: the first of the client's servers that responds and that the
- * {@link ClusterGuard} admits. While a later one serves, the reads probe the earlier ones every few
- * seconds, without waiting for them. Thread-safe.
+ * {@link ClusterGuard} admits. While a fallback server is in use, reads trigger a background probe
+ * of the preferred servers every few seconds. Thread-safe.
  *
- * <p>The probe of the chosen server stays open. When it ends, the server may have been replaced,
- * which a server before release 0.4.0 would not reveal in a read.
+ * <p>The probe of the chosen server stays open. If it closes, the server may have been replaced,
+ * which a read would not detect on a server before release 0.4.0.
  */
 public final class StaleRoute {
   /** A server in use, and its position among the client's servers. */
@@ -24,22 +24,22 @@ public final class StaleRoute {
   private final ClusterGuard guard;
   private final long silenceNanos;
 
-  /** Guarded by this object, as all below. */
+  /** Guarded by {@code this}, as are the fields below. */
   private final Backoff backoff;
 
   private final Set<Runnable> waiters = new HashSet<>();
   private @Nullable Choice choice;
   private @Nullable Probe candidate;
 
-  /** The position of the candidate, or of the next one. */
+  /** The index of the server that is being probed, or is probed next. */
   private int position;
 
   private long dueNanos = System.nanoTime();
 
-  /** How often all servers have failed in a row, up to a limit. */
+  /** The number of consecutive rounds in which all servers failed, up to a limit. */
   private int rounds;
 
-  private Failure trouble = new Failure(Kind.UNAVAILABLE, "no server has responded yet");
+  private Failure lastFailure = new Failure(Kind.UNAVAILABLE, "no server has responded yet");
   private boolean closed;
 
   StaleRoute(ClusterGuard guard, Tuning tuning) {
@@ -49,9 +49,10 @@ public final class StaleRoute {
   }
 
   /**
-   * Returns the route, or null while there is none. The caller then has to ask again periodically.
+   * Returns the route, or null while there is none. The caller must then poll periodically.
    *
-   * @param waiter if there is none, run once on a transport thread when it is worth asking sooner
+   * @param waiter if there is no route, runs once on a transport thread when a probe has a result,
+   *     so that the caller can poll early
    */
   public synchronized @Nullable Route get(Runnable waiter, long now) {
     if (closed) {
@@ -63,13 +64,13 @@ public final class StaleRoute {
       dueNanos = now;
     }
     if (candidate != null && candidate.isDone(now)) {
-      judge(candidate, now);
+      evaluate(candidate, now);
     }
     if (candidate == null && now - dueNanos >= 0 && (choice == null || choice.position > 0)) {
       List<Endpoint> servers = guard.servers();
       position = position < servers.size() ? position : 0;
       candidate = guard.probe(servers.get(position), now + (rounds + 1) * silenceNanos, this::wake);
-      // They ask again anyway, unless they have ended.
+      // Drop old waiters: those whose calls are still active poll again anyway.
       waiters.clear();
     }
     if (choice == null) {
@@ -79,12 +80,12 @@ public final class StaleRoute {
     return choice.route;
   }
 
-  private void judge(Probe probe, long now) {
+  private void evaluate(Probe probe, long now) {
     Endpoint server = probe.endpoint();
     Welcome welcome = probe.welcome();
     Failure failure = probe.failure();
     if (failure != null) {
-      skip(failure.behind(server + ": "), now);
+      skip(failure.withPrefix(server + ": "), now);
     } else if (welcome == null) {
       skip(new Failure(Kind.UNAVAILABLE, server + " is not responding"), now);
     } else {
@@ -102,7 +103,7 @@ public final class StaleRoute {
     }
   }
 
-  /** A read has failed on this route, so later ones use the next server. */
+  /** Reports that a read has failed on this route, so that later reads use the next server. */
   public synchronized void failed(Route route, Failure why, long now) {
     if (choice != null && choice.route == route) {
       position = choice.position;
@@ -113,7 +114,7 @@ public final class StaleRoute {
 
   /** Moves on to the next server. */
   private void skip(Failure why, long now) {
-    trouble = why;
+    lastFailure = why;
     dropCandidate();
     position++;
     dueNanos = now;
@@ -159,8 +160,8 @@ public final class StaleRoute {
   }
 
   /** Returns why the last server was skipped. */
-  public synchronized Failure trouble() {
-    return trouble;
+  public synchronized Failure lastFailure() {
+    return lastFailure;
   }
 
   synchronized void close() {

@@ -14,7 +14,7 @@ final class Survey {
   private final List<Probe> probes;
   private final long startNanos;
 
-  /** Asks all servers but the first, which has already replied. */
+  /** Probes all servers except {@code first}, whose Welcome is already known. */
   Survey(
       Endpoint first,
       Welcome welcome,

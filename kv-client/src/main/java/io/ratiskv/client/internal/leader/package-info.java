@@ -1,4 +1,4 @@
-/** The client's connection to the leader, wherever that is. Not for users. */
+/** Leader discovery and the client's connection to the leader. Not part of the API. */
 @NullMarked
 package io.ratiskv.client.internal.leader;
 

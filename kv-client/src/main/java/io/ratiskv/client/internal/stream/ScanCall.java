@@ -10,23 +10,23 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One scan. It begins again elsewhere as long as it has no entry. From then on it belongs to one
- * point of the log on one server, and fails with that server.
+ * One scan. It can restart on another server until its first entry arrives. After that it is bound
+ * to one server's snapshot, and fails if that server fails.
  *
- * <p>Most scans are small, and end with their first reply. So all begin on a connection that they
- * share. One that turns out to be larger begins again on a connection of its own, where it may
- * leave replies unread without holding up others. The replies to a count are always small.
+ * <p>Most scans fit in one reply, so every scan starts on a shared connection. A larger scan
+ * restarts on a dedicated connection, where its unread replies cannot block other calls. The
+ * replies of a count are always small.
  */
 public final class ScanCall extends StreamCall<ScanReply> {
   private final ScanRequest request;
 
-  /** Its first reply wasn't the last. Guarded by this object, as all below. */
+  /** Whether the first reply was partial. Guarded by {@code this}, as are the fields below. */
   private boolean isLarge;
 
-  /** Whether it has its connection for itself. */
-  private boolean isAlone;
+  /** Whether the current attempt uses a dedicated connection. */
+  private boolean isDedicated;
 
-  /** How many entries have arrived. */
+  /** The number of entries received. */
   private long entries;
 
   public ScanCall(
@@ -36,9 +36,9 @@ public final class ScanCall extends StreamCall<ScanReply> {
   }
 
   @Override
-  Transport.Stream<?> ask(Route route, Transport.Listener<ScanReply> replies) {
-    isAlone = isLarge;
-    return route.scan(request, isAlone, replies);
+  Transport.Stream<?> openStream(Route route, Transport.Listener<ScanReply> replies) {
+    isDedicated = isLarge;
+    return route.scan(request, isDedicated, replies);
   }
 
   @Override
@@ -53,7 +53,7 @@ public final class ScanCall extends StreamCall<ScanReply> {
 
   @Override
   @Nullable ScanReply arrived(ScanReply reply) {
-    if (!isAlone && !reply.getDone() && !request.getCountOnly()) {
+    if (!isDedicated && !reply.getDone() && !request.getCountOnly()) {
       isLarge = true;
       return null;
     }
@@ -75,7 +75,7 @@ public final class ScanCall extends StreamCall<ScanReply> {
   }
 
   @Override
-  boolean isTooMuch(long waitingBytes) {
-    return isLarge && !isAlone;
+  boolean shouldRestart(long waitingBytes) {
+    return isLarge && !isDedicated;
   }
 }

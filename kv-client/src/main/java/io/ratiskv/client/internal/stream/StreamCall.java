@@ -17,19 +17,18 @@ import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that the leader answers with a stream of replies. It takes the {@link Route} of the
- * client's connection to the leader and follows no redirect itself, so it leaves a server when the
- * writes do.
+ * A call with a streaming response. It uses the {@link Route} of the client's main connection and
+ * does not follow redirects itself, so it fails over when writes do.
  *
- * <p>Its replies wait until they are taken. The transport bounds their number, or {@link
- * #isTooMuch} does. Thread-safe; subclasses are called with the lock.
+ * <p>Replies are buffered until the caller takes them. The transport's flow control or {@link
+ * #shouldRestart} bounds the buffer. Thread-safe; subclass methods are called with the lock held.
  *
- * @param <A> a reply
+ * @param <A> the reply type
  */
 public abstract class StreamCall<A extends MessageLite> {
   private record Page<A>(A reply, Runnable consumed) {}
 
-  /** What a small reply takes in memory beside its bytes, about. */
+  /** The approximate heap overhead of a buffered reply, in bytes. */
   private static final int REPLY_OVERHEAD = 256;
 
   private final LeaderConnection leader;
@@ -37,47 +36,54 @@ public abstract class StreamCall<A extends MessageLite> {
   private final Executor executor;
   private final long quietNanos;
 
-  /** Submits the task of {@link #onChange}. */
+  /** Submits the task that was registered with {@link #onChange}. */
   private volatile @Nullable Runnable task;
 
-  /** Changes that the task hasn't seen. The thread that raises it from 0 runs the task. */
+  /**
+   * The number of events that the task has not handled. The thread that raises it from 0 submits
+   * the task.
+   */
   private final AtomicInteger changes = new AtomicInteger();
 
-  /** Guarded by this object, as all below. */
+  /** Guarded by {@code this}, as are the fields below. */
   private final Backoff backoff;
 
   private final ArrayDeque<Page<A>> pages = new ArrayDeque<>();
   private long waitingBytes;
   private long timeoutNanos;
 
-  /** Null during a pause, and at the end. */
+  /** The current attempt; null between attempts and after the call has completed. */
   private @Nullable Attempt attempt;
 
   private long nextAttemptNanos = System.nanoTime();
 
-  /** Attempts since a server last answered. */
+  /** The number of attempts since a server last responded. */
   private int tries;
 
-  /** The route of the last failed attempt. The pause applies only to this route. */
+  /** The route of the last failed attempt. The backoff applies only to this route. */
   private @Nullable Route failedRoute;
 
-  /** A server before release 0.3.0 has refused to serve it without being the leader. */
+  /**
+   * Whether a follower before release 0.3.0 has rejected this stale read, so it needs the leader.
+   */
   private boolean needsLeader;
 
-  /** Since when the caller has nothing to take. */
+  /** The time since which the caller has been waiting for a reply. */
   private long waitingSinceNanos = System.nanoTime();
 
   private boolean over;
 
-  /** Null if it has ended well. */
+  /** Why the call failed; null if it is active or has completed normally. */
   private @Nullable Failure failure;
 
   private String lastFailure = "";
 
   /**
-   * @param executor runs the task of {@link #onChange}
-   * @param quietNanos after this time without a further reply it begins another stream
-   * @param timeoutNanos how long its caller waits for the first reply, and for each one after that
+   * Creates a call that has not started yet.
+   *
+   * @param executor runs the task that is registered with {@link #onChange}
+   * @param quietNanos how long a stream may be idle before it is replaced
+   * @param timeoutNanos how long the caller waits for the first reply, and for each later one
    */
   StreamCall(LeaderConnection leader, Executor executor, long quietNanos, long timeoutNanos) {
     this.leader = leader;
@@ -87,61 +93,62 @@ public abstract class StreamCall<A extends MessageLite> {
     this.backoff = new Backoff(leader.tuning());
   }
 
-  /** What exceptions call it. */
+  /** Returns the name of the call, for exception messages. */
   public abstract String name();
 
   /** Opens a stream to a server, and sends the request. */
-  abstract Transport.Stream<?> ask(Route route, Transport.Listener<A> listener);
+  abstract Transport.Stream<?> openStream(Route route, Transport.Listener<A> listener);
 
-  /** Null if the reply is none. */
+  /** Returns the refusal in a reply, or null if the reply is not an error. */
   abstract @Nullable Refusal refusal(A reply);
 
-  /** Returns what the caller gets; null if more replies belong to it. */
+  /** Handles a reply. Returns the reply to deliver, or null if there is nothing to deliver yet. */
   abstract @Nullable A arrived(A reply);
 
-  /** Whether any server may answer it, not only the leader. */
+  /** Returns whether this is a stale read, which any server may serve. */
   boolean isStale() {
     return false;
   }
 
-  /** Whether it can't go on elsewhere if it loses its server now. */
+  /** Returns whether the call is bound to its current server and can no longer fail over. */
   boolean isBound() {
     return false;
   }
 
   /**
-   * Whether to end the stream, and go on with another one when the caller has taken all replies.
+   * Returns whether to close the stream, and open a new one once the caller has taken all buffered
+   * replies.
    *
-   * @param waitingBytes what the caller hadn't taken when the last reply arrived
+   * @param waitingBytes the size of the replies that were buffered when the last reply arrived
    */
-  abstract boolean isTooMuch(long waitingBytes);
+  abstract boolean shouldRestart(long waitingBytes);
 
-  /** What has just arrived is the last reply. */
+  /** Marks the call as complete: no further reply will arrive. */
   final void finish() {
     over = true;
     attempt = null;
   }
 
-  /** From now on its caller waits for as long as it takes. */
+  /** Disables the timeout for all further replies. */
   final void waitForever() {
     timeoutNanos = Long.MAX_VALUE;
   }
 
   /**
-   * Has a task run now, and whenever there is a reply to take or this has ended. It never runs
-   * twice at a time.
+   * Registers a task that runs now, whenever a reply is available, and when the call completes. The
+   * task never runs concurrently with itself.
    */
   public final void onChange(Runnable next) {
     onChange(next, executor);
   }
 
-  /** As {@link #onChange(Runnable)}, on another executor. */
+  /** Registers a task like {@link #onChange(Runnable)}, but runs it on the given executor. */
   public final void onChange(Runnable next, Executor on) {
     task = () -> on.execute(() -> handleChanges(next));
     changed();
   }
 
-  /** Has the task run, since it may go on. */
+  /** Schedules the registered task, because it may be able to make progress. */
   public final void changed() {
     Runnable next = task;
     if (next != null && changes.getAndIncrement() == 0) {
@@ -157,7 +164,7 @@ public abstract class StreamCall<A extends MessageLite> {
     } while (handled != 0);
   }
 
-  /** Sends it to the leader, unless it is under way, pauses, or has replies to take. */
+  /** Starts an attempt, unless one is in flight, a backoff is running, or replies are buffered. */
   public final synchronized void beginIfDue() {
     if (over || attempt != null || !pages.isEmpty()) {
       return;
@@ -170,7 +177,7 @@ public abstract class StreamCall<A extends MessageLite> {
       attempt = next;
       lastFailure = lastFailure.isEmpty() ? next + " has not responded yet" : lastFailure;
       try {
-        next.stream = ask(route, next);
+        next.stream = openStream(route, next);
       } catch (RuntimeException e) {
         lost(next, "could not be reached: " + e, false, e);
       }
@@ -181,7 +188,7 @@ public abstract class StreamCall<A extends MessageLite> {
     return !isStale() || needsLeader;
   }
 
-  /** Begins another stream in place of one that was answered. */
+  /** Replaces the current stream with a new one, provided that it has received a reply. */
   final synchronized void renew() {
     if (attempt != null && attempt.isAnswered) {
       attempt.cancel();
@@ -191,7 +198,7 @@ public abstract class StreamCall<A extends MessageLite> {
     }
   }
 
-  /** Returns whether it has ended. */
+  /** Enforces the timeouts and starts a retry if one is due. Returns whether the call is over. */
   public final boolean tick(long now) {
     Attempt silent = null;
     Failure end = null;
@@ -222,14 +229,14 @@ public abstract class StreamCall<A extends MessageLite> {
   private Failure late() {
     Failure last = new Failure(Kind.UNAVAILABLE, lastFailure);
     if (!usesLeader() && attempt == null) {
-      last = leader.stale().trouble();
+      last = leader.stale().lastFailure();
     } else if (usesLeader() && (leader.route() == null || lastFailure.isEmpty())) {
       last = leader.troubleSince(waitingSinceNanos);
     }
     return Failure.late(timeoutNanos, last);
   }
 
-  /** Returns the next reply; null if there is none yet, or no more. */
+  /** Returns the next buffered reply without blocking, or null if there is none. */
   public final @Nullable A poll() {
     Page<A> page;
     synchronized (this) {
@@ -248,7 +255,7 @@ public abstract class StreamCall<A extends MessageLite> {
     return (long) reply.getSerializedSize() + REPLY_OVERHEAD;
   }
 
-  /** Waits for the next reply, and returns it as {@link #poll} does; null if there is no more. */
+  /** Waits for the next reply. Returns null if the call has completed or failed. */
   public final @Nullable A take() throws InterruptedException {
     synchronized (this) {
       while (pages.isEmpty() && !over) {
@@ -258,12 +265,12 @@ public abstract class StreamCall<A extends MessageLite> {
     return poll();
   }
 
-  /** Why there is no further reply to take; null if there may be one, or if it has ended well. */
+  /** Returns why the call failed, once all buffered replies are taken; otherwise null. */
   public final synchronized @Nullable Failure failure() {
     return pages.isEmpty() ? failure : null;
   }
 
-  /** Ends it. Taking further replies fails, since some are missing. */
+  /** Closes the call and discards buffered replies. Further reads fail, since data is missing. */
   public final void close() {
     Failure closed = new Failure(Kind.CLOSED, "the stream or its client is closed");
     synchronized (this) {
@@ -273,7 +280,7 @@ public abstract class StreamCall<A extends MessageLite> {
     fail(null, closed);
   }
 
-  /** Ends it, unless it goes on without the given attempt. */
+  /** Fails the call, unless {@code last} is an attempt that has already been replaced. */
   private void fail(@Nullable Attempt last, Failure why) {
     synchronized (this) {
       if (over || (last != null && attempt != last)) {
@@ -290,7 +297,7 @@ public abstract class StreamCall<A extends MessageLite> {
   }
 
   /**
-   * The attempt has ended, and another one follows if that is possible.
+   * Handles a failed attempt: retries if the call can still fail over, and otherwise fails it.
    *
    * @param isBusy whether the server is only overloaded, which a new connection would make worse
    */
@@ -320,10 +327,10 @@ public abstract class StreamCall<A extends MessageLite> {
         return;
       }
     }
-    fail(from, failed.behind("connection lost: "));
+    fail(from, failed.withPrefix("connection lost: "));
   }
 
-  /** Only the leader may serve it. The connection to the leader finds out where that is. */
+  /** Handles a redirect: the call now needs the leader, which the main connection finds. */
   private void redirected(Attempt from, Refusal refusal) {
     synchronized (this) {
       needsLeader = true;
@@ -342,7 +349,7 @@ public abstract class StreamCall<A extends MessageLite> {
       tries = 0;
       lastFailure = from + " stopped sending";
       whole = arrived(reply);
-      boolean isLeft = !over && isTooMuch(waitingBytes);
+      boolean isLeft = !over && shouldRestart(waitingBytes);
       if (whole != null) {
         pages.add(new Page<>(whole, consumed));
         waitingBytes += sizeOf(whole);
@@ -361,12 +368,12 @@ public abstract class StreamCall<A extends MessageLite> {
     }
   }
 
-  /** One stream to one server. */
+  /** One attempt of the call: a stream to one server. */
   private final class Attempt implements Transport.Listener<A> {
     private final Route route;
     private final boolean isToLeader;
 
-    /** When it began, or when bytes of a large reply last arrived. */
+    /** The time when the attempt started, or when bytes of a large reply last arrived. */
     private volatile long activeNanos = System.nanoTime();
 
     private boolean isAnswered;
@@ -389,10 +396,10 @@ public abstract class StreamCall<A extends MessageLite> {
     }
 
     /**
-     * Whether to give it up. A server that has lost the leadership ends its streams itself, unless
-     * it is frozen or cut off.
+     * Returns whether the attempt has timed out. A deposed leader closes its streams itself, unless
+     * it hangs or is partitioned.
      *
-     * @param waited for how long the caller has had nothing to take, perhaps since earlier attempts
+     * @param waited how long the caller has waited for a reply, possibly across several attempts
      */
     boolean isSilent(long now, long waited) {
       Route present = leader.route();
@@ -425,7 +432,7 @@ public abstract class StreamCall<A extends MessageLite> {
     @Override
     public void onClosed(Failure why) {
       if (why.kind() == Kind.DENIED) {
-        fail(this, why.behind(this + ": "));
+        fail(this, why.withPrefix(this + ": "));
       } else {
         lost(this, "closed the stream: " + why.text(), false, why.cause());
       }

@@ -10,22 +10,25 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watch. If it loses its server, it goes on at another one behind the last complete point that
- * has arrived, as soon as its caller has taken that. So it does at the same server if the caller is
- * slow: watches share a connection, on which nothing may stay unread.
+ * One watch. If its server fails, it resumes on another server after the last version that it
+ * received completely, as soon as the caller has taken the buffered replies. It also closes its
+ * stream and resumes later if the caller is slow, because watches share a connection that unread
+ * replies would block.
  */
 public final class WatchCall extends StreamCall<WatchReply> {
-  /** With more changes waiting for its caller, it pauses. */
+  /** The watch is suspended while more than this many bytes of changes are buffered. */
   private static final long MAX_WAITING_BYTES = 1 << 20;
 
-  /** Asks for all after the last complete point that has arrived. Guarded by this object. */
+  /** The request that resumes after the last complete version. Guarded by {@code this}. */
   private final WatchRequest.Builder next;
 
-  /** The replies of a point whose last one hasn't arrived yet, merged. Guarded by this object. */
+  /** The merged replies of a version that has not arrived completely. Guarded by {@code this}. */
   private final WatchReply.Builder point = WatchReply.newBuilder();
 
   /**
-   * @param timeoutNanos how long it may take until the first state is there
+   * Creates a watch that has not started yet.
+   *
+   * @param timeoutNanos the timeout for the initial state
    */
   public WatchCall(
       WatchRequest.Builder request, LeaderConnection leader, Executor executor, long timeoutNanos) {
@@ -34,11 +37,11 @@ public final class WatchCall extends StreamCall<WatchReply> {
   }
 
   /**
-   * Has a server say how far it is. Without changes it does so only every 15 seconds, and when a
-   * watch begins.
+   * Asks the server for its current position by reopening the stream. Without changes, a server
+   * reports its position only when a watch starts, and every 15 seconds.
    */
-  public synchronized void askHowFar() {
-    // A large state would begin again and again.
+  public synchronized void requestPosition() {
+    // Don't interrupt a partial reply: a large state would restart forever.
     if (point.getStateCount() + point.getChangesCount() == 0) {
       renew();
     }
@@ -50,7 +53,7 @@ public final class WatchCall extends StreamCall<WatchReply> {
   }
 
   @Override
-  Transport.Stream<?> ask(Route route, Transport.Listener<WatchReply> replies) {
+  Transport.Stream<?> openStream(Route route, Transport.Listener<WatchReply> replies) {
     point.clear();
     return route.watch(next.build(), replies);
   }
@@ -63,11 +66,11 @@ public final class WatchCall extends StreamCall<WatchReply> {
   @Override
   @Nullable WatchReply arrived(WatchReply reply) {
     if (reply.getIsState() && !point.getIsState()) {
-      // It replaces the changes before.
+      // A state supersedes the changes received before it.
       point.clear();
     }
     point.mergeFrom(reply);
-    // Before the first operation of all, the version of the state is 0; then it has no entries.
+    // Version 0 marks a partial reply, except for the empty state of a cluster without any write.
     boolean isPart = reply.getStateCount() + reply.getChangesCount() > 0;
     if (reply.getVersion() == 0 && isPart) {
       return null;
@@ -83,7 +86,7 @@ public final class WatchCall extends StreamCall<WatchReply> {
   }
 
   @Override
-  boolean isTooMuch(long waitingBytes) {
+  boolean shouldRestart(long waitingBytes) {
     return waitingBytes > MAX_WAITING_BYTES;
   }
 }

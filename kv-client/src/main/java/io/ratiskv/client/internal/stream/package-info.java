@@ -1,4 +1,4 @@
-/** Scans and watches, which the leader answers with a stream of replies. Not for users. */
+/** Scans and watches, which have streaming responses. Not part of the API. */
 @NullMarked
 package io.ratiskv.client.internal.stream;
 

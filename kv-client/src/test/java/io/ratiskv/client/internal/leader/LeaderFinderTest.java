@@ -18,7 +18,7 @@ class LeaderFinderTest {
   private final LeaderFinder finder = new LeaderFinder(List.of(ONE, OTHER), Tuning.DEFAULT);
 
   @Test
-  void pausesGrowWhileNoServerAnswers() {
+  void backoffGrowsWhileNoServerResponds() {
     for (int i = 0; i < 20; i++) {
       finder.next(0);
       finder.failed();
@@ -27,7 +27,7 @@ class LeaderFinderTest {
   }
 
   @Test
-  void pausesStayShortWhileAFollowerAnswersThoughTheOtherServerIsGone() {
+  void backoffStaysShortWhileAFollowerRespondsAndTheOtherServerIsDown() {
     for (int i = 0; i < 20; i++) {
       assertThat(finder.next(0)).isEqualTo(ONE);
       assertThat(finder.failed()).isLessThanOrEqualTo(ELECTION_PAUSE);
@@ -38,7 +38,7 @@ class LeaderFinderTest {
   }
 
   @Test
-  void pausesStayShortWhileAFollowerNamesALeaderThatIsGone() {
+  void backoffStaysShortWhileAFollowerRedirectsToADeadLeader() {
     finder.next(0);
     for (int i = 0; i < 20; i++) {
       finder.reached();
@@ -50,7 +50,7 @@ class LeaderFinderTest {
   }
 
   @Test
-  void theServerThatFellSilentIsTheLastToBeTriedAgainThoughItWasNamedByAnother() {
+  void anUnresponsiveServerIsRetriedLastEvenIfItWasFoundByARedirect() {
     LeaderFinder three = new LeaderFinder(List.of(ONE, OTHER, THIRD), Tuning.DEFAULT);
     assertThat(three.next(0)).isEqualTo(ONE);
     three.redirected(OTHER);
@@ -62,7 +62,7 @@ class LeaderFinderTest {
   }
 
   @Test
-  void theServersThatAnswerAreAskedAgainWhileTheyElectALeaderInPlaceOfTheSilentOne() {
+  void responsiveServersArePolledWhileTheyReplaceAnUnresponsiveLeader() {
     LeaderFinder three = new LeaderFinder(List.of(ONE, OTHER, THIRD), Tuning.DEFAULT);
     assertThat(three.next(0)).isEqualTo(ONE);
     three.silent(ONE, 0);
@@ -70,12 +70,12 @@ class LeaderFinderTest {
       assertThat(three.next(1)).isEqualTo(OTHER);
       assertThat(three.next(1)).isEqualTo(THIRD);
     }
-    // It may have woken up, and the others may be cut off from it.
+    // After a while it is tried again: it may have recovered, but be partitioned from the others.
     assertThat(three.next(SILENCE)).isEqualTo(ONE);
   }
 
   @Test
-  void aSilentServerIsTriedAgainAtOnceIfAnotherNamesItOrIfThereIsNoOther() {
+  void anUnresponsiveServerIsRetriedImmediatelyAfterARedirectOrIfItIsTheOnlyServer() {
     finder.silent(ONE, 0);
     finder.redirected(ONE);
     assertThat(finder.next(0)).isEqualTo(ONE);
@@ -85,18 +85,18 @@ class LeaderFinderTest {
   }
 
   @Test
-  void theTimeForTheFirstAnswerGrowsUntilAServerAnswers() {
+  void theWelcomeTimeoutGrowsUntilAServerResponds() {
     for (int tries : new int[] {1, 2, 3, 3}) {
       finder.next(0);
-      assertThat(finder.firstAnswerNanos()).isEqualTo(tries * SILENCE);
+      assertThat(finder.welcomeTimeoutNanos()).isEqualTo(tries * SILENCE);
     }
     finder.reached();
     finder.next(0);
-    assertThat(finder.firstAnswerNanos()).isEqualTo(SILENCE);
+    assertThat(finder.welcomeTimeoutNanos()).isEqualTo(SILENCE);
   }
 
   @Test
-  void anUnreachableLeaderIsReachedThroughTheServerThatNamedItWithMorePatience() {
+  void anUnreachableLeaderIsReachedThroughARelayWithALongerTimeout() {
     LeaderFinder finder = new LeaderFinder(List.of(ONE), Tuning.DEFAULT);
     finder.redirected(OTHER, ONE, 0);
     assertThat(finder.next(0)).isEqualTo(OTHER);
@@ -106,10 +106,10 @@ class LeaderFinderTest {
     finder.reached();
     finder.redirected(OTHER, ONE, 0);
     assertThat(finder.next(0)).isEqualTo(ONE.relay());
-    assertThat(finder.firstAnswerNanos()).isEqualTo(2 * Tuning.DEFAULT.silenceNanos());
+    assertThat(finder.welcomeTimeoutNanos()).isEqualTo(2 * Tuning.DEFAULT.silenceNanos());
 
     finder.found();
-    assertThat(finder.firstAnswerNanos()).isEqualTo(Tuning.DEFAULT.silenceNanos());
+    assertThat(finder.welcomeTimeoutNanos()).isEqualTo(Tuning.DEFAULT.silenceNanos());
     assertThat(finder.next(0)).as("not the address that cannot be reached").isEqualTo(ONE);
   }
 }
