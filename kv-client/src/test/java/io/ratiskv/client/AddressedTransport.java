@@ -28,8 +28,8 @@ import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * A network in which a test decides which server each address leads to. The value of every key is
- * the advertised address of the server that reads it. Like those of release 0.3.0, the servers do
+ * A fake network in which a test decides which server each address reaches. A read of any key
+ * returns the advertised address of the server that serves it. As in release 0.3.0, the servers do
  * not check the epoch of a call.
  */
 final class AddressedTransport implements Transport {
@@ -46,14 +46,14 @@ final class AddressedTransport implements Transport {
   private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
   private final Set<Call<?, ?>> open = ConcurrentHashMap.newKeySet();
 
-  /** One server, which leads unless it is told to follow. */
+  /** A fake server, which is the leader unless {@link #following} is called. */
   static final class Server {
-    /** The calls that it has answered, except for greetings. */
+    /** The calls that this server has served, excluding Hello messages. */
     final List<String> served = new CopyOnWriteArrayList<>();
 
     volatile String cluster = "c";
 
-    /** Its response to scans; null to serve them. */
+    /** The code with which this server rejects scans; null to serve them. */
     volatile Code refusal;
 
     private final String advertised;
@@ -66,13 +66,13 @@ final class AddressedTransport implements Transport {
       this.epoch = epoch;
     }
 
-    /** Null for no leader. */
+    /** Makes this server a follower of another; null means that it knows no leader. */
     Server following(Server other) {
       leader = other;
       return this;
     }
 
-    /** Tells the last client of these members, and returns when it has handled that. */
+    /** Sends a member list to the most recent client, and waits until the client has handled it. */
     void announce(List<String> members) {
       ServerMessage message =
           ServerMessage.newBuilder().setWelcome(welcome().addAllEndpoints(members)).build();
@@ -185,7 +185,7 @@ final class AddressedTransport implements Transport {
     private final Listener<A> listener;
     private final BiConsumer<Call<M, A>, M> answer;
 
-    /** Null if the connection is refused. */
+    /** The server that this call reaches; null if the connection is refused. */
     private final Server server;
 
     Call(Endpoint endpoint, Listener<A> listener, BiConsumer<Call<M, A>, M> answer) {

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Which calls are sent together, and in what order. */
+/** Tests which calls are batched together, and in what order they are sent. */
 @Timeout(30)
-@SuppressWarnings("FutureReturnValueIgnored") // The test watches what is sent.
+@SuppressWarnings("FutureReturnValueIgnored") // These tests check the sent messages.
 class BatchingTest {
   private final ScriptedTransport transport = new ScriptedTransport();
   private final AsyncKvClient client = Harness.scripted(transport).buildAsync();
@@ -30,7 +30,7 @@ class BatchingTest {
     client.close();
   }
 
-  private ScriptedTransport.Session firstBatchUnanswered() {
+  private ScriptedTransport.Session firstBatchInFlight() {
     client.put("k", "first");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -49,8 +49,8 @@ class BatchingTest {
   }
 
   @Test
-  void aLoneWriteIsSentAtOnce() {
-    ScriptedTransport.Session stream = firstBatchUnanswered();
+  void aSingleWriteIsSentImmediately() {
+    ScriptedTransport.Session stream = firstBatchInFlight();
     Batch first = stream.takeBatch();
     stream.say(applied(first, 10));
 
@@ -65,8 +65,8 @@ class BatchingTest {
   }
 
   @Test
-  void waitingWritesAreSentTogetherInTheOrderOfTheCalls() {
-    // All of them wait for the session.
+  void queuedWritesAreBatchedInCallOrder() {
+    // All writes queue up until the session is open.
     List<String> expected = IntStream.range(0, 100).mapToObj(i -> "v" + i).toList();
     List<KvFuture<AppendResult>> appends =
         expected.stream().map(value -> client.append("k", value)).toList();
@@ -82,8 +82,8 @@ class BatchingTest {
   }
 
   @Test
-  void aFewWritesWaitWhileTwoBatchesAreUnanswered() {
-    ScriptedTransport.Session stream = firstBatchUnanswered();
+  void aSmallBatchIsHeldBackWhileTwoBatchesAreInFlight() {
+    ScriptedTransport.Session stream = firstBatchInFlight();
     Batch first = stream.takeBatch();
     client.put("k", "second");
     stream.takeBatch();
@@ -92,14 +92,14 @@ class BatchingTest {
     stream.assertNothingSent();
 
     stream.say(applied(first, 10));
-    Batch gathered = stream.takeBatch();
-    assertThat(values(gathered)).containsExactly("third", "fourth");
-    assertThat(gathered.getFirstUnanswered()).isEqualTo(2);
+    Batch batched = stream.takeBatch();
+    assertThat(values(batched)).containsExactly("third", "fourth");
+    assertThat(batched.getFirstUnanswered()).isEqualTo(2);
   }
 
   @Test
-  void noMoreBatchesAreUnansweredThanTheWindowAllows() {
-    ScriptedTransport.Session stream = firstBatchUnanswered();
+  void batchesInFlightNeverExceedTheSessionWindow() {
+    ScriptedTransport.Session stream = firstBatchInFlight();
     List<Batch> batches = new ArrayList<>(List.of(stream.takeBatch()));
     for (int i = 0; i < 10_000; i++) {
       client.put("k", "v");
@@ -112,16 +112,16 @@ class BatchingTest {
         .extracting(Batch::getSequence)
         .containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L);
 
-    // An answer to a later batch makes no room: the window begins at the first unanswered one.
+    // A reply to a later batch frees no slot: the window starts at the oldest unacknowledged batch.
     stream.say(applied(batches.get(3), 10));
     stream.assertNothingSent();
     stream.say(applied(batches.get(0), 10));
     assertThat(stream.takeBatch().getFirstUnanswered()).isEqualTo(2);
   }
 
-  /** Up to feature level 4, a batch may examine 200,000 keys and delete 10,000 with leases. */
+  /** Up to feature level 4, a batch may examine 200,000 keys and delete 10,000 leased keys. */
   @Test
-  void callsThatCouldExhaustABudgetOfTheirBatchAreSentApart() {
+  void callsThatCouldExhaustAWorkBudgetAreSplitAcrossBatches() {
     KeySelector small = KeySelector.prefix("k").matching("?");
     for (int i = 0; i < 21; i++) {
       client.commit(new Transaction().whenNone(small));
@@ -165,11 +165,11 @@ class BatchingTest {
   }
 
   @Test
-  void aReadFollowsTheWritesThatWereCalledBefore() {
+  void aReadIsSentAfterEarlierWrites() {
     client.put("k", "v");
     client.get("k");
     ScriptedTransport.Session stream = transport.welcome();
-    // The read waits too while the session is being opened.
+    // The read also waits while the session is being opened.
     var open = stream.takeOpen();
     stream.assertNothingSent();
     stream.say(Messages.opened(open.getNonce(), 9));
@@ -180,8 +180,8 @@ class BatchingTest {
   }
 
   @Test
-  void aReadWaitsForAWriteThatWaits() {
-    ScriptedTransport.Session stream = firstBatchUnanswered();
+  void aReadDoesNotOvertakeAQueuedWrite() {
+    ScriptedTransport.Session stream = firstBatchInFlight();
     Batch first = stream.takeBatch();
     client.put("k", "second");
     stream.takeBatch();
@@ -194,7 +194,7 @@ class BatchingTest {
   }
 
   @Test
-  void readsAreSentTogetherAndAnsweredInPages() {
+  void readsAreBatchedAndTheirResultsMayArriveInPages() {
     CompletableFuture<GetResult> a = client.get("a");
     CompletableFuture<GetResult> b = client.get("b");
     CompletableFuture<GetResult> c = client.get("c");
@@ -228,9 +228,9 @@ class BatchingTest {
     assertThat(stream.takeRead().getKeys(0).toStringUtf8()).isEqualTo("k");
   }
 
-  /** The servers refuse a batch in which a transaction that reads has neighbours. */
+  /** The servers reject a batch that mixes a reading transaction with other operations. */
   @Test
-  void aTransactionThatReadsTravelsAlone() {
+  void aTransactionWithAGetIsSentInASeparateBatch() {
     client.put("k", "before");
     KvFuture<TransactionResult> reads = client.commit(new Transaction().get("k"));
     client.put("k", "after");
@@ -249,9 +249,9 @@ class BatchingTest {
     assertThat(Messages.operations(stream.takeBatch()).getOperationCount()).isEqualTo(2);
   }
 
-  /** Otherwise a batch could have more parts than the servers take. */
+  /** Otherwise a batch could exceed the servers' limit on conditions and operations. */
   @Test
-  void largeTransactionsAreDividedAmongBatches() {
+  void largeTransactionsAreSpreadAcrossBatches() {
     Transaction large = new Transaction();
     for (int i = 0; i < 1024; i++) {
       large.delete("k" + i);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The settings of a client. */
+/** Tests the validation of client settings. */
 class BuilderTest {
   @Test
   void anEndpointIsAHostAndAPort() {
@@ -37,33 +37,33 @@ class BuilderTest {
         "a b:1",
         "h:١"
       })
-  void anythingElseIsNamed(String wrong) {
+  void aMalformedEndpointIsRejectedAndQuotedInTheError(String wrong) {
     assertThatThrownBy(() -> KvClient.builder().endpoints(wrong))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("\"" + wrong + "\"");
   }
 
-  /** As copied from a web page, a chat or a document. */
+  /** Such characters are pasted from web pages, chats and documents. */
   @ParameterizedTest
   @ValueSource(chars = {'\u00a0', '\u2007', '\u202f', '\u200b', '\ufeff'})
-  void aBlankAroundANameIsTakenAwayAndNamedInside(char blank) {
-    assertThat(Endpoint.parse(blank + "kv1:7001" + blank + ' ')).hasToString("kv1:7001");
-    String code = String.format("U+%04X", (int) blank);
-    for (String wrong : List.of("kv" + blank + "1:7001", "kv1:70" + blank + "01")) {
+  void anInvisibleCharacterIsStrippedAroundANameAndRejectedInsideIt(char space) {
+    assertThat(Endpoint.parse(space + "kv1:7001" + space + ' ')).hasToString("kv1:7001");
+    String code = String.format("U+%04X", (int) space);
+    for (String wrong : List.of("kv" + space + "1:7001", "kv1:70" + space + "01")) {
       assertThatThrownBy(() -> KvClient.builder().endpoints("kv2:7001", wrong))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining(code + " after [kv");
     }
-    assertThatThrownBy(() -> KvClient.builder().cluster("my" + blank + "shop"))
+    assertThatThrownBy(() -> KvClient.builder().cluster("my" + space + "shop"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(code);
   }
 
   @ParameterizedTest
   @ValueSource(chars = {'\u3000', '\t', '\n'})
-  void aBlankThatIsSeenCountsOnlyInsideAnEndpoint(char blank) {
-    assertThat(Endpoint.parse(blank + "kv1:7001" + blank)).hasToString("kv1:7001");
-    assertThatThrownBy(() -> Endpoint.parse("kv" + blank + "1:7001"))
+  void whitespaceIsStrippedAroundAnEndpointAndRejectedInsideIt(char space) {
+    assertThat(Endpoint.parse(space + "kv1:7001" + space)).hasToString("kv1:7001");
+    assertThatThrownBy(() -> Endpoint.parse("kv" + space + "1:7001"))
         .hasMessageStartingWith("endpoint must be host:port");
   }
 

@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A listener is told of each call once, before its future is completed. */
+/** Tests that a listener is notified once per call, before the call's future completes. */
 @Timeout(30)
 class CallListenerTest {
   private final ScriptedTransport transport = new ScriptedTransport();
@@ -29,7 +29,7 @@ class CallListenerTest {
   }
 
   @Test
-  void aListenerIsToldHowEachCallEnded() {
+  void aListenerIsNotifiedOfTheOutcomeOfEachCall() {
     AsyncKvClient client = client(this::note);
     KvFuture<PutResult> done = client.put("k", "v");
     ScriptedTransport.Session stream = transport.welcome();
@@ -47,7 +47,7 @@ class CallListenerTest {
     client.close();
     failure(sent, ClientClosedException.class);
     failure(unanswered, ClientClosedException.class);
-    // This thread completed the cancelled future, without telling the listener.
+    // The cancelling thread does not notify the listener, so that notification may arrive later.
     await()
         .untilAsserted(
             () ->
@@ -58,21 +58,21 @@ class CallListenerTest {
 
   @Test
   void aListenerThatThrowsAffectsNoCall() {
-    harmsNoCall(
+    assertCallSucceedsWith(
         (kind, end, nanos) -> {
           throw new IllegalStateException("of the listener's own");
         });
   }
 
   @Test
-  void aListenerWithAnErrorAffectsNoCall() {
-    harmsNoCall(
+  void aListenerThatThrowsAnErrorAffectsNoCall() {
+    assertCallSucceedsWith(
         (kind, end, nanos) -> {
           throw new StackOverflowError("of the listener's own");
         });
   }
 
-  private void harmsNoCall(CallListener failing) {
+  private void assertCallSucceedsWith(CallListener failing) {
     AsyncKvClient client = client(failing);
     KvFuture<PutResult> put = client.put("k", "v");
     ScriptedTransport.Session stream = transport.welcome();

@@ -26,10 +26,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Where and when callbacks run. */
+/** Tests on which thread and when callbacks run. */
 @Timeout(30)
 class CallbackTest {
-  /** No ticks: only calls, answers and ends of callbacks send anything. */
+  /** Disables the periodic timer, so only calls, replies and finished callbacks trigger a send. */
   private static final Tuning WITHOUT_TICKS =
       Tuning.of(
           Duration.ofSeconds(60),
@@ -51,7 +51,7 @@ class CallbackTest {
                   tasks.incrementAndGet();
                   pool.execute(task);
                 })
-            // A tick may deliver slow calls by another task.
+            // A timer tick could complete slow calls in a second task.
             .tuning(WITHOUT_TICKS)
             .buildAsync()) {
       CompletableFuture<String> a =
@@ -84,7 +84,7 @@ class CallbackTest {
   }
 
   @Test
-  void futuresCompleteThoughTheExecutorRejectsTasks() {
+  void futuresCompleteEvenIfTheExecutorRejectsTasks() {
     try (AsyncKvClient client =
         Harness.scripted(transport)
             .callbackExecutor(
@@ -101,7 +101,7 @@ class CallbackTest {
   }
 
   @Test
-  void aStalledExecutorHoldsUpTheConnectionOnlyWhenTooManyValuesWaitForIt() {
+  void aStalledExecutorCausesBackpressureOnlyWhenTooManyValuesAreUndelivered() {
     Queue<Runnable> stalled = new ConcurrentLinkedQueue<>();
     try (AsyncKvClient client =
         Harness.scripted(transport)
@@ -142,9 +142,9 @@ class CallbackTest {
     }
   }
 
-  /** Calls that are answered together often make the next calls together. */
+  /** Calls that complete together often issue their follow-up calls together. */
   @Test
-  void callsOfCallbacksAreSentTogether() {
+  void callsFromCallbacksAreBatched() {
     try (AsyncKvClient client = Harness.scripted(transport).tuning(WITHOUT_TICKS).buildAsync()) {
       awaitFirstTick();
       List<CompletableFuture<PutResult>> seconds =
@@ -154,18 +154,18 @@ class CallbackTest {
       ScriptedTransport.Session stream = transport.welcome();
       stream.open(9);
       stream.say(applied(stream.takeBatch(), 10));
-      Batch gathered = stream.takeBatch();
-      assertThat(values(gathered)).containsExactly("b", "b", "b", "b", "b");
-      stream.say(applied(gathered, 11));
+      Batch batched = stream.takeBatch();
+      assertThat(values(batched)).containsExactly("b", "b", "b", "b", "b");
+      stream.say(applied(batched, 11));
       for (int i = 0; i < seconds.size(); i++) {
         assertThat(result(seconds.get(i)).version()).isEqualTo(11 + i);
       }
     }
   }
 
-  /** Otherwise it would wait until a tick sends the call. */
+  /** Otherwise the callback would block until a timer tick sends the call. */
   @Test
-  void aCallbackThatWaitsForItsOwnCallSendsItFirst() {
+  void aCallbackThatBlocksOnItsOwnCallFlushesThatCall() {
     try (AsyncKvClient client = Harness.scripted(transport).tuning(WITHOUT_TICKS).buildAsync()) {
       awaitFirstTick();
       CompletableFuture<PutResult> second =
@@ -178,7 +178,7 @@ class CallbackTest {
     }
   }
 
-  /** The ticker ticks once when it starts, and then waits. */
+  /** Waits until the client's timer thread has run its initial tick and is idle. */
   private static void awaitFirstTick() {
     await()
         .until(

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Cancelling ends the wait for a call, and undoes nothing. */
+/** Tests that cancelling a call stops the wait but does not undo a write. */
 @Timeout(30)
 class CancelTest {
   private final ScriptedTransport transport = new ScriptedTransport();
@@ -51,7 +51,7 @@ class CancelTest {
     assertThat(result(kept).version()).isEqualTo(10);
     assertThat(cancelled).isCancelled();
 
-    // It has given back its room in the limit.
+    // The cancelled call no longer counts toward the limit of pending calls.
     CompletableFuture<PutResult> a = client.put("k", "a");
     Batch second = stream.takeBatch();
     CompletableFuture<PutResult> b = client.put("k", "b");
@@ -63,7 +63,7 @@ class CancelTest {
   }
 
   @Test
-  void aSentWriteThatIsCancelledGoesOnAndCanBeResolved() {
+  void aWriteCancelledAfterItWasSentIsStillRetriedAndCanBeResolved() {
     KvFuture<PutResult> cancelled = client.put("k", "cancelled");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -80,7 +80,7 @@ class CancelTest {
   }
 
   @Test
-  void aResolveDoesNotWaitForACallThatTheUserCompleted() {
+  void aResolveDoesNotWaitForAFutureThatTheApplicationCompleted() {
     KvFuture<PutResult> timedOut = client.put("k", "v");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -92,7 +92,7 @@ class CancelTest {
   }
 
   @Test
-  void aCancelAfterTheAnswerChangesNothing() {
+  void cancellingAfterTheReplyHasNoEffect() {
     ExecutorService pool = Executors.newSingleThreadExecutor();
     CompletableFuture<Void> go = new CompletableFuture<>();
     pool.execute(go::join);
@@ -127,7 +127,7 @@ class CancelTest {
   }
 
   @Test
-  void aCallThatWasRefusedAtOnceCannotBeCancelled() {
+  void aCallThatFailedImmediatelyCannotBeCancelled() {
     AsyncKvClient closed = Harness.scripted(new ScriptedTransport()).buildAsync();
     closed.close();
     KvFuture<PutResult> put = closed.put("k", "v");
@@ -138,7 +138,7 @@ class CancelTest {
   }
 
   @Test
-  void cancellingARangeDeletionEndsItWithTheRequestThatIsUnderWay() {
+  void cancellingARangeDeletionStopsItAfterTheRequestInFlight() {
     CompletableFuture<Long> deleted = client.deleteRange(KeyRange.all());
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -148,7 +148,7 @@ class CancelTest {
         applied(
             part,
             BatchResult.newBuilder().setVersion(10).addNumbers(10_000).addUnfinished(0).build()));
-    // This would come after the next part.
+    // If the deletion had continued, its next request would precede this put.
     CompletableFuture<PutResult> put = client.put("k", "v");
     Batch next = stream.takeBatch();
     assertThat(values(next)).containsExactly("v");

@@ -25,13 +25,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A program that is loaded, closed and loaded again, as in a servlet container. */
+/** Tests repeated deployment in separate class loaders, as in a servlet container. */
 @Slow
 @Timeout(120)
 class ClassLoaderTest {
   /**
-   * When Netty's native code is unloaded, it also ends that of the system's class loader, which the
-   * other tests need.
+   * Disables Netty's native library. Unloading it would also break the copy in the system class
+   * loader, which the other tests need.
    */
   private static final String NO_NATIVE = "org.apache.ratis.thirdparty.io.netty.transport.noNative";
 
@@ -51,12 +51,12 @@ class ClassLoaderTest {
   }
 
   @Test
-  void closedClientsLeaveNoThreadAndNoClassLoader() throws Exception {
+  void closedClientsLeakNoThreadsOrClassLoaders() throws Exception {
     List<WeakReference<ClassLoader>> loaders = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
       loaders.add(new WeakReference<>(deployed()));
     }
-    // Java itself keeps the last loader that has compared records (ObjectMethods).
+    // The JDK's ObjectMethods retains the last class loader that compared records.
     await()
         .atMost(Duration.ofSeconds(60))
         .until(
@@ -66,9 +66,9 @@ class ClassLoaderTest {
             });
   }
 
-  /** As in a jar that was made of many, whose files of the same name overwrote each other. */
+  /** Simulates an uber-jar in which service files with the same name overwrote each other. */
   @Test
-  void aClientWithoutTheServiceFilesOfGrpcFailsAtOnceWithTheRemedy() throws Exception {
+  void aClientWithoutGrpcServiceFilesFailsFastAndNamesTheFix() throws Exception {
     try (URLClassLoader loader =
         new URLClassLoader(path(), ClassLoader.getPlatformClassLoader()) {
           @Override
@@ -119,7 +119,7 @@ class ClassLoaderTest {
     }
   }
 
-  /** Calls from this thread, and from callbacks in threads that stay. */
+  /** Uses the client from this thread, from callbacks, and from long-lived pool threads. */
   public static final class Program implements Runnable {
     private final String endpoint;
 

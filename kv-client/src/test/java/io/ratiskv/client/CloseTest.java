@@ -14,20 +14,20 @@ import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a close does to calls, sessions and threads. */
+/** Tests how closing a client affects its calls, session and threads. */
 @Timeout(30)
-@SuppressWarnings("FutureReturnValueIgnored") // The test watches what is sent.
+@SuppressWarnings("FutureReturnValueIgnored") // These tests check the sent messages.
 class CloseTest {
-  /** The close itself completes the futures, so it needn't wait for other threads. */
-  private static final Executor NOT_NOW = task -> {};
+  /** An executor that never runs a task, to show that close completes the futures itself. */
+  private static final Executor NEVER_RUNS = task -> {};
 
   private final ScriptedTransport transport = new ScriptedTransport();
 
   @Test
-  void aCloseWaitsForCallsInFlightAndEndsTheSession() {
+  void closeWaitsForCallsInFlightAndClosesTheSession() {
     AsyncKvClient client =
         Harness.scripted(transport)
-            .callbackExecutor(NOT_NOW)
+            .callbackExecutor(NEVER_RUNS)
             .closeTimeout(Duration.ofSeconds(20))
             .buildAsync();
     CompletableFuture<PutResult> put = client.put("k", "v");
@@ -44,8 +44,8 @@ class CloseTest {
   }
 
   @Test
-  void callsThatAreUnansweredAtTheCloseFailWithTheirOutcome() {
-    AsyncKvClient client = Harness.scripted(transport).callbackExecutor(NOT_NOW).buildAsync();
+  void callsStillPendingAtCloseFailWithTheCorrectOutcome() {
+    AsyncKvClient client = Harness.scripted(transport).callbackExecutor(NEVER_RUNS).buildAsync();
     CompletableFuture<PutResult> sent = client.put("k", "v");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -65,7 +65,7 @@ class CloseTest {
   }
 
   @Test
-  void aCloseKeepsASessionThatHasUnknownOutcomes() {
+  void closeKeepsTheSessionIfAWriteHasAnUnknownOutcome() {
     AsyncKvClient client =
         Harness.scripted(transport).closeTimeout(Duration.ofSeconds(20)).buildAsync();
     KvFuture<PutResult> put = client.put("k", "v");
@@ -78,7 +78,7 @@ class CloseTest {
   }
 
   @Test
-  void aCloseKeepsASessionOfWhichTheUserHasARequestId() {
+  void closeKeepsTheSessionIfARequestIdWasObtained() {
     AsyncKvClient client =
         Harness.scripted(transport).closeTimeout(Duration.ofSeconds(20)).buildAsync();
     KvFuture<PutResult> put = client.put("k", "v");
@@ -92,7 +92,7 @@ class CloseTest {
   }
 
   @Test
-  void aCallAfterTheCloseFailsAtOnce() {
+  void aCallAfterCloseFailsImmediately() {
     KvClient client = Harness.scripted(transport).build();
     client.close();
     client.close();
@@ -103,7 +103,7 @@ class CloseTest {
   }
 
   @Test
-  void anInterruptEndsTheWaitOfAClose() {
+  void anInterruptStopsCloseFromWaiting() {
     AsyncKvClient client =
         Harness.scripted(transport).closeTimeout(Duration.ofSeconds(20)).buildAsync();
     CompletableFuture<GetResult> read = client.get("k");
@@ -114,7 +114,7 @@ class CloseTest {
   }
 
   @Test
-  void theClientsThreadEndsWithTheClose() {
+  void closeStopsTheClientThread() {
     AsyncKvClient client = Harness.scripted(transport).buildAsync();
     client.get("k");
     client.close();

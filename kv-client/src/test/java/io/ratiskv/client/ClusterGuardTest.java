@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Which cluster, and which of its servers, each kind of call reaches. */
+/** Tests which cluster, and which of its servers, each kind of call reaches. */
 @Timeout(30)
 class ClusterGuardTest {
   private static final long OWN = 1;
@@ -82,7 +82,7 @@ class ClusterGuardTest {
   }
 
   @Test
-  void aRelayNeverIntroducesACluster() {
+  void aRelayToAnotherClusterIsNeverAccepted() {
     Server local = network.put(new Server("h2:2", OTHER));
     network.put("tunnel:1", new Server("h1:1", OWN).following(local));
     kv = builder("tunnel:1").timeout(Duration.ofMillis(700)).build();
@@ -115,7 +115,7 @@ class ClusterGuardTest {
   }
 
   @Test
-  void everyKindOfCallFailsAfterAResetThatTheClientRejects() {
+  void everyKindOfCallFailsAfterAClusterResetIfResetsAreRejected() {
     network.put(new Server("h1:1", OWN));
     kv = builder("h1:1").rejectClusterReset(true).build();
     staleServer();
@@ -136,7 +136,7 @@ class ClusterGuardTest {
   }
 
   @Test
-  void staleReadsContinueAfterAResetByDefault() {
+  void staleReadsContinueAfterAClusterResetByDefault() {
     network.put(new Server("h1:1", OWN));
     kv = builder("h1:1").build();
     staleServer();
@@ -148,7 +148,7 @@ class ClusterGuardTest {
   }
 
   @Test
-  void staleReadsSkipALeftoverOfAnotherClusterAndAServerThatRejectsThem() {
+  void staleReadsSkipAServerOfAnotherClusterAndAServerThatRejectsThem() {
     network.put(new Server("h3:3", OWN));
     kv = builder("h1:1", "h2:2", "h3:3").build();
     leader();
@@ -160,7 +160,7 @@ class ClusterGuardTest {
   }
 
   @Test
-  void staleReadsReturnToTheFirstEndpoint() {
+  void staleReadsReturnToTheFirstEndpointWhenItRecovers() {
     Server second = network.put(new Server("h2:2", OWN).following(null));
     kv = builder("h1:1", "h2:2").build();
     assertThat(staleServer()).isEqualTo("h2:2");
@@ -171,7 +171,7 @@ class ClusterGuardTest {
   }
 
   @Test
-  void aServerThatKnowsNoStaleReadsLeavesThemToTheLeader() {
+  void staleReadsFallBackToTheLeaderIfAServerDoesNotSupportThem() {
     Server leader = network.put(new Server("h2:2", OWN));
     network.put(new Server("h1:1", OWN).following(leader)).refusal = Code.NOT_LEADER;
     kv = builder("h1:1").build();
@@ -180,7 +180,7 @@ class ClusterGuardTest {
   }
 
   @Test
-  void aClientUsesTheMembersThatWereAddedWhenItsEndpointsAreGone() {
+  void aClientUsesDiscoveredMembersWhenItsEndpointsAreDown() {
     Server first = network.put(new Server("h1:1", OWN));
     kv = builder("h1:1").build();
     leader();
@@ -210,7 +210,7 @@ class ClusterGuardTest {
     assertThat(foreign.served).isEmpty();
   }
 
-  /** Waiting for one of these members would take longer than the call may. */
+  /** A connection attempt to any of these members would outlast the call's timeout. */
   @Test
   void unreachableMembersDoNotDelayAFailover() {
     Server first = network.put("balancer:1", new Server("h1:1", OWN));
@@ -229,7 +229,7 @@ class ClusterGuardTest {
   }
 
   @Test
-  void theNumberOfLearnedMembersIsBounded() {
+  void theNumberOfDiscoveredMembersIsBounded() {
     Server first = network.put(new Server("h1:1", OWN));
     kv = builder("h1:1").build();
     leader();

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps what a scan publishes. */
+/** A subscriber that records the keys that a scan publishes. */
 final class Collector implements Flow.Subscriber<Entry> {
   private final long first;
   private final List<String> keys = new ArrayList<>();
@@ -14,7 +14,9 @@ final class Collector implements Flow.Subscriber<Entry> {
   private Flow.@Nullable Subscription subscription;
 
   /**
-   * @param first how many entries it asks for at once; 0 for none
+   * Creates a subscriber.
+   *
+   * @param first the number of entries to request on subscription; may be 0
    */
   Collector(long first) {
     this.first = first;
@@ -54,7 +56,7 @@ final class Collector implements Flow.Subscriber<Entry> {
     return List.copyOf(keys);
   }
 
-  /** Completed with the scan. */
+  /** Returns a future that completes when the scan completes or fails. */
   CompletableFuture<Void> end() {
     return end;
   }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Writes with conditions, against servers over real gRPC. */
+/** Tests conditional writes over real gRPC. */
 @Timeout(30)
 class ConditionsTest {
   private final FakeCluster cluster = new FakeCluster(1);
@@ -29,14 +29,14 @@ class ConditionsTest {
   }
 
   @Test
-  void aPutIsAppliedIfTheKeyHasTheVersionThatItsCallerKnows() {
+  void aConditionalPutIsAppliedOnlyIfTheVersionMatches() {
     PutResult first = client.put("k", "a", If.absent());
     assertThat(first.applied()).isTrue();
     assertThat(client.get("k").version()).isEqualTo(first.version());
     PutResult second = result(async.put("k", "b", If.version(first.version())));
     assertThat(second.applied()).isTrue();
 
-    // Both name the present version, from which the caller can go on.
+    // Both failed puts return the current version, with which the caller can retry.
     PutResult stale = new PutResult(false, second.version());
     assertThat(client.put("k", "c", If.version(first.version()))).isEqualTo(stale);
     assertThat(result(async.put("k", "c", If.absent()))).isEqualTo(stale);
@@ -45,7 +45,7 @@ class ConditionsTest {
   }
 
   @Test
-  void anAppendGoesWhereItsCallerThinks() {
+  void aConditionalAppendIsAppliedOnlyAtTheExpectedOffset() {
     assertThat(client.append("k", "abc", If.length(0)).length()).isEqualTo(3);
     AppendResult second = client.append("k", "de", If.length(3));
     assertThat(second.applied()).isTrue();
@@ -56,7 +56,7 @@ class ConditionsTest {
   }
 
   @Test
-  void aDeleteWithAConditionThatDoesNotHoldNamesThePresentVersion() {
+  void aDeleteWhoseConditionFailsReturnsTheCurrentVersion() {
     long version = client.put("k", "a").version();
     assertThat(client.delete("k", If.value("b"))).isEqualTo(new DeleteResult(false, version));
     assertThat(client.delete("missing", If.value(""))).isEqualTo(new DeleteResult(false, 0));
@@ -67,7 +67,7 @@ class ConditionsTest {
   }
 
   @Test
-  void stockIsTakenOnlyWhileThereIsSome() {
+  void numericConditionsKeepACounterWithinBounds() {
     client.increment("stock", 1);
     Transaction sale = new Transaction().when("stock", If.atLeast(1)).increment("stock", -1);
     assertThat(client.commit(sale).applied()).isTrue();
@@ -84,14 +84,14 @@ class ConditionsTest {
     assertThat(client.put("k", "b", If.version(version), If.value("a")).applied()).isTrue();
   }
 
-  /** Otherwise it would find its own write, and report a conflict. */
+  /** Without deduplication, the retry would see its own write and report a conflict. */
   @Test
-  void aConditionalWriteThatIsSentAgainAnswersWhatItAnsweredFirst() {
+  void aRetriedConditionalWriteReturnsItsOriginalResult() {
     Set<Long> lost = new HashSet<>();
     cluster.rule(
         message -> {
           if (message.hasBatch() && lost.add(message.getBatch().getSequence())) {
-            // It is applied, but the client doesn't learn that.
+            // Apply the batch, but withhold its reply from the client.
             cluster.state().answer(message);
             return List.of(Messages.refused(message, Code.UNAVAILABLE));
           }
@@ -110,9 +110,9 @@ class ConditionsTest {
   }
 
   @Test
-  void anUnansweredWriteIsResolvedByWhetherItsConditionHeld() {
+  void resolvingAConditionalWriteReflectsWhetherItsConditionHeld() {
     client.put("k", "a");
-    // From now on, writes are applied and not answered.
+    // From now on, writes are applied but get no reply.
     cluster.rule(
         message -> {
           if (message.hasBatch()) {
@@ -141,7 +141,7 @@ class ConditionsTest {
   }
 
   @Test
-  void conditionsThatCanNeverHoldAreRefusedAtOnce() {
+  void invalidConditionsAreRejectedByTheClient() {
     assertThatThrownBy(() -> If.version(-1))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("version must be at least 0, got -1");

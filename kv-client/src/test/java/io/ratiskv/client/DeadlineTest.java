@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Every call ends by its deadline, and says what is known. */
+/** Tests that every call completes by its deadline and reports an accurate outcome. */
 @Timeout(30)
 class DeadlineTest {
   private static final Duration SHORT = Duration.ofMillis(300);
@@ -54,7 +54,7 @@ class DeadlineTest {
   }
 
   @Test
-  void aSentWriteThatMissedItsDeadlineIsUnknownAndItsBatchGoesOn() {
+  void aSentWriteThatTimesOutHasAnUnknownOutcomeAndIsStillRetried() {
     ScriptedTransport.Session stream = ready(transport, async);
     CompletableFuture<PutResult> late = hasty.put("k", "late");
     Batch batch = stream.takeBatch();
@@ -71,7 +71,7 @@ class DeadlineTest {
   }
 
   @Test
-  void aReadThatMissedItsDeadlineIsNotApplied() {
+  void aReadThatTimesOutHasTheOutcomeNotApplied() {
     ScriptedTransport.Session stream = ready(transport, async);
     CompletableFuture<GetResult> late = hasty.get("k");
     stream.takeRead();
@@ -80,7 +80,7 @@ class DeadlineTest {
   }
 
   @Test
-  void theMessageOfAMissedDeadlineNamesTheLastFailure() {
+  void aTimeoutMessageIncludesTheLastFailure() {
     var unused = async.get("k");
     transport.accept().say(Messages.welcomeWithoutLeader());
     assertThat(failure(hasty.get("k"), DeadlineExceededException.class))
@@ -88,7 +88,7 @@ class DeadlineTest {
   }
 
   @Test
-  void theMessageOfAMissedDeadlineNamesTheLimitOfAnOverloadedServer() {
+  void aTimeoutMessageIncludesTheLimitOfAnOverloadedServer() {
     CompletableFuture<GetResult> first = async.get("k");
     transport.accept().say(Messages.welcome("c", "n2", Messages.leader("n1", "h1:1")));
     ScriptedTransport.Session stream = transport.welcome();
@@ -106,7 +106,7 @@ class DeadlineTest {
   }
 
   @Test
-  void theMessageNamesWhyTheLeaderRefusedAStreamAndNotWhoNamedTheLeader() {
+  void aTimeoutMessageReportsTheLeadersRejectionInsteadOfALaterRedirect() {
     ServerMessage redirect = Messages.welcome("c", "n2", Messages.leader("n1", "h1:1"));
     var unused = async.get("k");
     transport.accept().say(redirect);
@@ -125,7 +125,7 @@ class DeadlineTest {
   }
 
   @Test
-  void aCallOverTheLimitOfPendingCallsFailsAtOnce() {
+  void aCallBeyondThePendingCallLimitFailsImmediately() {
     AsyncKvClient lessHasty = async.withTimeout(Duration.ofSeconds(2));
     List<KvFuture<PutResult>> admitted =
         IntStream.range(0, 20).mapToObj(i -> lessHasty.put("k", "v" + i)).toList();
@@ -134,7 +134,7 @@ class DeadlineTest {
     assertThat(failure).hasMessageContaining("20");
     assertThatThrownBy(() -> client.get("k")).isInstanceOf(OverloadedException.class);
 
-    // Failed calls give back their room, also those that were sent.
+    // Failed calls no longer count toward the limit, even if they were sent.
     admitted.forEach(put -> failure(put, DeadlineExceededException.class));
     List<KvFuture<PutResult>> sent =
         IntStream.range(0, 20).mapToObj(i -> lessHasty.put("k", "w" + i)).toList();
@@ -153,7 +153,7 @@ class DeadlineTest {
   }
 
   @Test
-  void anExceptionOfTheSynchronousClientHasTheCallersStack() {
+  void theBlockingClientThrowsWithTheCallersStackTrace() {
     assertThatThrownBy(() -> client.withTimeout(SHORT).put("k", "v"))
         .isInstanceOf(DeadlineExceededException.class)
         .satisfies(
@@ -163,7 +163,7 @@ class DeadlineTest {
   }
 
   @Test
-  void anInterruptEndsTheWaitForAnAnswerAndTheThreadStaysInterrupted() {
+  void anInterruptAbortsABlockingCallAndPreservesTheInterruptStatus() {
     Thread.currentThread().interrupt();
     assertThatThrownBy(() -> client.put("k", "v"))
         .isInstanceOf(KvInterruptedException.class)

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What becomes of calls that the rules of access forbid, and of those that travel with them. */
+/** Tests calls that the access rules deny, and the other calls in the same batch. */
 @Timeout(30)
 class DenialTest {
   private final ScriptedTransport transport = new ScriptedTransport();
@@ -36,7 +36,7 @@ class DenialTest {
     assertThat(failure(call, AccessDeniedException.class).outcome()).isEqualTo(Outcome.NOT_APPLIED);
   }
 
-  /** The middle one of three operations is denied. */
+  /** Returns the result of three operations, of which the second is denied. */
   private static BatchResult middleDenied() {
     return BatchResult.newBuilder()
         .setVersion(7)
@@ -48,7 +48,7 @@ class DenialTest {
   }
 
   @Test
-  void aDeniedWriteFailsAloneAndItsSessionGoesOn() {
+  void aDeniedWriteAffectsNeitherItsBatchNorItsSession() {
     KvFuture<PutResult> before = client.put("a", "1");
     KvFuture<PutResult> forbidden = client.put("forbidden", "2");
     KvFuture<AppendResult> after = client.append("b", "3");
@@ -84,7 +84,7 @@ class DenialTest {
   }
 
   @Test
-  void aDeniedReadFailsAlone() {
+  void aDeniedReadDoesNotAffectOtherReadsInItsRequest() {
     CompletableFuture<GetResult> forbidden = client.get("forbidden");
     CompletableFuture<GetResult> allowed = client.get("a");
     ScriptedTransport.Session stream = transport.welcome();
@@ -104,9 +104,9 @@ class DenialTest {
     assertThat(result(allowed).valueAsString()).isEqualTo("1");
   }
 
-  /** This happens when the client loses all its rights, or connects as another principal. */
+  /** This happens when the client loses all its permissions, or reconnects as another principal. */
   @Test
-  void aBatchThatIsDeniedAsAWholeEndsTheSession() {
+  void theClientAbandonsItsSessionWhenAWholeBatchIsDenied() {
     KvFuture<PutResult> first = client.put("a", "1");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -118,9 +118,9 @@ class DenialTest {
     SessionExpiredException unknown = failure(second, SessionExpiredException.class);
     assertThat(unknown.outcome()).isEqualTo(Outcome.UNKNOWN);
     // The session is not closed, so that the unknown write can be resolved.
-    CompletableFuture<Resolution> fate = client.resolve(unknown.requestId().orElseThrow());
+    CompletableFuture<Resolution> resolution = client.resolve(unknown.requestId().orElseThrow());
     stream.say(Messages.fenced(stream.takeFence()));
-    assertThat(result(fate)).isEqualTo(new Resolution.NeverApplied());
+    assertThat(result(resolution)).isEqualTo(new Resolution.NeverApplied());
   }
 
   @Test

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Keys that expire, against servers over real gRPC. */
+/** Tests key expiry over real gRPC. */
 @Timeout(30)
 class ExpiryTest {
   private static final Expiry MINUTE = Expiry.after(Duration.ofMinutes(1));
@@ -31,7 +31,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aKeyIsThereUntilItsTimeIsOver() {
+  void aKeyExistsUntilItsTtlExpires() {
     PutResult put = client.put("token", "x", MINUTE);
     GetResult found = client.get("token");
     assertThat(found.version()).isEqualTo(put.version());
@@ -43,7 +43,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aPutWithAnExpiryTakesConditions() {
+  void aPutWithAnExpiryCanBeConditional() {
     long version = client.put("token", "x").version();
     assertThat(result(client.async().put("token", "y", MINUTE, If.absent())))
         .isEqualTo(new PutResult(false, version));
@@ -53,7 +53,7 @@ class ExpiryTest {
   }
 
   @Test
-  void anExpiryCanBeChangedWithoutTheValue() {
+  void anExpiryCanBeChangedWithoutRewritingTheValue() {
     long version = client.put("token", "x").version();
     assertThat(client.expire("token", MINUTE)).isTrue();
     assertThat(client.get("token").expiresAfter()).contains(Duration.ofMinutes(1));
@@ -64,7 +64,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aPutWithAnExpiryIsTwoOperationsOfATransaction() {
+  void aPutWithAnExpiryCountsAsTwoOperationsInATransaction() {
     TransactionResult done =
         client.commit(
             new Transaction().put("a", "1", MINUTE).expire("nobody", MINUTE).put("b", "23"));
@@ -92,12 +92,12 @@ class ExpiryTest {
   }
 
   @Test
-  void aPartOfAMillisecondIsRoundedUp() {
+  void aTtlIsRoundedUpToWholeMilliseconds() {
     assertThat(Expiry.after(Duration.ofNanos(1_000_001))).isEqualTo(new TimeToLive(2));
   }
 
   @Test
-  void aRefusalAboutLeasesNamesTheNumberAndTheLimit() {
+  void aLeaseLimitErrorReportsTheCountAndTheLimit() {
     assertThat(refusal(Code.LEASE_FULL, 1000, 1000))
         .isInstanceOf(LimitExceededException.class)
         .hasMessage(
@@ -114,7 +114,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aWriteWithALeaseThatHasEndedFails() {
+  void aWriteWithAnExpiredLeaseFails() {
     Lease lease = client.lease(Duration.ofSeconds(30));
     client.put("member/1", "x", lease);
     cluster.state().advance(Duration.ofSeconds(30));
@@ -125,7 +125,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aPutCanKeepTheDeadlineAndHasTheResultPositionsOfAnyPutWithAnExpiry() {
+  void aPutThatKeepsTheExpiryLeavesTheTtlUnchangedAndTakesTwoResultPositions() {
     client.put("token", "x", MINUTE);
     cluster.state().advance(Duration.ofSeconds(20));
     assertThat(client.put("token", "y", Expiry.keep()).applied()).isTrue();

@@ -37,14 +37,14 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/** Servers over real gRPC that share one state, one of which leads. */
+/** Real gRPC servers that share one state machine, without Raft. The test chooses the leader. */
 final class FakeCluster implements AutoCloseable {
   static final String NAME = "fake";
 
-  /** Replaces a server's answers. */
+  /** Overrides the servers' responses. */
   interface Rule {
-    /** Null for the usual answer. */
-    @Nullable List<ServerMessage> meet(ClientMessage message);
+    /** Returns the responses to a message, or null for the default behavior. */
+    @Nullable List<ServerMessage> respond(ClientMessage message);
   }
 
   private final ServedState state = new ServedState();
@@ -59,7 +59,7 @@ final class FakeCluster implements AutoCloseable {
     }
   }
 
-  /** Those that clients have opened, to all servers. */
+  /** Returns the number of connections that clients have opened to all servers. */
   int connections() {
     return connections.get();
   }
@@ -76,7 +76,7 @@ final class FakeCluster implements AutoCloseable {
     return nodes.get(node).endpoint();
   }
 
-  /** -1 for none. */
+  /** Makes a server the leader; -1 for no leader. */
   void lead(int node) {
     leader = node;
   }
@@ -143,13 +143,13 @@ final class FakeCluster implements AutoCloseable {
       return new StreamObserver<>() {
         @Override
         public void onNext(ClientMessage message) {
-          List<ServerMessage> answers = rule.meet(message);
+          List<ServerMessage> answers = rule.respond(message);
           (answers == null ? answer(message) : answers).forEach(out::onNext);
         }
 
         @Override
         public void onError(Throwable t) {
-          // The client is gone.
+          // The client has disconnected.
         }
 
         @Override
@@ -174,7 +174,7 @@ final class FakeCluster implements AutoCloseable {
       out.onCompleted();
     }
 
-    /** There is nothing in any range. A server that doesn't lead stays silent. */
+    /** Reports an empty state for every range. A follower never responds. */
     @Override
     public void watch(WatchRequest request, StreamObserver<WatchReply> out) {
       if (leader == number) {
@@ -256,7 +256,7 @@ final class FakeCluster implements AutoCloseable {
       } else if (number == 1) {
         out.onError(Status.PERMISSION_DENIED.withDescription("not you").asRuntimeException());
       }
-      // The others never answer.
+      // The other servers never respond.
     }
   }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Writes that the cluster doesn't know yet, because some of its servers are older. */
+/** Tests writes that a cluster does not support yet, because some servers run an older release. */
 @Timeout(30)
 class FeatureLevelTest {
   private static final Expiry MINUTE = Expiry.after(Duration.ofMinutes(1));
@@ -27,7 +27,7 @@ class FeatureLevelTest {
   }
 
   @Test
-  void aWriteAboveTheFeatureLevelFailsAloneBeforeItIsSent() {
+  void aWriteAboveTheFeatureLevelFailsUnsentWithoutAffectingOtherWrites() {
     CompletableFuture<PutResult> first = client.put("k", "1");
     CompletableFuture<PutResult> waiting = client.put("k", "2", MINUTE);
     CompletableFuture<PutResult> last = client.put("k", "3");

@@ -26,15 +26,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Fences: they decide that a batch with an unknown outcome will never be applied. */
+/** Tests fences, which ensure that a batch that has not been applied never will be. */
 @Timeout(30)
-@SuppressWarnings("FutureReturnValueIgnored") // The test watches what is sent.
+@SuppressWarnings("FutureReturnValueIgnored") // These tests check the sent messages.
 class FencedBatchTest {
   private final ScriptedTransport transport = new ScriptedTransport();
   private final AsyncKvClient client = Harness.scripted(transport).buildAsync();
   private final AsyncKvClient hasty = client.withTimeout(Duration.ofMillis(300));
 
-  /** Its calls are sent in time although they wait for a stream. */
+  /** Its timeout is long enough for calls to be sent even if they must wait for a connection. */
   private final AsyncKvClient lessHasty = client.withTimeout(Duration.ofSeconds(2));
 
   @AfterEach
@@ -43,7 +43,7 @@ class FencedBatchTest {
   }
 
   @Test
-  void aBatchThatWasNotAppliedIsFenced() {
+  void resolvingAnUnappliedWriteFencesItsBatch() {
     ScriptedTransport.Session stream = ready(transport, client);
     CompletableFuture<PutResult> put = hasty.put("k", "v");
     Batch first = stream.takeBatch();
@@ -68,7 +68,7 @@ class FencedBatchTest {
     assertThat(result(resolve)).isEqualTo(NEVER_APPLIED);
     again.say(refused(second, Code.OUT_OF_ORDER));
 
-    // The session goes on with the next number, once it is known to be the same.
+    // The client first confirms that its session still exists, then resends the second batch.
     again.open(9);
     Batch repeated = again.takeBatch();
     assertThat(repeated.getOperations()).isEqualTo(second.getOperations());
@@ -81,7 +81,7 @@ class FencedBatchTest {
   }
 
   @Test
-  void aFenceAfterTheBatchReturnsItsResult() {
+  void aFenceThatArrivesAfterItsBatchReturnsTheBatchResult() {
     ScriptedTransport.Session stream = ready(transport, client);
     CompletableFuture<PutResult> put = hasty.put("k", "v");
     Batch first = stream.takeBatch();
@@ -90,7 +90,7 @@ class FencedBatchTest {
     stream.takeFence();
     stream.say(applied(first, 10));
     assertThat(result(resolve)).isEqualTo(happened(10));
-    // The answer to the fence or to the batch; the other one follows.
+    // The fence and the batch each get the same reply; this is the second copy.
     stream.say(applied(first, 10));
     assertThat(result(client.resolve(id))).isEqualTo(happened(10));
     stream.assertNothingSent();
@@ -116,7 +116,7 @@ class FencedBatchTest {
   }
 
   @Test
-  void aFenceThatIsRefusedForNowIsSentAgainWithoutItsBatch() {
+  void aFenceIsResentWithoutItsBatchAfterARetryableError() {
     ScriptedTransport.Session stream = ready(transport, client);
     CompletableFuture<PutResult> put = hasty.put("k", "v");
     stream.takeBatch();
@@ -131,7 +131,7 @@ class FencedBatchTest {
   }
 
   @Test
-  void aFenceNamesTheFirstUnansweredBatch() {
+  void aFenceAcknowledgesEarlierReplies() {
     CompletableFuture<PutResult> answered = client.put("k", "v");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -143,7 +143,7 @@ class FencedBatchTest {
     assertThat(stream.takeBatch().getSequence()).isEqualTo(2);
     CompletableFuture<Resolution> resolve = client.resolve(unknown(put));
     Fence fence = stream.takeFence();
-    // The servers drop the reply to the first batch, which makes room.
+    // The fence acknowledges the first batch, which frees a slot in the session window.
     assertThat(fence.getSequence()).isEqualTo(2);
     assertThat(fence.getFirstUnanswered()).isEqualTo(2);
     stream.say(fenced(fence));
@@ -158,7 +158,7 @@ class FencedBatchTest {
     stream.open(9);
     Batch first = stream.takeBatch();
     CompletableFuture<Resolution> resolve = client.resolve(unknown(late));
-    // The resolve has its own deadline; its failure says nothing about the write.
+    // A resolve has a separate deadline; if it times out, the write's outcome remains unknown.
     KvException failure = failure(hasty.resolve(unknown(late)), DeadlineExceededException.class);
     assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
     assertThat(failure.requestId()).contains(unknown(late));
@@ -169,7 +169,7 @@ class FencedBatchTest {
   }
 
   @Test
-  void aBatchIsFencedWhenTheLastCallerHasGone() {
+  void aBatchIsFencedOnceItsLastCallerHasTimedOut() {
     CompletableFuture<PutResult> late = lessHasty.put("k", "late");
     CompletableFuture<PutResult> later =
         client.withTimeout(Duration.ofSeconds(4)).put("k", "later");
@@ -213,7 +213,7 @@ class FencedBatchTest {
   }
 
   @Test
-  void aNumberThatTheSessionHasYetToUseIsNotFenced() {
+  void aSequenceNumberThatTheSessionHasNotUsedYetIsNotFenced() {
     client.put("k", "v");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -222,7 +222,7 @@ class FencedBatchTest {
     stream.assertNothingSent();
     stream.say(applied(first, 10));
 
-    // This answer isn't remembered.
+    // That "lost" resolution is not cached, so the ID resolves normally once it has been used.
     KvFuture<PutResult> next = client.put("k", "next");
     Batch second = stream.takeBatch();
     next.cancel(false);
@@ -231,7 +231,7 @@ class FencedBatchTest {
   }
 
   @Test
-  void anExpiredSessionEndsAResolveThatHasItsBatchFenced() {
+  void aResolveReportsLostIfTheSessionExpiresDuringTheFence() {
     ScriptedTransport.Session stream = ready(transport, client);
     CompletableFuture<PutResult> put = hasty.put("k", "v");
     stream.takeBatch();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Which server the client connects to. */
+/** Tests leader discovery and failover. */
 @Timeout(30)
 class FindingTheLeaderTest {
   private final ScriptedTransport transport = new ScriptedTransport();
@@ -42,7 +42,7 @@ class FindingTheLeaderTest {
   }
 
   @Test
-  void aFollowerNamesTheLeaderAndTheClientConnectsToIt() {
+  void theClientFollowsAFollowersRedirectToTheLeader() {
     CompletableFuture<GetResult> get = client.get("k");
     ScriptedTransport.Session follower = transport.accept();
     assertThat(follower.endpoint()).isEqualTo(new Endpoint("h1", 1));
@@ -57,7 +57,7 @@ class FindingTheLeaderTest {
   }
 
   @Test
-  void theClientFollowsWhenTheLeaderStepsDown() {
+  void theClientFailsOverWhenTheLeaderStepsDown() {
     CompletableFuture<PutResult> put = client.put("k", "v");
     ScriptedTransport.Session old = transport.welcome();
     old.open(9);
@@ -79,7 +79,7 @@ class FindingTheLeaderTest {
   }
 
   @Test
-  void theClientAsksTheServersInTurnWhileThereIsNoLeader() {
+  void theClientTriesServersRoundRobinWhileThereIsNoLeader() {
     CompletableFuture<GetResult> get = client.get("k");
     for (int round = 0; round < 3; round++) {
       for (String host : List.of("h1", "h2")) {
@@ -92,7 +92,7 @@ class FindingTheLeaderTest {
   }
 
   @Test
-  void theClientPausesWhenServersNameEachOtherAsLeader() {
+  void theClientKeepsRetryingThroughARedirectLoop() {
     CompletableFuture<GetResult> get = client.get("k");
     for (int i = 0; i < 10; i++) {
       ScriptedTransport.Session stream = transport.accept();
@@ -113,7 +113,7 @@ class FindingTheLeaderTest {
   }
 
   @Test
-  void theClientLeavesAServerThatNeverAnswersOneRequest() {
+  void theClientReconnectsWhenOneRequestNeverGetsAResponse() {
     ScriptedTransport other = new ScriptedTransport();
     Tuning stalls =
         Tuning.of(
@@ -137,7 +137,7 @@ class FindingTheLeaderTest {
   }
 
   @Test
-  void theClientStaysWithAServerWhileNoAnswerIsDue() {
+  void anIdleConnectionIsNotTimedOut() {
     ScriptedTransport other = new ScriptedTransport();
     Tuning impatient =
         Tuning.of(
@@ -152,7 +152,7 @@ class FindingTheLeaderTest {
       answer(stream, first);
       long start = System.nanoTime();
       await().until(() -> System.nanoTime() - start > impatient.silenceNanos());
-      // A client that was idle for so long has no ticks.
+      // The timer does not tick for a client that has been idle this long, so tick manually.
       hasty.calls().engine().tick();
       assertThat(stream.isCancelled()).isFalse();
       answer(stream, hasty.get("k"));
@@ -160,7 +160,7 @@ class FindingTheLeaderTest {
   }
 
   @Test
-  void aServerOfAnotherClusterIsRefused() {
+  void aServerOfAnotherClusterIsRejected() {
     ScriptedTransport other = new ScriptedTransport();
     try (AsyncKvClient choosy = Harness.scripted(other).cluster("mine").buildAsync()) {
       CompletableFuture<PutResult> put = choosy.put("k", "v");
@@ -172,7 +172,7 @@ class FindingTheLeaderTest {
   }
 
   @Test
-  void aSessionIsNeverTakenToAnotherCluster() {
+  void aSessionIsNeverUsedWithAnotherCluster() {
     CompletableFuture<PutResult> put = client.put("k", "v");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -182,12 +182,12 @@ class FindingTheLeaderTest {
     wrong.say(Messages.welcome("other", "n1", leader("n1", "h1:1")));
     wrong.assertNothingSent();
     assertThat(failure(put, WrongClusterException.class).outcome()).isEqualTo(Outcome.UNKNOWN);
-    // Its batch goes on, in its own cluster.
+    // The batch is still retried, but only in the original cluster.
     assertThat(transport.welcome().takeBatch()).isEqualTo(batch);
   }
 
   @Test
-  void aRefusalOfTheStreamFailsItsCalls() {
+  void aRejectedStreamFailsItsCallsUnlessTheErrorIsRetryable() {
     CompletableFuture<GetResult> get = client.get("k");
     transport.accept().say(Messages.refused(ClientMessage.getDefaultInstance(), Code.DENIED));
     failure(get, AccessDeniedException.class);
@@ -201,8 +201,9 @@ class FindingTheLeaderTest {
   }
 
   @Test
-  void aClientThatReachesNoServerPausesBetweenAttempts() {
-    // It has a session, was refused, and then lost its servers, so all pauses are over.
+  void aClientThatReachesNoServerDoesNotBusyWait() {
+    // The client has a session, is rejected, and then loses its connection. Expired backoff periods
+    // must not make it spin.
     CompletableFuture<PutResult> put = client.put("k", "v");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -213,20 +214,20 @@ class FindingTheLeaderTest {
     stream.say(Messages.refused(stream.takeBatch(), Code.OVERLOADED));
     stream.breakOff();
     transport.accept();
-    assertThatTheClientIsQuiet();
+    assertThatTheClientDoesNotSpin();
     assertThat(put).isNotDone();
   }
 
   @Test
-  void aClientIsQuietAfterARefusalOfACallForWhichNobodyWaits() {
+  void aClientDoesNotBusyWaitAfterARejectedCallIsCancelled() {
     CompletableFuture<Resolution> resolve = client.resolve(RequestId.parse("0-5-7-0"));
     ScriptedTransport.Session stream = transport.welcome();
     stream.say(Messages.refused(stream.takeFence(), Code.OVERLOADED));
     resolve.cancel(false);
-    assertThatTheClientIsQuiet();
+    assertThatTheClientDoesNotSpin();
   }
 
-  private static void assertThatTheClientIsQuiet() {
+  private static void assertThatTheClientDoesNotSpin() {
     long start = System.nanoTime();
     long before = tickerCpuNanos();
     await().until(() -> System.nanoTime() - start > 300_000_000);
@@ -245,7 +246,7 @@ class FindingTheLeaderTest {
       new Failure(Failure.Kind.UNTRUSTED, "an unknown authority");
 
   @Test
-  void callsFailAtOnceWhenTheCertificatesOfAllServersAreRefused() {
+  void callsFailFastWhenEveryServerCertificateIsRejected() {
     CompletableFuture<GetResult> get = client.get("k");
     transport.accept().breakOff(UNTRUSTED);
     assertThat(get).isNotDone();
@@ -255,7 +256,7 @@ class FindingTheLeaderTest {
   }
 
   @Test
-  void callsWaitWhileCertificatesAreReplacedIfTheClientCouldConnectBefore() {
+  void callsAreRetriedAfterCertificateErrorsIfTheClientHasConnectedBefore() {
     CompletableFuture<GetResult> first = client.get("k");
     ScriptedTransport.Session stream = transport.welcome();
     answer(stream, first);

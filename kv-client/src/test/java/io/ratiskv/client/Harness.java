@@ -10,9 +10,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Helpers for the tests of the client. */
+/** Helpers for the client's tests. */
 final class Harness {
-  /** For tests that wait for timeouts. */
+  /** Timeouts for tests that wait for one to expire. */
   static final Tuning SHORT_TIMEOUTS =
       Tuning.of(
           Duration.ofMillis(500),
@@ -21,7 +21,7 @@ final class Harness {
           Duration.ofMillis(1),
           Duration.ofMillis(20));
 
-  /** For tests in which nothing may time out. */
+  /** Timeouts for tests in which nothing may time out. */
   static final Tuning LONG_TIMEOUTS =
       Tuning.of(
           Duration.ofSeconds(60),
@@ -43,8 +43,8 @@ final class Harness {
   }
 
   /**
-   * A stream with session 9 on which nothing is under way: the next call is sent in the same step
-   * that takes it on, so that its deadline can't come before.
+   * Returns an idle stream with the open session 9. The next call is sent as soon as it is
+   * submitted, so it cannot time out before it is sent.
    */
   static ScriptedTransport.Session ready(ScriptedTransport transport, AsyncKvClient client) {
     KvFuture<PutResult> neverSent = client.put("k", "never sent");
@@ -63,7 +63,7 @@ final class Harness {
     }
   }
 
-  /** The exception of a failed future, which has to be of this type. */
+  /** Waits for a future to fail with an exception of this type, and returns that exception. */
   static <E extends KvException> E failure(CompletableFuture<?> future, Class<E> type) {
     try {
       Object value = future.get(10, TimeUnit.SECONDS);
@@ -76,7 +76,7 @@ final class Harness {
     }
   }
 
-  /** The id of a write that failed with an unknown outcome. */
+  /** Waits for a write to fail with an unknown outcome, and returns its request ID. */
   static RequestId unknown(CompletableFuture<?> call) {
     KvException failure = failure(call, KvException.class);
     assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);

@@ -23,12 +23,12 @@ class KeyRangeTest {
     assertThat(KeyRange.prefix("user/").end().toStringUtf8()).isEqualTo("user0");
     assertThat(endOfPrefix(1, 0x7f)).isEqualTo(bytes(1, 0x80));
     assertThat(endOfPrefix(1, 0xff, 0xff)).isEqualTo(bytes(2));
-    // No key comes after those with this prefix.
+    // No key sorts after the keys with this prefix, so the range has no upper bound.
     assertThat(endOfPrefix(0xff, 0xff)).isEmpty();
   }
 
   @Test
-  void aRangeThatEndsBeforeItBeginsIsRefused() {
+  void aRangeWhoseEndPrecedesItsStartIsRejected() {
     assertThatThrownBy(() -> KeyRange.of("b", "a")).isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> KeyRange.of(bytes(0x80), bytes(0x7f)))
         .isInstanceOf(IllegalArgumentException.class);
@@ -36,7 +36,7 @@ class KeyRangeTest {
   }
 
   @Test
-  void anEmptyPrefixIsRefusedSoThatNobodyDeletesAllKeysByAccident() {
+  void anEmptyPrefixIsRejectedToPreventDeletingAllKeysByAccident() {
     assertThatThrownBy(() -> KeyRange.prefix(""))
         .isInstanceOf(LimitExceededException.class)
         .hasMessageContaining("prefix size in bytes must be at least 1, got 0");

@@ -21,7 +21,7 @@ class KvAdminTest {
   }
 
   @Test
-  void aStatusIsThatOfTheServerThatWasAsked() {
+  void statusDescribesTheServerThatWasCalled() {
     ServerStatus status = admin.status(cluster.endpoint(1));
     assertThat(status.server()).isEqualTo("n1");
     assertThat(status.raft().role()).isEqualTo(ServerStatus.Role.FOLLOWER);

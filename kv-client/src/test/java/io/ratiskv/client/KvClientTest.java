@@ -22,14 +22,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The client against servers over real gRPC. */
+/** Tests the client over real gRPC. */
 @Timeout(60)
 class KvClientTest {
   private final FakeCluster cluster = new FakeCluster(3);
   private final KvClient client =
       KvClient.builder().endpoints(cluster.endpoints()).cluster(FakeCluster.NAME).build();
 
-  /** Sends nothing again because of a late answer. */
+  /** A client with long timeouts, which never retries because of a slow response. */
   private final KvClient patient =
       KvClient.builder().endpoints(cluster.endpoints()).tuning(Harness.LONG_TIMEOUTS).build();
 
@@ -66,7 +66,7 @@ class KvClientTest {
   @Test
   void anotherClientCanResolveAnUnknownWrite() {
     client.put("k", "v");
-    // From now on batches are neither applied nor answered.
+    // From now on, batches are dropped: they are not applied and get no reply.
     cluster.rule(message -> message.hasBatch() ? List.of() : null);
     KvException failure = null;
     try {
@@ -116,7 +116,7 @@ class KvClientTest {
   }
 
   @Test
-  void manyLargeValuesCanBeReadAtOnce() {
+  void manyLargeValuesCanBeReadConcurrently() {
     byte[] large = new byte[Limits.MAX_VALUE_BYTES];
     Arrays.fill(large, (byte) 'x');
     List<CompletableFuture<PutResult>> puts = new ArrayList<>();
@@ -173,7 +173,7 @@ class KvClientTest {
   }
 
   @Test
-  void theClientLeavesADeadLeader() {
+  void theClientFailsOverWhenTheLeaderDies() {
     client.put("k", "1");
     cluster.kill(0);
     cluster.lead(1);
@@ -192,7 +192,7 @@ class KvClientTest {
           return null;
         });
     CompletableFuture<PutResult> put = patient.async().put("k", "v");
-    // The answer to the first one triggers the second.
+    // A second Hello proves that the client has handled the response to the first.
     await().until(() -> hellos.get() >= 2);
     assertThatThrownBy(() -> patient.withTimeout(Duration.ofMillis(100)).get("k"))
         .isInstanceOf(DeadlineExceededException.class)
@@ -212,7 +212,7 @@ class KvClientTest {
   }
 
   @Test
-  void aRequestIsSentAgainToAnOverloadedServer() {
+  void aRequestIsRetriedWhenTheServerIsOverloaded() {
     AtomicInteger refusals = new AtomicInteger();
     cluster.rule(
         message ->
@@ -256,14 +256,14 @@ class KvClientTest {
 
   @Slow
   @Test
-  void aCallToASilentClusterFailsAtItsDeadline() {
+  void aCallToAnUnresponsiveClusterFailsAtItsDeadline() {
     cluster.rule(message -> List.of());
     assertThatThrownBy(() -> client.withTimeout(Duration.ofMillis(200)).put("k", "v"))
         .isInstanceOfSatisfying(
             DeadlineExceededException.class,
             failure -> assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED));
     cluster.rule(message -> message.hasBatch() ? List.of() : null);
-    // The write is sent when the client is connected, and then its outcome is unknown.
+    // The client connects and sends the write within this timeout, so its outcome is unknown.
     assertThatThrownBy(() -> client.withTimeout(Duration.ofSeconds(10)).put("k", "v"))
         .isInstanceOfSatisfying(
             DeadlineExceededException.class,
@@ -271,7 +271,7 @@ class KvClientTest {
   }
 
   @Test
-  void theClientLeavesASilentServer() {
+  void theClientReconnectsWhenAServerStopsResponding() {
     for (ClientMessage.KindCase kind :
         List.of(
             ClientMessage.KindCase.HELLO,
@@ -295,7 +295,7 @@ class KvClientTest {
   }
 
   @Test
-  void theClientSurvivesMessagesThatMakeNoSense() {
+  void theClientSurvivesUnexpectedMessages() {
     cluster.rule(
         message ->
             message.hasHello()
@@ -312,7 +312,7 @@ class KvClientTest {
   }
 
   @Test
-  void callbacksNeverRunOnThreadsOfTheTransport() {
+  void callbacksNeverRunOnTransportThreads() {
     List<CompletableFuture<String>> names = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
       names.add(client.async().put("k", "v").thenApply(put -> Thread.currentThread().getName()));
@@ -326,8 +326,8 @@ class KvClientTest {
   }
 
   @Test
-  void closingTheClientEndsItsSession() {
-    // A close waits at most a second for its answer, so the servers may receive it later.
+  void closingTheClientClosesItsSession() {
+    // Close waits at most a second for the response, so retry if the servers were slower.
     await()
         .until(
             () -> {

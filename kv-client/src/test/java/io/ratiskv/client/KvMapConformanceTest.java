@@ -31,7 +31,7 @@ class KvMapConformanceTest {
   private int maps;
 
   @TestFactory
-  DynamicNode aKvMapKeepsTheContractOfConcurrentMap() {
+  DynamicNode aKvMapSatisfiesTheConcurrentMapContract() {
     return node(
         ConcurrentMapTestSuiteBuilder.using(new Generator())
             .named("KvMap")

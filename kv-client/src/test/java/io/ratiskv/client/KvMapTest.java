@@ -72,7 +72,7 @@ class KvMapTest {
   }
 
   @Test
-  void endlessContentionEndsAtTheDeadlineWithoutAWrite() {
+  void anUpdateUnderEndlessContentionTimesOutWithoutWriting() {
     KvMap<String, Long> rival = numbers(kv, "contended/");
     rival.set("n", 0L);
     KvMap<String, Long> map = numbers(kv.withTimeout(Duration.ofMillis(300)), "contended/");
@@ -139,7 +139,7 @@ class KvMapTest {
   }
 
   @Test
-  void aViewCanKeepTheExpiryAndExpireChangesNothingElse() {
+  void aViewCanPreserveTheTtlThatExpireHasSet() {
     KvMap<String, Long> map = numbers(kv, "keep/");
     KvMap<String, Long> keeping = map.withExpiry(Expiry.keep());
     map.set("a", 1L);
@@ -187,7 +187,7 @@ class KvMapTest {
             map.set(key, 1L);
             return 0L;
           }
-          // This retry holds the queue of its key.
+          // This retry holds the lock for the key "Aa", which has the same hash code as "BB".
           return Harness.result(
               CompletableFuture.supplyAsync(
                   () -> afterOneConflict(map, "BB"), task -> new Thread(task).start()));
@@ -245,7 +245,7 @@ class KvMapTest {
   }
 
   @Test
-  void bulkMethodsRetryTheEntriesThatChangedMeanwhile() {
+  void bulkMethodsRetryEntriesThatChangedConcurrently() {
     KvMap<String, Long> map = numbers(kv, "racing/");
     map.putAll(Map.of("a", 1L, "b", 2L, "c", 3L, "d", 4L));
     map.replaceAll(
@@ -269,7 +269,7 @@ class KvMapTest {
   }
 
   @Test
-  void bulkMethodsSplitLargeValuesAndWriteWhatPrecedesAFailure() {
+  void bulkMethodsSplitLargeBatchesAndCommitTheWritesBeforeAFailure() {
     KvMap<Integer, byte[]> map = KvMap.of(kv, "split/", Codec.integers(), Codec.bytes());
     byte[] largest = new byte[Limits.MAX_VALUE_BYTES];
     map.putAll(Map.of(1, largest, 2, largest, 3, new byte[1]));

@@ -16,11 +16,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * How a client keeps a lease, and how long it relies on it. The test answers the client's requests,
- * and moves the lease's clock.
+ * Tests how a client renews a lease, and how long it considers the lease held. Each test plays the
+ * server and advances the lease's clock.
  */
 @Timeout(60)
-@SuppressWarnings("FutureReturnValueIgnored") // The test watches what is sent.
+@SuppressWarnings("FutureReturnValueIgnored") // These tests check the sent messages.
 class LeaseKeepingTest {
   private static final Duration TTL = Duration.ofSeconds(1000);
 
@@ -29,8 +29,8 @@ class LeaseKeepingTest {
       Harness.scripted(transport).maxPendingOperations(4).buildAsync();
   private final AtomicLong ahead = new AtomicLong();
 
-  /** What passes with each look at the clock. */
-  private volatile long perLookNanos;
+  /** How far the lease's clock advances each time it is read. */
+  private volatile long perReadNanos;
 
   @AfterEach
   void close() {
@@ -41,10 +41,10 @@ class LeaseKeepingTest {
     ahead.addAndGet(TimeUnit.SECONDS.toNanos(seconds));
   }
 
-  /** A lease that was opened over the stream, for which the server took some time. */
+  /** Opens a lease whose response takes the given number of seconds on the lease's clock. */
   private KeptLease open(ScriptedTransport.Session stream, Duration ttl, int seconds) {
     KeptLease lease =
-        new KeptLease(client.calls(), ttl, () -> System.nanoTime() + ahead.getAndAdd(perLookNanos));
+        new KeptLease(client.calls(), ttl, () -> System.nanoTime() + ahead.getAndAdd(perReadNanos));
     KvFuture<Long> open = lease.open(client.calls());
     Batch batch = take(stream, Operation.Kind.OPEN_LEASE);
     pause(seconds);
@@ -60,7 +60,7 @@ class LeaseKeepingTest {
   }
 
   @Test
-  void theTimeOfALeaseCountsFromBeforeItsRequestWasSent() {
+  void theTtlOfALeaseIsMeasuredFromBeforeItsRequestWasSent() {
     KeptLease lease = open(Harness.ready(transport, client), TTL, 500);
     pause(480);
     assertThat(lease.isHeld()).isTrue();
@@ -71,14 +71,14 @@ class LeaseKeepingTest {
   }
 
   @Test
-  void aLeaseThatEndsAtThisMomentHasNoTimeLeftAndNotLess() {
+  void theRemainingTimeOfALeaseIsNeverNegative() {
     KeptLease lease = open(Harness.ready(transport, client), TTL, 0);
-    perLookNanos = TTL.toNanos();
+    perReadNanos = TTL.toNanos();
     assertThat(lease.remaining()).isZero();
   }
 
   @Test
-  void aLeaseIsNotHeldAfterAPauseEvenIfARenewalIsAnswered() {
+  void aLeaseStaysLostAfterAProcessPauseEvenIfARenewalSucceeds() {
     ScriptedTransport.Session stream = Harness.ready(transport, client);
     KeptLease lease = open(stream, TTL, 0);
     lease.renew();
@@ -92,7 +92,7 @@ class LeaseKeepingTest {
   }
 
   @Test
-  void aLeaseIsLostIfNoServerAnswersForItsTimeToLive() {
+  void aLeaseIsLostIfNoServerRespondsWithinItsTtl() {
     ScriptedTransport.Session stream = Harness.ready(transport, client);
     KeptLease lease = open(stream, Duration.ofSeconds(1), 0);
     result(lease.lost());
@@ -100,7 +100,7 @@ class LeaseKeepingTest {
   }
 
   @Test
-  void theCloseOfALostLeaseWaitsForNoServer() {
+  void closingALostLeaseDoesNotWaitForAServer() {
     KeptLease lease = open(Harness.ready(transport, client), TTL, 0);
     pause(1000);
     lease.close();
@@ -108,7 +108,7 @@ class LeaseKeepingTest {
   }
 
   @Test
-  void aRenewalGoesBeforeWaitingCallsHoweverManyThereAre() {
+  void aRenewalOvertakesQueuedCallsEvenIfTheQueueIsFull() {
     ScriptedTransport.Session stream = Harness.ready(transport, client);
     KeptLease lease = open(stream, TTL, 0);
     stream.breakOff();
@@ -125,7 +125,7 @@ class LeaseKeepingTest {
   }
 
   @Test
-  void aWriteBehindARenewalStillHoldsBackLaterReads() {
+  void aReadStillWaitsForAWriteThatARenewalOvertook() {
     ScriptedTransport.Session stream = Harness.ready(transport, client);
     KeptLease lease = open(stream, TTL, 0);
     client.put("k", "1");
@@ -142,9 +142,10 @@ class LeaseKeepingTest {
   }
 
   @Test
-  void aRenewalOfUnknownFateIsRepeatedAlsoAfterARestore() {
+  void aRenewalWithAnUnknownOutcomeIsRetriedEvenAfterARestore() {
     ScriptedTransport.Session stream = Harness.ready(transport, client);
-    // Repeated after 2.2 seconds; without that, the next renewal would come too late for the test.
+    // With this TTL the retry comes after 2.2 s; a regular renewal would come too late for the
+    // test.
     KeptLease lease = open(stream, Duration.ofSeconds(66), 0);
     lease.renew();
     take(stream, Operation.Kind.RENEW_LEASE);
@@ -157,7 +158,7 @@ class LeaseKeepingTest {
   }
 
   @Test
-  void aLeaseThatNobodyReceivesIsClosed() {
+  void aLeaseIsClosedIfTheCallThatOpenedItWasCancelled() {
     ScriptedTransport.Session stream = Harness.ready(transport, client);
     CompletableFuture<Lease> lease = client.lease(TTL);
     Batch open = take(stream, Operation.Kind.OPEN_LEASE);
@@ -167,7 +168,7 @@ class LeaseKeepingTest {
   }
 
   @Test
-  void theCloseOfAClientDoesNotWaitForLeasesLongerThanItsTimeout() {
+  void closingAClientWaitsForItsLeasesAtMostTheCloseTimeout() {
     KeptLease lease = open(Harness.ready(transport, client), TTL, 0);
     client.close();
     assertThat(lease.isHeld()).isFalse();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Leases, against servers over real gRPC whose time the test sets. */
+/** Tests leases over real gRPC, with a cluster clock that the test controls. */
 @Timeout(30)
 class LeaseTest {
   private final FakeCluster cluster = new FakeCluster(1);
@@ -24,7 +24,7 @@ class LeaseTest {
   }
 
   @Test
-  void aClosedLeaseTakesItsKeysWithIt() {
+  void closingALeaseDeletesItsKeys() {
     Lease lease = client.lease(Duration.ofSeconds(10));
     assertThat(lease.ttl()).isEqualTo(Duration.ofSeconds(10));
     client.put("member/1", "x", lease);
@@ -53,7 +53,7 @@ class LeaseTest {
   }
 
   @Test
-  void aLeaseThatTheServersHaveEndedIsLost() {
+  void aLeaseThatExpiredOnTheServersIsReportedAsLost() {
     KeptLease lease = (KeptLease) client.lease(Duration.ofHours(1));
     cluster.state().advance(Duration.ofHours(1));
     lease.renew();
@@ -64,7 +64,7 @@ class LeaseTest {
   }
 
   @Test
-  void theCloseOfAClientClosesItsLeases() {
+  void closingAClientClosesItsLeases() {
     Lease lease = client.lease(Duration.ofSeconds(10));
     client.put("member/1", "x", lease);
     client.close();
@@ -76,7 +76,7 @@ class LeaseTest {
   }
 
   @Test
-  void aLeaseThatIsClosedWhileItsClientIsClosedEnds() {
+  void closingALeaseAndItsClientConcurrentlyAlwaysClosesTheLease() {
     for (int i = 0; i < 50; i++) {
       KvClient other = KvClient.builder().endpoints(cluster.endpoints()).build();
       Lease lease = other.lease(Duration.ofHours(1));
@@ -84,7 +84,7 @@ class LeaseTest {
       try {
         lease.close();
       } catch (ClientClosedException e) {
-        // The other thread has closed both.
+        // The other thread has already closed the client and its lease.
       }
       result(closed);
       assertThat(cluster.state().leases()).as("leases after %d closes", i).isZero();

@@ -22,9 +22,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Three servers that share one state, behind a network that drops, repeats and delays messages in
- * both directions, breaks streams, and moves the leadership. Each stream keeps its order, as gRPC
- * does. Seeded; how threads interleave is not. All runs on one thread.
+ * Simulates three servers with one shared state on a network that drops, duplicates and delays
+ * messages in both directions, breaks streams and changes the leader. Each stream preserves message
+ * order, as gRPC does. The faults are seeded, but thread interleaving is not. All deliveries run on
+ * one thread.
  */
 final class LossyTransport implements Transport {
   private static final int SERVERS = 3;
@@ -40,7 +41,7 @@ final class LossyTransport implements Transport {
     this.random = new Random(seed);
   }
 
-  /** From now on messages are neither lost nor repeated. */
+  /** Stops injecting faults. */
   void calm() {
     calm = true;
   }
@@ -66,29 +67,29 @@ final class LossyTransport implements Transport {
     thread.shutdownNow();
   }
 
-  private synchronized int dice(int sides) {
+  private synchronized int roll(int sides) {
     return random.nextInt(sides);
   }
 
-  /** Delivers usually once, sometimes never or twice, usually soon, and in the order of calls. */
+  /** Delivers a message in order after a random delay; occasionally drops or duplicates it. */
   private void deliver(Runnable arrival, Queue<Runnable> direction) {
     int times =
         calm
             ? 1
-            : switch (dice(40)) {
+            : switch (roll(40)) {
               case 0 -> 0;
               case 1, 2 -> 2;
               default -> 1;
             };
     for (int i = 0; i < times; i++) {
-      long micros = calm ? 0 : dice(10) == 0 ? dice(5000) : dice(200);
+      long micros = calm ? 0 : roll(10) == 0 ? roll(5000) : roll(200);
       if (!thread.isShutdown()) {
         try {
           direction.add(arrival);
           var unused =
               thread.schedule(() -> direction.remove().run(), micros, TimeUnit.MICROSECONDS);
         } catch (java.util.concurrent.RejectedExecutionException e) {
-          // The test is over.
+          // The test has finished and closed the transport.
         }
       }
     }
@@ -118,12 +119,12 @@ final class LossyTransport implements Transport {
     }
 
     private void arrive(ClientMessage message) {
-      if (!calm && dice(100) == 0) {
-        leader = 1 + dice(SERVERS);
+      if (!calm && roll(100) == 0) {
+        leader = 1 + roll(SERVERS);
       }
-      // A batch may be applied although its stream is broken.
+      // A batch may be applied even though its stream is broken.
       List<ServerMessage> replies = answer(message);
-      if (!calm && dice(60) == 0 && !broken) {
+      if (!calm && roll(60) == 0 && !broken) {
         broken = true;
         listener.onClosed(new Failure(Failure.Kind.UNAVAILABLE, "broken by chance"));
       }
@@ -131,8 +132,8 @@ final class LossyTransport implements Transport {
           reply ->
               deliver(
                   () -> {
-                    // A broken stream delivers nothing; a cancelled one may.
-                    if (!broken || dice(2) == 0) {
+                    // Replies may still arrive after the stream was broken or cancelled.
+                    if (!broken || roll(2) == 0) {
                       listener.onMessage(reply, () -> {});
                     }
                   },
@@ -150,7 +151,7 @@ final class LossyTransport implements Transport {
                 .setRefusal(Messages.refusal(message, Code.NOT_LEADER).setLeader(now))
                 .build());
       }
-      if (!calm && dice(20) == 0) {
+      if (!calm && roll(20) == 0) {
         return List.of(Messages.refused(message, Code.OVERLOADED));
       }
       return new ArrayList<>(state.answer(message));

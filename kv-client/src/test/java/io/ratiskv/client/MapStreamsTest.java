@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The listeners and iterators of a map, against a scripted server. */
+/** Tests the listeners and iterators of a map against a scripted server. */
 @Timeout(30)
 class MapStreamsTest {
   private final ScriptedTransport transport = new ScriptedTransport();
@@ -66,7 +66,7 @@ class MapStreamsTest {
     server.say(state.build());
   }
 
-  /** An empty value stands for no entry. */
+  /** Sends a change. An empty value means that the entry does not exist. */
   private void change(String key, String previous, String current) {
     WatchReply.Builder reply = WatchTest.changes(++version, "m/" + key).toBuilder();
     reply
@@ -108,7 +108,7 @@ class MapStreamsTest {
   }
 
   @Test
-  void anIterationResumesAfterTheLastKeyWhenItsScanBreaksOff() {
+  void anIterationResumesAfterTheLastKeyWhenItsScanFails() {
     CompletableFuture<List<Long>> keys =
         CompletableFuture.supplyAsync(
             () -> map.keySet().stream().toList(), task -> new Thread(task).start());

@@ -22,7 +22,7 @@ import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
-/** Makes messages of servers, and reads those of clients. */
+/** Builds server messages and decodes client messages. */
 final class Messages {
   private Messages() {}
 
@@ -30,7 +30,7 @@ final class Messages {
     return Leader.newBuilder().setServer(name).setEndpoint(endpoint).setTerm(1).build();
   }
 
-  /** From the leader itself. */
+  /** Returns the leader's Welcome. */
   static ServerMessage welcome() {
     return welcome("c", "n1", leader("n1", "h1:1"));
   }
@@ -47,14 +47,14 @@ final class Messages {
         .build();
   }
 
-  /** From the leader itself, in that epoch. */
+  /** Returns the leader's Welcome with the given epoch. */
   static ServerMessage welcome(long epoch) {
     ServerMessage.Builder message = welcome().toBuilder();
     message.getWelcomeBuilder().setEpoch(epoch);
     return message.build();
   }
 
-  /** From the leader itself, of a cluster with that feature level. */
+  /** Returns the leader's Welcome with the given feature level. */
   static ServerMessage welcomeOfLevel(int featureLevel) {
     ServerMessage.Builder message = welcome().toBuilder();
     message.getWelcomeBuilder().setFeatureLevel(featureLevel);
@@ -93,7 +93,7 @@ final class Messages {
         .build();
   }
 
-  /** All operations of the batch were applied; the values have length 1. */
+  /** Returns a reply in which every operation was applied and has the numeric result 1. */
   static ServerMessage applied(Batch batch, long version) {
     BatchResult.Builder result = BatchResult.newBuilder().setVersion(version);
     operations(batch).getOperationList().forEach(operation -> result.addNumbers(1));
@@ -122,7 +122,7 @@ final class Messages {
     return ServerMessage.newBuilder().setRead(reply).build();
   }
 
-  /** Refuses the message, whatever its kind. */
+  /** Builds a refusal for a message of any kind. */
   static Refusal.Builder refusal(ClientMessage message, Code code) {
     Refusal.Builder refusal = Refusal.newBuilder().setCode(code);
     switch (message.getKindCase()) {
@@ -142,7 +142,7 @@ final class Messages {
               .setFence(message.getFence().getSequence())
               .setSession(message.getFence().getSession());
       case HELLO, KIND_NOT_SET -> {
-        // It refuses the stream.
+        // A refusal without a subject rejects the whole stream.
       }
     }
     return refusal;
@@ -164,7 +164,7 @@ final class Messages {
     }
   }
 
-  /** The values of the batch's operations, in order. */
+  /** Returns the values of the batch's operations, in order. */
   static List<String> values(Batch batch) {
     return operations(batch).getOperationList().stream()
         .map(operation -> operation.getValue().toStringUtf8())

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 class MirrorTest {
   private final ScriptedTransport transport = new ScriptedTransport();
 
-  /** Callbacks run in the thread that makes them due, so that nothing can come later. */
+  /** Callbacks run on the thread that triggers them, so assertions need not wait. */
   private final KvClient client =
       Harness.scripted(transport).callbackExecutor(Runnable::run).build();
 
@@ -41,7 +41,7 @@ class MirrorTest {
   }
 
   @Test
-  void aMirrorShowsTheStateWithAllChanges() {
+  void aMirrorReflectsTheInitialStateAndAllChanges() {
     CompletableFuture<Mirror> opening = inBackground(() -> client.mirror(RANGE));
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     server.say(state(5, "a1", "a2"));
@@ -63,7 +63,7 @@ class MirrorTest {
   }
 
   @Test
-  void aMirrorCanBeWaitedForUntilItShowsAWriteAndItsActionsHaveRun() {
+  void awaitVersionReturnsOnceTheWriteIsMirroredAndTheActionsHaveRun() {
     CompletableFuture<Mirror> opening = inBackground(() -> client.mirror(RANGE));
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     server.say(state(5, "a1"));
@@ -96,7 +96,7 @@ class MirrorTest {
   }
 
   @Test
-  void aMirrorThatDoesNotShowAWriteInTimeSaysWhatItShows() {
+  void awaitVersionReportsTheCurrentVersionWhenItTimesOut() {
     CompletableFuture<Mirror> opening =
         inBackground(() -> client.withTimeout(Duration.ofMillis(500)).mirror(RANGE));
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
@@ -109,7 +109,7 @@ class MirrorTest {
   }
 
   @Test
-  void aMirrorShowsAVersionThatHasChangedNothingInIt() {
+  void awaitVersionReturnsForAWriteOutsideTheMirroredRange() {
     CompletableFuture<Mirror> opening = inBackground(() -> client.mirror(RANGE));
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     server.say(state(5, "a1"));
@@ -131,7 +131,7 @@ class MirrorTest {
   }
 
   @Test
-  void aMirrorThatReceivesALargeStateIsLeftAlone() {
+  void awaitVersionDoesNotRestartAWatchThatIsReceivingALargeState() {
     Mirror mirror = client.async().withTimeout(Duration.ofMillis(300)).mirror(RANGE);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     server.say(state(0, "a1"));
@@ -142,7 +142,7 @@ class MirrorTest {
   }
 
   @Test
-  void anAsynchronousMirrorIsThereBeforeTheClusterAndItsReadersWait() {
+  void anAsynchronousMirrorReturnsImmediatelyAndItsReadsWaitForTheInitialState() {
     Mirror mirror = client.async().withTimeout(Duration.ofMillis(50)).mirror(RANGE);
     assertThatThrownBy(mirror::entries)
         .isInstanceOf(DeadlineExceededException.class)
@@ -165,7 +165,7 @@ class MirrorTest {
   }
 
   @Test
-  void aMirrorWithoutAStateInTimeFails() {
+  void aMirrorFailsIfItsInitialStateTimesOut() {
     assertThatThrownBy(() -> client.withTimeout(Duration.ofMillis(50)).mirror(RANGE))
         .isInstanceOf(DeadlineExceededException.class)
         .hasMessageContaining(

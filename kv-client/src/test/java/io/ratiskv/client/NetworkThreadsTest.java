@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 class NetworkThreadsTest {
   private final FakeCluster cluster = new FakeCluster(1);
 
-  /** Clients that other tests left open. */
+  /** The number of clients that other tests left open. */
   private final int before = NetworkThreads.users();
 
   @AfterEach
@@ -34,9 +34,9 @@ class NetworkThreadsTest {
     cluster.close();
   }
 
-  /** Otherwise a process would not end. */
+  /** Otherwise they could keep a process from exiting. */
   @Test
-  void theNetworkThreadsEndWithTheLastClient() {
+  void theNetworkThreadsStopWhenTheLastClientCloses() {
     KvClient one = client();
     KvClient other = client();
     one.put("k", "v");
@@ -54,32 +54,32 @@ class NetworkThreadsTest {
     try (KvClient next = client()) {
       assertThat(next.get("k").found()).isTrue();
     }
-    // It has a thread before its first call.
+    // A client has a network thread even before its first call.
     client().close();
     awaitNoThreads();
   }
 
   @Test
-  void theNetworkThreadsEndAtOnceWithAClientThatWatches() {
+  void theNetworkThreadsStopImmediatelyWhenAClientWithAWatchCloses() {
     KvClient client = client();
     Mirror mirror = client.mirror(KeyRange.all());
     assertThat(mirror.entries()).isEmpty();
     client.close();
-    // A close that times out leaves them for another second or two.
+    // If close timed out, the threads would linger for another second or two.
     if (before == 0) {
       assertThat(threads()).isEmpty();
     }
   }
 
-  /** A client that starts while the last one ends has threads, and none is left afterwards. */
+  /** A client that starts while the last one shuts down must still get working threads. */
   @Test
-  void noNetworkThreadIsLeftAfterClientsCameAndWentAtOnce() throws Exception {
+  void noNetworkThreadLeaksWhenClientsOpenAndCloseConcurrently() throws Exception {
     ExecutorService callers = Executors.newFixedThreadPool(4);
     try {
       List<Future<?>> done = new ArrayList<>();
       for (int caller = 0; caller < 4; caller++) {
         String key = "k" + caller;
-        done.add(callers.submit(() -> comeAndGo(key)));
+        done.add(callers.submit(() -> openAndCloseClients(key)));
       }
       for (Future<?> each : done) {
         each.get();
@@ -91,7 +91,7 @@ class NetworkThreadsTest {
     awaitNoThreads();
   }
 
-  private void comeAndGo(String key) {
+  private void openAndCloseClients(String key) {
     for (int i = 0; i < 10; i++) {
       try (KvClient client = client()) {
         client.put(key, "v" + i);
@@ -103,14 +103,14 @@ class NetworkThreadsTest {
     }
   }
 
-  /** gRPC would log an error if it had no threads left to end the connection. */
+  /** gRPC logs an error if its threads stop before it has closed the connection. */
   @Test
   void aCloseDuringAConnectionAttemptLogsNothing() throws Exception {
-    List<String> said = new CopyOnWriteArrayList<>();
-    Handler ear = new Ear(said);
+    List<String> logged = new CopyOnWriteArrayList<>();
+    Handler handler = new RecordingHandler(logged);
     Logger grpc = Logger.getLogger("org.apache.ratis.thirdparty.io.grpc");
-    grpc.addHandler(ear);
-    // The server accepts the connection and says nothing.
+    grpc.addHandler(handler);
+    // The server accepts connections but never responds.
     try (ServerSocket silent = new ServerSocket(0, 100, InetAddress.getLoopbackAddress())) {
       String endpoint = "127.0.0.1:" + silent.getLocalPort();
       for (int i = 0; i < 60; i++) {
@@ -119,21 +119,21 @@ class NetworkThreadsTest {
         }
       }
     } finally {
-      grpc.removeHandler(ear);
+      grpc.removeHandler(handler);
     }
-    assertThat(said).isEmpty();
+    assertThat(logged).isEmpty();
   }
 
-  private static final class Ear extends Handler {
-    private final List<String> heard;
+  private static final class RecordingHandler extends Handler {
+    private final List<String> messages;
 
-    Ear(List<String> heard) {
-      this.heard = heard;
+    RecordingHandler(List<String> messages) {
+      this.messages = messages;
     }
 
     @Override
     public void publish(LogRecord entry) {
-      heard.add(entry.getMessage());
+      messages.add(entry.getMessage());
     }
 
     @Override
@@ -143,9 +143,9 @@ class NetworkThreadsTest {
     public void close() {}
   }
 
-  /** The connection can't be made because a TLS file is missing. */
+  /** The connection fails because a TLS file is missing. */
   @Test
-  void noNetworkThreadIsLeftAfterAnAdminCallThatFailed() {
+  void noNetworkThreadLeaksAfterAFailedAdminCall() {
     Tls nothing = Tls.trusting(Path.of("there-is-none.crt"));
     try (KvAdmin admin = KvAdmin.withTimeout(Duration.ofSeconds(30), nothing)) {
       assertThatThrownBy(() -> admin.status(cluster.endpoint(0)))

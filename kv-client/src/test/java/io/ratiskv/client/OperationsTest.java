@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Deletions, increments and reads of several keys, against servers over real gRPC. */
+/** Tests deletes, increments and multi-key reads over real gRPC. */
 @Timeout(60)
 class OperationsTest {
   private final FakeCluster cluster = new FakeCluster(1);
@@ -31,7 +31,7 @@ class OperationsTest {
   }
 
   @Test
-  void aDeleteSaysWhetherThereWasAKey() {
+  void aDeleteReportsWhetherTheKeyExisted() {
     long put = client.put("a", "1").version();
     DeleteResult deleted = client.delete("a");
     assertThat(deleted.applied()).isTrue();
@@ -53,7 +53,7 @@ class OperationsTest {
   }
 
   @Test
-  void anIncrementOfTextFailsAndSaysHowLongTheTextIs() {
+  void anIncrementOfANonNumericValueFailsAndReportsItsLength() {
     client.put("n", "three\napples");
     assertThatThrownBy(() -> client.increment("n", 1))
         .isInstanceOfSatisfying(
@@ -65,7 +65,7 @@ class OperationsTest {
   }
 
   @Test
-  void anIncrementBeyond64BitsFailsAndSaysByWhichNumber() {
+  void anIncrementThatOverflowsFailsAndReportsTheDelta() {
     client.put("n", Long.toString(Long.MAX_VALUE));
     assertThat(failure(async.increment("n", 2), RefusedException.class))
         .hasMessageContaining("increment: adding 2 would overflow a 64-bit integer");
@@ -145,9 +145,9 @@ class OperationsTest {
     }
   }
 
-  /** Their values don't fit into one reply. */
+  /** The values don't fit in one reply. */
   @Test
-  void severalLargeValuesAreReadAtOnce() {
+  void severalLargeValuesCanBeReadInOneCall() {
     byte[] large = new byte[Limits.MAX_VALUE_BYTES];
     client.put(new byte[] {1}, large);
     client.put(new byte[] {2}, large);
@@ -199,9 +199,9 @@ class OperationsTest {
     assertThat(result(allowed)).extracting(GetResult::valueAsString).containsExactly("1", "");
   }
 
-  /** A call that is never given back would make the next one fail. */
+  /** With a limit of one pending call, a leaked slot would make the next call fail. */
   @Test
-  void everyKindOfCallGivesBackItsRoomInTheClient() {
+  void everyKindOfCallReleasesItsPendingCallSlot() {
     try (KvClient narrow =
         KvClient.builder().endpoints(cluster.endpoints()).maxPendingOperations(1).build()) {
       narrow.put("text", "x");

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Users need no other library to compile against the client. */
+/** Checks that users need no other library to compile against the client. */
 class PublicApiTest {
   private static final List<Class<?>> PUBLIC =
       List.of(
@@ -53,7 +53,7 @@ class PublicApiTest {
           Outcome.class);
 
   @Test
-  void thePublicApiUsesOnlyTypesOfItsOwnAndOfTheJdk() {
+  void thePublicApiExposesOnlyItsOwnTypesAndJdkTypes() {
     List<String> names = new ArrayList<>();
     for (Class<?> type : PUBLIC) {
       Stream.concat(

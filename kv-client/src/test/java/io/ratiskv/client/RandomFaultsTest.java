@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Random runs over a transport that loses, repeats and delays messages. {@code -Dseed=N} repeats
- * one.
+ * Randomized tests over a transport that drops, duplicates and delays messages. {@code -Dseed=N}
+ * repeats a run.
  */
 @Timeout(600)
 class RandomFaultsTest {
@@ -41,9 +41,9 @@ class RandomFaultsTest {
 
   private long seed = TestSeed.next();
 
-  /** An append. */
+  /** An append of a unique text. */
   private record Token(String text, KvFuture<AppendResult> append) {
-    /** Its id if the outcome is unknown, else null. */
+    /** Returns the request ID if the outcome is unknown, otherwise null. */
     @Nullable RequestId unknown() {
       if (append.isCancelled()) {
         return append.requestId().orElse(null);
@@ -56,7 +56,7 @@ class RandomFaultsTest {
   }
 
   /** A get, and the number of appends called before it. */
-  private record Look(int appends, CompletableFuture<GetResult> get) {}
+  private record PendingGet(int appends, CompletableFuture<GetResult> get) {}
 
   @Test
   void everyAppendTakesEffectOnceAndInOrder() throws Exception {
@@ -73,15 +73,15 @@ class RandomFaultsTest {
   }
 
   @Test
-  void aForbiddenCallFailsAloneAndTheOthersTakeEffectInOrder() throws Exception {
+  void onlyDeniedCallsFailAndTheOthersTakeEffectInOrder() throws Exception {
     for (int i = 0; i < RUNS; i++, seed++) {
       forbid(400);
     }
   }
 
-  /** A put that is sent again must not take its own first attempt for a conflict. */
+  /** A retried put must not mistake its own first attempt for a conflict. */
   @Test
-  void theOnlyWriterNeverFindsAConflict() {
+  void aSingleWriterNeverSeesACompareAndSetConflict() {
     for (int i = 0; i < RUNS; i++, seed++) {
       compareAndSet(200);
     }
@@ -111,7 +111,7 @@ class RandomFaultsTest {
     state.forbid("secret");
     List<Token> tokens = new ArrayList<>();
     List<CompletableFuture<?>> forbidden = new ArrayList<>();
-    List<Look> looks = new ArrayList<>();
+    List<PendingGet> reads = new ArrayList<>();
     try (LossyTransport transport = new LossyTransport(state, seed);
         AsyncKvClient client = client(transport, Duration.ofSeconds(60))) {
       for (int i = 0; i < calls; i++) {
@@ -120,18 +120,18 @@ class RandomFaultsTest {
         switch (random.nextInt(30)) {
           case 0 -> forbidden.add(client.append("secret", text));
           case 1 -> forbidden.add(client.get("secret"));
-          case 2, 3, 4 -> looks.add(new Look(i + 1, client.get("k")));
+          case 2, 3, 4 -> reads.add(new PendingGet(i + 1, client.get("k")));
           case 5 -> waitFor(tokens.get(i).append());
           default -> {
-            // Several go together.
+            // Don't wait, so that several calls share a batch.
           }
         }
       }
       for (Token token : tokens) {
         waitFor(token.append());
       }
-      for (Look look : looks) {
-        waitFor(look.get());
+      for (PendingGet read : reads) {
+        waitFor(read.get());
       }
       for (CompletableFuture<?> call : forbidden) {
         KvException failure = Harness.failure(call, AccessDeniedException.class);
@@ -140,12 +140,14 @@ class RandomFaultsTest {
       transport.calm();
     }
     assertThat(state.value("secret")).isEmpty();
-    looks.forEach(look -> judge(look, tokens));
-    assertThat(judge(tokens, state.value("k"))).as("failed, seed %d", seed).isZero();
+    reads.forEach(read -> verify(read, tokens));
+    assertThat(verify(tokens, state.value("k"))).as("failed, seed %d", seed).isZero();
     assertThat(state.denied()).as("denied writes, seed %d", seed).isPositive();
   }
 
-  /** The client itself or another one resolves, at once or in the end. */
+  /**
+   * Writes are resolved by their own client or by another, immediately or at the end of the run.
+   */
   @Test
   void aResolutionNeverChanges() throws Exception {
     for (int i = 0; i < RUNS; i++, seed++) {
@@ -166,11 +168,11 @@ class RandomFaultsTest {
   }
 
   /**
-   * Makes calls that often end unknown, and resolves all those.
+   * Makes appends that often have an unknown outcome, and resolves those.
    *
-   * @param strangers sessions expire, and another client is asked too
+   * @param withOtherClient whether a second client also resolves writes, and sessions expire
    */
-  private Map<Token, CompletableFuture<Resolution>> resolve(int calls, boolean strangers)
+  private Map<Token, CompletableFuture<Resolution>> resolve(int calls, boolean withOtherClient)
       throws Exception {
     System.out.println("seed " + seed);
     Random random = new Random(seed);
@@ -186,8 +188,8 @@ class RandomFaultsTest {
         String text = "<" + i + ">";
         Token token = new Token(text, hasty.append("k", text));
         tokens.add(token);
-        AsyncKvClient by = strangers && random.nextInt(3) == 0 ? other : client;
-        if (strangers && random.nextInt(200) == 0) {
+        AsyncKvClient by = withOtherClient && random.nextInt(3) == 0 ? other : client;
+        if (withOtherClient && random.nextInt(200) == 0) {
           state.expireSessions();
         }
         switch (random.nextInt(8)) {
@@ -200,24 +202,24 @@ class RandomFaultsTest {
             }
           }
           default -> {
-            // Several go together.
+            // Don't wait, so that several calls share a batch.
           }
         }
       }
       for (Token token : tokens) {
         waitFor(token.append());
         if (!resolutions.containsKey(token)) {
-          resolve(token, strangers && random.nextInt(3) == 0 ? other : client, resolutions);
+          resolve(token, withOtherClient && random.nextInt(3) == 0 ? other : client, resolutions);
         }
       }
       for (Map.Entry<Token, CompletableFuture<Resolution>> entry : resolutions.entrySet()) {
         waitFor(entry.getValue());
-        askAgain(entry.getKey(), entry.getValue().join(), client);
+        resolveAgain(entry.getKey(), entry.getValue().join(), client);
       }
       transport.calm();
       otherTransport.calm();
     }
-    judge(tokens, state.value("k"), resolutions);
+    verify(tokens, state.value("k"), resolutions);
     System.out.printf(
         "seed %d: %d of %d were resolved: %s; %d batches were fenced%n",
         seed,
@@ -241,23 +243,23 @@ class RandomFaultsTest {
   }
 
   /**
-   * A second resolve gives the same answer, perhaps without the version and the number, or that the
-   * servers no longer know it.
+   * Checks that a second resolve returns the same outcome, possibly without its version and number,
+   * or reports the outcome as lost.
    */
-  private void askAgain(Token token, Resolution told, AsyncKvClient client) {
+  private void resolveAgain(Token token, Resolution first, AsyncKvClient client) {
     RequestId id = token.unknown();
-    if (id != null && !(told instanceof Resolution.Lost)) {
+    if (id != null && !(first instanceof Resolution.Lost)) {
       Resolution again = Harness.result(client.resolve(id));
       if (!(again instanceof Resolution.Lost)) {
-        assertThat(again).as("%s, asked about again, seed %d", token, seed).hasSameClassAs(told);
-        if (!told.equals(FORGOTTEN) && !again.equals(FORGOTTEN)) {
-          assertThat(again).as("%s, asked about again, seed %d", token, seed).isEqualTo(told);
+        assertThat(again).as("%s, asked about again, seed %d", token, seed).hasSameClassAs(first);
+        if (!first.equals(FORGOTTEN) && !again.equals(FORGOTTEN)) {
+          assertThat(again).as("%s, asked about again, seed %d", token, seed).isEqualTo(first);
         }
       }
     }
   }
 
-  private void judge(
+  private void verify(
       List<Token> tokens, String value, Map<Token, CompletableFuture<Resolution>> resolutions) {
     for (Token token : tokens) {
       int at = value.indexOf(token.text());
@@ -284,33 +286,33 @@ class RandomFaultsTest {
     Random random = new Random(seed);
     ServedState state = new ServedState();
     List<Token> tokens = new ArrayList<>();
-    List<Look> looks = new ArrayList<>();
+    List<PendingGet> reads = new ArrayList<>();
     try (LossyTransport transport = new LossyTransport(state, seed);
         AsyncKvClient client = client(transport, timeout)) {
       for (int i = 0; i < calls; i++) {
         String text = "<" + i + ">";
         tokens.add(new Token(text, client.append("k", text)));
         if (random.nextInt(4) == 0) {
-          looks.add(new Look(i + 1, client.get("k")));
+          reads.add(new PendingGet(i + 1, client.get("k")));
         }
         if (timeout.toSeconds() < 10 && random.nextInt(100) == 0) {
           state.expireSessions();
         }
         if (random.nextInt(10) == 0) {
-          // Waiting now and then makes batches of different sizes.
+          // Waiting occasionally produces batches of different sizes.
           waitFor(tokens.get(i).append());
         }
       }
       for (Token token : tokens) {
         waitFor(token.append());
       }
-      for (Look look : looks) {
-        waitFor(look.get());
+      for (PendingGet read : reads) {
+        waitFor(read.get());
       }
       transport.calm();
     }
-    int failed = judge(tokens, state.value("k"));
-    looks.forEach(look -> judge(look, tokens));
+    int failed = verify(tokens, state.value("k"));
+    reads.forEach(read -> verify(read, tokens));
     System.out.printf(
         "seed %d: %d of %d failed, %d batches were repeated%n",
         seed, failed, calls, state.duplicates());
@@ -334,12 +336,12 @@ class RandomFaultsTest {
     try {
       future.get(60, TimeUnit.SECONDS);
     } catch (ExecutionException | CancellationException e) {
-      // Checked at the end.
+      // The outcomes are checked at the end of the run.
     }
   }
 
-  /** Returns the number of failed appends. */
-  private int judge(List<Token> tokens, String value) {
+  /** Checks that appends were applied at most once and in order. Returns how many failed. */
+  private int verify(List<Token> tokens, String value) {
     int last = -1;
     int failed = 0;
     for (Token token : tokens) {
@@ -369,14 +371,14 @@ class RandomFaultsTest {
     return failed;
   }
 
-  /** A get sees every append that was called before it and was applied. */
-  private void judge(Look look, List<Token> tokens) {
-    if (look.get().isCompletedExceptionally()) {
-      Harness.failure(look.get(), DeadlineExceededException.class);
+  /** Checks that a get saw every successful append that was called before it. */
+  private void verify(PendingGet read, List<Token> tokens) {
+    if (read.get().isCompletedExceptionally()) {
+      Harness.failure(read.get(), DeadlineExceededException.class);
       return;
     }
-    String value = Harness.result(look.get()).valueAsString();
-    for (Token token : tokens.subList(0, look.appends())) {
+    String value = Harness.result(read.get()).valueAsString();
+    for (Token token : tokens.subList(0, read.appends())) {
       if (!token.append().isCompletedExceptionally()) {
         assertThat(value.contains(token.text())).as("%s was seen, seed %d", token, seed).isTrue();
       }

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The text form of request ids, which users may store. */
+/** Tests the text form of request IDs, which users may store. */
 class RequestIdTest {
   @Test
   void theTextOfARequestIdIsItsFourNumbers() {
@@ -44,7 +44,7 @@ class RequestIdTest {
         "0-18446744073709551616-4-2",
         "٠-17-4-2"
       })
-  void anythingElseIsNamed(String wrong) {
+  void aMalformedRequestIdIsRejectedAndQuotedInTheError(String wrong) {
     assertThatThrownBy(() -> RequestId.parse(wrong))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("\"" + wrong + "\"")

@@ -29,15 +29,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** How unknown outcomes are resolved. */
+/** Tests how writes with an unknown outcome are resolved. */
 @Timeout(30)
-@SuppressWarnings("FutureReturnValueIgnored") // The test watches what is sent.
+@SuppressWarnings("FutureReturnValueIgnored") // These tests check the sent messages.
 class ResolveTest {
   private final ScriptedTransport transport = new ScriptedTransport();
   private final AsyncKvClient client = Harness.scripted(transport).buildAsync();
   private final AsyncKvClient hasty = client.withTimeout(Duration.ofMillis(300));
 
-  /** Its calls are sent in time although they wait for a stream. */
+  /** Its timeout is long enough for calls to be sent even if they must wait for a connection. */
   private final AsyncKvClient lessHasty = client.withTimeout(Duration.ofSeconds(2));
 
   @AfterEach
@@ -57,7 +57,7 @@ class ResolveTest {
   }
 
   @Test
-  void aRequestIdNamesEpochSessionSequenceAndPosition() {
+  void aRequestIdConsistsOfEpochSessionSequenceAndPosition() {
     CompletableFuture<PutResult> a = lessHasty.put("k", "a");
     CompletableFuture<PutResult> b = lessHasty.put("k", "b");
     ScriptedTransport.Session stream = transport.welcome(3);
@@ -68,7 +68,7 @@ class ResolveTest {
   }
 
   @Test
-  void aLateAnswerIsRememberedForAResolve() {
+  void aLateReplyIsCachedForALaterResolve() {
     CompletableFuture<PutResult> put = lessHasty.put("k", "v");
     CompletableFuture<AppendResult> append = lessHasty.append("k", "too much");
     ScriptedTransport.Session stream = transport.welcome();
@@ -98,7 +98,7 @@ class ResolveTest {
   }
 
   @Test
-  void theNumberOfRememberedAnswersIsBounded() {
+  void theNumberOfCachedRepliesIsBounded() {
     int count = 1024 + 1;
     List<KvFuture<PutResult>> puts = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -117,14 +117,14 @@ class ResolveTest {
     assertThat(result(client.resolve(next))).isEqualTo(happened(11));
     stream.assertNothingSent();
 
-    // The client forgot the first one, so it asks the servers.
+    // The first result was evicted from the client's cache, so the client asks the servers.
     CompletableFuture<Resolution> forgotten = client.resolve(puts.get(0).requestId().orElseThrow());
     stream.say(refused(stream.takeFence(), Code.STALE));
     assertLost(forgotten, "no longer retain the result");
   }
 
   @Test
-  void theServersAreAskedAboutAWriteOfAnotherClient() {
+  void aWriteOfAnotherClientIsResolvedWithAFence() {
     CompletableFuture<Resolution> a = client.resolve(RequestId.parse("0-5-7-0"));
     CompletableFuture<Resolution> b = client.resolve(RequestId.parse("0-5-7-1"));
     CompletableFuture<Resolution> beyond = client.resolve(RequestId.parse("0-5-7-2"));
@@ -150,12 +150,12 @@ class ResolveTest {
     assertThat(result(never)).isEqualTo(NEVER_APPLIED);
     assertThat(result(client.resolve(RequestId.parse("0-5-7-1"))))
         .isEqualTo(new Resolution.Applied(11, 4));
-    // It needed no session.
+    // Resolving did not open a session.
     again.assertNothingSent();
   }
 
   @Test
-  void theServersMayRememberOnlyWhichWritesTookEffect() {
+  void aShortenedResultStillReportsWhichWritesWereApplied() {
     CompletableFuture<Resolution> a = client.resolve(RequestId.parse("0-5-7-0"));
     CompletableFuture<Resolution> b = client.resolve(RequestId.parse("0-5-7-1"));
     ScriptedTransport.Session stream = transport.welcome();
@@ -168,7 +168,7 @@ class ResolveTest {
   }
 
   @Test
-  void aWriteThatTheServersNoLongerKnowIsLost() {
+  void aWriteWhoseOutcomeTheServersDiscardedResolvesAsLost() {
     CompletableFuture<Resolution> stale = client.resolve(RequestId.parse("0-5-7-0"));
     ScriptedTransport.Session stream = transport.welcome();
     stream.say(refused(stream.takeFence(), Code.STALE));
@@ -187,7 +187,7 @@ class ResolveTest {
   }
 
   @Test
-  void aWriteOfAnExpiredSessionIsLost() {
+  void aWriteOfAnExpiredSessionResolvesAsLost() {
     CompletableFuture<PutResult> put = client.put("k", "v");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -199,7 +199,7 @@ class ResolveTest {
   }
 
   @Test
-  void aNewEpochEndsTheSession() {
+  void aNewEpochInvalidatesTheSession() {
     CompletableFuture<PutResult> put = client.put("k", "v");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -219,14 +219,14 @@ class ResolveTest {
     assertThat(values(batch)).containsExactly("unsent");
     assertThat(batch.getSequence()).isEqualTo(1);
     assertLost(client.resolve(id), "epoch 0");
-    // The same number of the same session, in another epoch.
+    // This batch has the same session ID and sequence number, but a different epoch.
     restored.say(applied(batch, 4));
     assertThat(result(unsent).version()).isEqualTo(4);
     assertLost(client.resolve(id), "epoch 0");
   }
 
   @Test
-  void aNewEpochEndsAnIdleSessionAndClearsRememberedAnswers() {
+  void aNewEpochInvalidatesAnIdleSessionAndClearsCachedReplies() {
     ScriptedTransport.Session stream = ready(transport, client);
     CompletableFuture<PutResult> put = hasty.put("k", "v");
     Batch first = stream.takeBatch();
@@ -260,7 +260,7 @@ class ResolveTest {
   }
 
   @Test
-  void aResolveIsAcceptedWhileWritesFillTheLimit() {
+  void aResolveIsAcceptedWhileWritesExhaustThePendingCallLimit() {
     ScriptedTransport other = new ScriptedTransport();
     try (AsyncKvClient small = Harness.scripted(other).maxPendingOperations(2).buildAsync()) {
       List<KvFuture<PutResult>> puts =
@@ -297,14 +297,14 @@ class ResolveTest {
             () -> new KvClient(client).resolve(RequestId.parse("0-5-8-0")));
     ScriptedTransport.Session stream = transport.welcome();
     Fence fence = stream.takeFence();
-    // The other one may have been sent again before its deadline.
+    // The first fence may have been sent before its call timed out, so reply to the second by ID.
     stream.say(fenced(5, 8));
     assertThat(fence.getSession()).isEqualTo(5);
     assertThat(result(resolve)).isEqualTo(NEVER_APPLIED);
   }
 
   @Test
-  void aResolutionCallsTheHandlerOfItsCase() {
+  void aResolutionCallsTheMatchingHandlerMethod() {
     Resolution.Handler<String> handler =
         new Resolution.Handler<>() {
           @Override

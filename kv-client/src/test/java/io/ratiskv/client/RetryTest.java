@@ -24,9 +24,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What the client sends again after refusals and broken streams. */
+/** Tests what the client resends after rejections and broken streams. */
 @Timeout(30)
-@SuppressWarnings("FutureReturnValueIgnored") // The test watches what is sent.
+@SuppressWarnings("FutureReturnValueIgnored") // These tests check the sent messages.
 class RetryTest {
   private final ScriptedTransport transport = new ScriptedTransport();
   private final AsyncKvClient client = Harness.scripted(transport).buildAsync();
@@ -41,7 +41,7 @@ class RetryTest {
     client.close();
   }
 
-  /** Two batches, a and b, are on the stream. */
+  /** Returns a stream on which the puts {@code a} and {@code b} are in flight as two batches. */
   private ScriptedTransport.Session twoBatches() {
     a = client.put("k", "a");
     ScriptedTransport.Session stream = transport.welcome();
@@ -53,7 +53,7 @@ class RetryTest {
   }
 
   @Test
-  void aLateAnswerThatNamesAnEarlierSessionIsIgnored() {
+  void aLateReplyWithAnEarlierSessionIdIsIgnored() {
     CompletableFuture<PutResult> put = client.put("k", "a");
     ScriptedTransport.Session stream = transport.welcome();
     OpenSession open = stream.takeOpen();
@@ -70,7 +70,7 @@ class RetryTest {
   }
 
   @Test
-  void batchesAreSentAgainOnANewStreamWithTheSameBytesNumbersAndOrder() {
+  void batchesAreResentUnchangedAndInOrderOnANewStream() {
     ScriptedTransport.Session stream = twoBatches();
     CompletableFuture<GetResult> get = client.get("k");
     Read read = stream.takeRead();
@@ -83,7 +83,7 @@ class RetryTest {
     assertThat(again.getKeysList()).isEqualTo(read.getKeysList());
     assertThat(again.getAfterSequence()).isEqualTo(2);
 
-    // The old stream can't answer any more.
+    // Late replies on the old stream are ignored.
     stream.say(applied(first, 99));
     stream.say(found(read, 0, List.of("old")));
     next.say(applied(first, 10));
@@ -96,7 +96,7 @@ class RetryTest {
   }
 
   @Test
-  void anUnansweredOpenIsSentAgainWithTheSameNonce() {
+  void aPendingOpenSessionIsResentWithTheSameNonce() {
     a = client.put("k", "a");
     ScriptedTransport.Session stream = transport.welcome();
     OpenSession open = stream.takeOpen();
@@ -109,7 +109,7 @@ class RetryTest {
   }
 
   @Test
-  void batchesThatAnOverloadedServerRefusedAreSentAgainInOrder() {
+  void batchesThatAnOverloadedServerRejectedAreResentInOrder() {
     ScriptedTransport.Session stream = twoBatches();
     stream.say(refused(first, Code.OVERLOADED));
     stream.say(refused(second, Code.OUT_OF_ORDER));
@@ -123,12 +123,12 @@ class RetryTest {
   }
 
   @Test
-  void theBatchesBehindARefusedOneAreSentAgainWithIt() {
+  void aRejectedBatchIsResentWithAllLaterBatches() {
     ScriptedTransport.Session stream = twoBatches();
     stream.say(refused(first, Code.OVERLOADED));
     assertThat(stream.takeBatch()).isEqualTo(first);
     assertThat(stream.takeBatch()).isEqualTo(second);
-    // An earlier refusal of the second batch arrives late; sending it once more does no harm.
+    // A delayed rejection of the second batch's first attempt causes a harmless extra retry.
     stream.say(refused(second, Code.OUT_OF_ORDER));
     assertThat(stream.takeBatch()).isEqualTo(second);
     stream.say(applied(first, 10));
@@ -139,7 +139,7 @@ class RetryTest {
   }
 
   @Test
-  void noNewBatchOvertakesARefusedOne() {
+  void aNewBatchNeverOvertakesARejectedBatch() {
     Tuning slow =
         Tuning.of(
             Duration.ofMinutes(18),
@@ -164,7 +164,7 @@ class RetryTest {
   }
 
   @Test
-  void aReadThatCameTooEarlyIsSentAgain() {
+  void aReadThatArrivedBeforeAnEarlierWriteIsResent() {
     ScriptedTransport.Session stream = twoBatches();
     CompletableFuture<GetResult> get = client.get("k");
     ClientMessage read = stream.take();
@@ -177,7 +177,7 @@ class RetryTest {
   }
 
   @Test
-  void whenASessionExpiresSentWritesAreUnknownAndWaitingOnesGoOnInANewSession() {
+  void whenASessionExpiresSentWritesHaveUnknownOutcomesAndQueuedWritesUseANewSession() {
     ScriptedTransport.Session stream = twoBatches();
     CompletableFuture<PutResult> unsent = client.put("k", "c");
     stream.assertNothingSent();
@@ -201,7 +201,7 @@ class RetryTest {
     stream.say(applied(first, 10));
     stream.say(applied(second, 11));
     stream.breakOff();
-    // Without any call, since only an open stream keeps the session alive.
+    // The client reconnects even without a call, because only an open stream keeps a session alive.
     ScriptedTransport.Session next = transport.welcome();
     OpenSession open = next.takeOpen();
     CompletableFuture<PutResult> put = client.put("k", "c");
@@ -215,7 +215,7 @@ class RetryTest {
   }
 
   @Test
-  void aRefusedSessionFailsTheWaitingWritesAndNoReads() {
+  void aRejectedOpenSessionFailsQueuedWritesButNotReads() {
     a = client.put("k", "a");
     CompletableFuture<GetResult> get = client.get("k");
     ScriptedTransport.Session stream = transport.welcome();
@@ -230,7 +230,7 @@ class RetryTest {
     assertThat(failure).hasMessageContaining("TOO_MANY_SESSIONS").hasMessageContaining("10000");
     stream.say(found(stream.takeRead(), 0, List.of("v")));
     assertThat(result(get).found()).isTrue();
-    // The next write tries again.
+    // The next write retries opening the session.
     b = client.put("k", "b");
     stream.open(9);
     stream.say(applied(stream.takeBatch(), 10));
@@ -238,7 +238,7 @@ class RetryTest {
   }
 
   @Test
-  void aRefusedOperationFailsAlone() {
+  void aRejectedOperationDoesNotAffectTheRestOfItsBatch() {
     a = client.put("k", "a");
     CompletableFuture<AppendResult> append = client.append("k", "too much");
     ScriptedTransport.Session stream = transport.welcome();
@@ -266,7 +266,7 @@ class RetryTest {
   }
 
   @Test
-  void aBatchThatIsRefusedForeverEndsItsSession() {
+  void theClientAbandonsItsSessionWhenABatchIsPermanentlyRejected() {
     ScriptedTransport.Session stream = twoBatches();
     stream.say(refused(first, Code.MALFORMED));
     assertThat(failure(a, ProtocolException.class).outcome()).isEqualTo(Outcome.NOT_APPLIED);
@@ -279,7 +279,7 @@ class RetryTest {
   }
 
   @Test
-  void aBatchThatIsRefusedWhenItIsSentAgainIsUnknown() {
+  void aBatchWhoseRetryIsRejectedHasAnUnknownOutcome() {
     twoBatches().breakOff();
     ScriptedTransport.Session next = transport.welcome();
     next.takeBatch();
@@ -303,7 +303,7 @@ class RetryTest {
   }
 
   @Test
-  void anAnswerToNoRequestIsIgnored() {
+  void aReplyThatMatchesNoRequestIsIgnored() {
     ScriptedTransport.Session stream = twoBatches();
     stream.say(ServerMessage.getDefaultInstance());
     stream.say(applied(first.toBuilder().setSession(8).build(), 1));
@@ -317,7 +317,7 @@ class RetryTest {
   }
 
   @Test
-  void anIdleClientGoesOnWhenTheClusterHasLostItsSession() {
+  void anIdleClientOpensANewSessionWhenTheClusterHasLostTheOldOne() {
     CompletableFuture<PutResult> put = client.put("k", "a");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
@@ -335,9 +335,9 @@ class RetryTest {
     assertThat(result(put).version()).isEqualTo(3);
   }
 
-  /** Meanwhile another client may have the number of its session. */
+  /** Another client may have been given the same session ID in the meantime. */
   @Test
-  void whatWasInFlightWhenTheClusterLostItsSessionIsUnknownAndTheNextCallWorks() {
+  void whenTheClusterLosesASessionWritesInFlightHaveUnknownOutcomesAndLaterCallsSucceed() {
     ScriptedTransport.Session stream = twoBatches();
     stream.say(applied(first, 10));
     result(a);
@@ -356,9 +356,9 @@ class RetryTest {
     assertThat(result(next).version()).isEqualTo(4);
   }
 
-  /** Its number is given to it once more, and the servers wait for the first batch. */
+  /** The client gets the same session ID again, but the servers expect sequence number 1. */
   @Test
-  void aClientGoesOnWithANewSessionIfTheClusterHasLostTheBatchesOfItsSession() {
+  void aClientOpensANewSessionIfTheClusterHasLostItsAppliedBatches() {
     ScriptedTransport.Session stream = twoBatches();
     stream.say(applied(first, 10));
     result(a);

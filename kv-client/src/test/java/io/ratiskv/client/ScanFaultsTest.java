@@ -25,14 +25,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Scans whose servers fail, and scans whose readers are slow or go away. */
+/** Tests scans with failing servers, and with consumers that are slow or stop early. */
 @Timeout(30)
 class ScanFaultsTest {
   private static final ScanReply LAST = ScanReply.newBuilder().setDone(true).build();
 
   private final ScriptedTransport transport = new ScriptedTransport();
 
-  /** Callbacks run in the test's own thread, so that nothing can come later. */
+  /** Callbacks run on the thread that triggers them, so assertions need not wait. */
   private final KvClient client =
       Harness.scripted(transport).callbackExecutor(Runnable::run).build();
 
@@ -54,7 +54,7 @@ class ScanFaultsTest {
     return page.build();
   }
 
-  /** A scan whose first reply isn't the last begins again, on a connection of its own. */
+  /** Sends a partial first reply, and returns the scan's restart on a dedicated connection. */
   private ServerEnd<ScanRequest, ScanReply> acceptLargeScan() {
     ServerEnd<ScanRequest, ScanReply> shared = transport.acceptScan();
     assertThat(shared.isAlone()).isFalse();
@@ -71,7 +71,7 @@ class ScanFaultsTest {
   }
 
   @Test
-  void aScanTakesNoMoreThanItsReaderHasRead() {
+  void aScanConsumesRepliesOnlyAsFastAsItsReader() {
     try (Stream<Entry> entries = client.scan(KeyRange.all())) {
       ServerEnd<ScanRequest, ScanReply> server = acceptLargeScan();
       server.say(page("a", "b"));
@@ -89,7 +89,7 @@ class ScanFaultsTest {
   }
 
   @Test
-  void closingAScanEarlyEndsItOnTheServer() {
+  void closingAScanEarlyCancelsItOnTheServer() {
     Stream<Entry> entries = client.scan(KeyRange.all());
     ServerEnd<ScanRequest, ScanReply> server = acceptLargeScan();
     server.say(page("a", "b"));
@@ -103,7 +103,7 @@ class ScanFaultsTest {
   }
 
   @Test
-  void aScanThatBreaksOffSaysHowManyEntriesItHasGiven() {
+  void aScanThatLosesItsConnectionReportsHowManyEntriesItReceived() {
     try (Stream<Entry> entries = client.scan(KeyRange.all())) {
       ServerEnd<ScanRequest, ScanReply> server = acceptLargeScan();
       server.say(page("a", "b"));
@@ -119,7 +119,7 @@ class ScanFaultsTest {
   }
 
   @Test
-  void aScanThatHasNoEntryYetGoesOnAtAnotherServer() {
+  void aScanFailsOverUntilItsFirstEntryArrives() {
     CompletableFuture<Long> count = client.async().count(KeyRange.all());
     ServerEnd<ScanRequest, ScanReply> first = transport.acceptScan();
     assertThat(first.endpoint()).hasToString("h1:1");
@@ -134,20 +134,20 @@ class ScanFaultsTest {
             Refusal.newBuilder()
                 .setCode(Code.NOT_LEADER)
                 .setLeader(Messages.leader("n9", "h9:9"))));
-    // Only the connection to the leader follows redirects, because it can verify the cluster.
+    // Only the main connection follows redirects, because it can verify the cluster.
     ServerEnd<ScanRequest, ScanReply> leader = transport.acceptScan();
     assertThat(leader.endpoint()).hasToString("h2:2");
     assertThat(transport.leader().takeRead().getKeysCount()).as("whether it still leads").isOne();
     await().until(third::isCancelled);
     assertThat(leader.take()).isEqualTo(first.take());
-    // The earlier ones have nothing more to say.
+    // Late replies to earlier attempts are ignored.
     second.say(LAST.toBuilder().setCount(8).build());
     leader.say(LAST.toBuilder().setCount(7).build());
     assertThat(result(count)).isEqualTo(7);
   }
 
   @Test
-  void aScanLeavesASilentServer() {
+  void aScanIsRetriedWhenItsServerDoesNotRespond() {
     try (KvClient hasty = Harness.scripted(transport).tuning(Harness.SHORT_TIMEOUTS).build()) {
       CompletableFuture<Long> count = hasty.async().count(KeyRange.all());
       ServerEnd<ScanRequest, ScanReply> silent = transport.acceptScan();
@@ -158,14 +158,14 @@ class ScanFaultsTest {
   }
 
   @Test
-  void aFinalRefusalFailsAScan() {
+  void aPermanentRejectionFailsAScan() {
     CompletableFuture<Long> count = client.async().count(KeyRange.all());
     transport.acceptScan().say(refusal(Refusal.newBuilder().setCode(Code.DENIED)));
     failure(count, AccessDeniedException.class);
   }
 
   @Test
-  void theTimeoutIsForEachWaitOfAScan() {
+  void theTimeoutAppliesToEachReplyOfAScan() {
     KvClient hasty = client.withTimeout(Duration.ofMillis(100));
     assertThatThrownBy(() -> hasty.count(KeyRange.all()))
         .isInstanceOf(DeadlineExceededException.class)
@@ -181,9 +181,9 @@ class ScanFaultsTest {
             "after 1 entries: timed out after 100 ms; last error: h1:1 stopped sending");
   }
 
-  /** Its first reply, which the caller doesn't get, gives it no further time. */
+  /** The discarded first reply must not reset the scan's timeout. */
   @Test
-  void aLargeScanBeginsAgainWithinTheTimeoutOfItsCaller() {
+  void restartingALargeScanDoesNotExtendItsTimeout() {
     Duration timeout = Duration.ofHours(1);
     Calls calls = client.withTimeout(timeout).async().calls();
     ScanCall call = calls.scan(Scan.of(KeyRange.all()));
@@ -196,7 +196,7 @@ class ScanFaultsTest {
   }
 
   @Test
-  void aReaderThatIsInterruptedEndsItsScan() {
+  void interruptingAReaderCancelsItsScan() {
     Thread.currentThread().interrupt();
     assertThatThrownBy(() -> client.count(KeyRange.all()))
         .isInstanceOf(KvInterruptedException.class);
@@ -215,7 +215,7 @@ class ScanFaultsTest {
   }
 
   @Test
-  void cancellingACountEndsItOnTheServer() {
+  void cancellingACountCancelsItOnTheServer() {
     CompletableFuture<Long> count = client.async().count(KeyRange.all());
     count.cancel(false);
     assertThat(transport.acceptScan().isCancelled()).isTrue();
@@ -235,7 +235,7 @@ class ScanFaultsTest {
     assertThat(server.unconsumed()).isEqualTo(2);
     collector.subscription().request(2);
     assertThat(collector.keys()).containsExactly("a", "b", "c", "d");
-    // The end needs no demand.
+    // Completion is signalled even without demand.
     assertThat(collector.end()).isCompleted();
   }
 
@@ -267,7 +267,7 @@ class ScanFaultsTest {
   }
 
   @Test
-  void aSubscriberThatAsksForNoEntriesHasItsScanFailed() {
+  void requestingZeroEntriesFailsTheSubscription() {
     Collector collector = new Collector(0);
     client.async().scan(KeyRange.all()).subscribe(collector);
     collector.subscription().request(0);
@@ -280,7 +280,7 @@ class ScanFaultsTest {
   }
 
   @Test
-  void aSubscriberThatThrowsEndsItsScan() {
+  void aScanIsCancelledWhenItsSubscriberThrows() {
     Flow.Subscriber<Entry> throwing =
         new Flow.Subscriber<>() {
           @Override
@@ -302,7 +302,7 @@ class ScanFaultsTest {
     assertThat(transport.acceptScan().isCancelled()).isTrue();
   }
 
-  /** It takes its work in parts, and a scan may be larger than the memory. */
+  /** A parallel stream must split the scan into chunks, because a scan may not fit in memory. */
   @Test
   void aParallelReaderDoesNotWaitForTheWholeScan() {
     try (Stream<Entry> entries = client.scan(KeyRange.all())) {
@@ -313,7 +313,7 @@ class ScanFaultsTest {
     }
   }
 
-  /** A thread that waits for entries is woken when they come. */
+  /** A thread that is blocked on the stream wakes up when entries arrive. */
   @Test
   void aReaderWaitsForTheNextEntries() {
     CompletableFuture<Long> read =

@@ -18,7 +18,7 @@ import org.testng.SkipException;
 
 /** Runs the Reactive Streams TCK against the publisher of a scan. */
 class ScanPublisherConformanceTest {
-  /** Several pages. */
+  /** Enough keys for several pages. */
   private static final int KEYS = 3 * ServedState.PAGE;
 
   private static final long SIGNAL_TIMEOUT_MILLIS = 30_000;
@@ -31,7 +31,7 @@ class ScanPublisherConformanceTest {
       KvClient.builder().endpoints(CLUSTER.endpoints()).timeout(Duration.ofMinutes(1)).build();
 
   @TestFactory
-  Stream<DynamicTest> aScanKeepsTheRulesForPublishers() {
+  Stream<DynamicTest> aScanPublisherConformsToReactiveStreams() {
     Transaction fill = new Transaction();
     for (int i = 0; i < KEYS; i++) {
       fill.put("key/" + i, "value");
@@ -44,7 +44,7 @@ class ScanPublisherConformanceTest {
         .map(method -> dynamicTest(method.getName(), () -> run(method)));
   }
 
-  /** Leaves out the TCK's placeholders, and the rule that needs 2^31 elements. */
+  /** Excludes the TCK's placeholder tests, and the test that needs 2^31 elements. */
   private static boolean applies(Method rule) {
     return !rule.getName().startsWith("untested_")
         && !rule.getName().endsWith("WhenPendingAboveLongMaxValue");

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What scans find, against servers over real gRPC. */
+/** Tests the results of scans over real gRPC. */
 @Timeout(30)
 class ScanTest {
   private final FakeCluster cluster = new FakeCluster(3);
@@ -51,14 +51,14 @@ class ScanTest {
     assertThat(keys(Scan.of(KeyRange.prefix("x")))).isEmpty();
   }
 
-  /** A new connection takes longer than a small scan. */
+  /** Opening a connection takes longer than a small scan. */
   @Test
-  void scansThatFollowEachOtherShareAConnection() {
+  void consecutiveScansShareAConnection() {
     int before = cluster.connections();
     for (int i = 0; i < 30; i++) {
       assertThat(client.count(KeyRange.all())).isEqualTo(5);
     }
-    // A second one is opened if a scan begins just when the last one ends.
+    // Another connection may be opened if a scan starts just as the previous one finishes.
     assertThat(cluster.connections() - before).isLessThan(10);
   }
 
@@ -72,7 +72,7 @@ class ScanTest {
   }
 
   @Test
-  void aScanGoesOnBehindTheLastKeyOfThePageBefore() {
+  void aScanResumesAfterTheLastKeyOfThePreviousPage() {
     Scan all = Scan.of(KeyRange.all()).limit(2);
     assertThat(keys(all.after(""))).containsExactly("a", "a/1");
     assertThat(keys(all.after("a/1"))).containsExactly("a/2", "b");
@@ -91,7 +91,7 @@ class ScanTest {
   }
 
   @Test
-  void aScanGoesOnBehindTheLongestKey() {
+  void aScanResumesAfterAKeyOfMaximumLength() {
     String longest = "x".repeat(Limits.MAX_KEY_BYTES);
     client.put(longest, "");
     client.put("x".repeat(Limits.MAX_KEY_BYTES - 1) + "y", "");
@@ -103,7 +103,7 @@ class ScanTest {
   }
 
   @Test
-  void anEntryHasItsValueAndVersionUnlessOnlyKeysWereAskedFor() {
+  void aKeysOnlyScanOmitsValuesButKeepsVersions() {
     long version = client.get("b").version();
     try (Stream<Entry> entries = client.scan(KeyRange.of("b", "c"))) {
       assertThat(entries)
@@ -126,7 +126,7 @@ class ScanTest {
   }
 
   @Test
-  void aScanOfManyPagesIsWhole() {
+  void aScanOfManyPagesReturnsEveryEntry() {
     int count = 10 * ServedState.PAGE + 1;
     List<CompletableFuture<PutResult>> puts = new ArrayList<>();
     IntStream.range(0, count)

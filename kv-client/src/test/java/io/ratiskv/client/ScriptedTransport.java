@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/** Lets a test play the server: it takes each message of the client and decides on the answer. */
+/** Lets a test play the server: the test takes each client message and chooses the response. */
 final class ScriptedTransport implements Transport {
   private static final long TIMEOUT_SECONDS = 20;
 
@@ -64,19 +64,19 @@ final class ScriptedTransport implements Transport {
   @Override
   public void close() {}
 
-  /** The next stream that the client opens, without its hello. */
+  /** Waits for the next stream that the client opens, and consumes its Hello. */
   Session accept() {
     Session session = take(sessions, "no connection");
     assertThat(session.take().hasHello()).isTrue();
     return session;
   }
 
-  /** The next scan that the client begins. Its server becomes the leader if there is none. */
+  /** Waits for the next scan. If the client connects first, that server responds as the leader. */
   ServerEnd<ScanRequest, ScanReply> acceptScan() {
     return acceptFromLeader(scans, "no scan");
   }
 
-  /** As {@link #acceptScan}, for a watch that begins or goes on. */
+  /** Waits for the next watch that starts or resumes; see {@link #acceptScan}. */
   ServerEnd<WatchRequest, WatchReply> acceptWatch() {
     return acceptFromLeader(watches, "no watch");
   }
@@ -95,7 +95,7 @@ final class ScriptedTransport implements Transport {
     return take(queue, otherwise);
   }
 
-  /** Makes the first server the leader: scans and watches are sent to it at once. */
+  /** Connects the client to the first server as leader, so scans and watches start immediately. */
   void lead(KvClient client) {
     CompletableFuture<GetResult> get = client.async().get("k");
     leader = welcome();
@@ -103,19 +103,19 @@ final class ScriptedTransport implements Transport {
     Harness.result(get);
   }
 
-  /** The stream to the leader of the last scan or watch. */
+  /** Returns the main stream to the leader that the last scan or watch used. */
   Session leader() {
     return leader;
   }
 
-  /** As {@link #accept}, from the leader. */
+  /** Accepts the next stream, and responds as the leader. */
   Session welcome() {
     Session session = accept();
     session.say(Messages.welcome());
     return session;
   }
 
-  /** As {@link #welcome()}, in that epoch. */
+  /** Accepts the next stream, and responds as the leader in the given epoch. */
   Session welcome(long epoch) {
     Session session = accept();
     session.say(Messages.welcome(epoch));
@@ -164,7 +164,7 @@ final class ScriptedTransport implements Transport {
       return endpoint;
     }
 
-    /** Whether it has a connection of its own. */
+    /** Returns whether the client requested a dedicated connection for this stream. */
     boolean isAlone() {
       return alone;
     }
@@ -181,7 +181,7 @@ final class ScriptedTransport implements Transport {
       return ScriptedTransport.take(sent, "nothing was sent");
     }
 
-    /** Returns when the client has handled the message. */
+    /** Delivers a message to the client, and returns when the client has handled it. */
     void say(A message) {
       unconsumed.incrementAndGet();
       listener.onMessage(message, unconsumed::decrementAndGet);
@@ -200,7 +200,7 @@ final class ScriptedTransport implements Transport {
     }
   }
 
-  /** The server's end of the stream of a session. */
+  /** The server's end of a client's main stream. */
   static final class Session extends ServerEnd<ClientMessage, ServerMessage> {
     Session(Endpoint endpoint, Listener<ServerMessage> listener) {
       super(endpoint, listener);

@@ -17,7 +17,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Exceptions and texts of results end in logs, where nobody expects what was stored. */
+/** Checks that exceptions and results never print stored values, because they end up in logs. */
 @Timeout(60)
 class SecretValuesTest {
   private static final String SECRET = "4111-1111-1111-1111";
@@ -26,7 +26,7 @@ class SecretValuesTest {
   private final List<String> texts = new ArrayList<>();
 
   @Test
-  void noTextOfAResultOrAnExceptionShowsAValue() {
+  void resultsAndExceptionsNeverPrintAStoredValue() {
     try (FakeCluster cluster = new FakeCluster(1);
         KvClient kv = KvClient.builder().endpoints(cluster.endpoints()).build()) {
       kv.put("card", SECRET);
@@ -60,9 +60,9 @@ class SecretValuesTest {
     check();
   }
 
-  /** Also those that a later version of the servers may say of other operations. */
+  /** Covers every code, because later server releases may attach a value to any of them. */
   @Test
-  void noRefusalShowsTheValueThatItCarries() {
+  void anExceptionNeverPrintsTheValueInARefusal() {
     for (Code code : Code.values()) {
       if (code != Code.UNRECOGNIZED) {
         OperationRefusal refusal =

@@ -36,11 +36,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * The state of the servers, which answers a client without a log and a network: each write is an
- * entry of its own. Safe for any number of threads.
+ * The real state machine, serving client messages without Raft or a network. Each write request is
+ * applied as a separate log entry. Thread-safe.
  */
 final class ServedState {
-  /** Entries in one reply to a scan. */
+  /** The number of entries per scan reply. */
   static final int PAGE = 100;
 
   private final KvState state = KvState.empty(0, FeatureLevel.NEWEST);
@@ -146,7 +146,7 @@ final class ServedState {
     }
   }
 
-  /** Of a principal that may neither read nor write the forbidden keys. */
+  /** The permissions of a principal that may neither read nor write the forbidden keys. */
   private final class Access implements KeyAccess {
     @Override
     public boolean mayRead(ByteString key) {
@@ -226,28 +226,28 @@ final class ServedState {
     return pages;
   }
 
-  /** Nobody may read or write keys with this prefix. */
+  /** Denies all reads and writes of keys with this prefix. */
   synchronized void forbid(String prefix) {
     forbidden = prefix;
   }
 
-  /** Writes that were denied. */
+  /** Returns the number of denied writes. */
   synchronized long denied() {
     return denied;
   }
 
-  /** Lets the cluster's time pass, which otherwise stands still. */
+  /** Advances the cluster's clock, which otherwise stands still. */
   synchronized void advance(Duration by) {
     millis += by.toMillis();
     apply();
   }
 
-  /** Open ones. */
+  /** Returns the number of open leases. */
   synchronized int leases() {
     return state.leases();
   }
 
-  /** How often leases were renewed. */
+  /** Returns the number of lease renewals. */
   synchronized int renewals() {
     return renewals;
   }
@@ -270,7 +270,7 @@ final class ServedState {
     return state.duplicates();
   }
 
-  /** Answers that said that a batch was fenced. */
+  /** Returns the number of replies that reported a fenced batch. */
   synchronized long fenced() {
     return fenced;
   }

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 
 class TlsFailuresTest {
   @Test
-  void aClientWithoutTlsIsToldThatAServerMayExpectIt() throws IOException {
-    // As a server with TLS does when it gets plain text.
+  void aPlaintextClientReportsThatTheServerMayExpectTls() throws IOException {
+    // Like a TLS server that receives plaintext, this server closes each connection.
     try (ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       Thread hangingUp = new Thread(() -> hangUp(server));
       hangingUp.setDaemon(true);
@@ -25,7 +25,7 @@ class TlsFailuresTest {
       String endpoint = "127.0.0.1:" + server.getLocalPort();
       Duration timeout = Duration.ofMillis(300);
       try (KvClient client = KvClient.builder().endpoints(endpoint).timeout(timeout).build()) {
-        // The first attempt may take longer than that.
+        // The first connection attempt may take longer than the timeout, so retry.
         await()
             .untilAsserted(
                 () ->
@@ -44,24 +44,24 @@ class TlsFailuresTest {
     try {
       while (true) {
         try (Socket socket = server.accept()) {
-          // Nothing, if the client gave up before it could say something.
+          // Expect the HTTP/2 preface, or end of stream if the client timed out before sending it.
           assertThat(socket.getInputStream().read()).isIn((int) 'P', -1);
         }
       }
     } catch (IOException e) {
-      // The test has ended.
+      // The test has closed the server socket.
     }
   }
 
   @Test
-  void aClientWithTlsIsToldThatAServerSpeaksPlainText() {
+  void aTlsClientReportsThatTheServerUsesPlaintext() {
     Status status =
         Status.UNAVAILABLE.withCause(new NotSslRecordException("not an SSL/TLS record: 0000"));
     assertThat(TlsFailures.mismatch(status, true)).contains("the server uses plaintext");
   }
 
   @Test
-  void otherFailuresAreNotTakenForAMismatch() {
+  void otherFailuresAreNotReportedAsATlsMismatch() {
     Status closed = Status.UNAVAILABLE.withDescription("Network closed for unknown reason");
     assertThat(TlsFailures.mismatch(closed, true)).isNull();
     Status refused = Status.UNAVAILABLE.withCause(new IOException("Connection refused"));

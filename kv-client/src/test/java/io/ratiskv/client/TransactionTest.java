@@ -9,7 +9,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Transactions, against servers over real gRPC. */
+/** Tests transactions over real gRPC. */
 @Timeout(30)
 class TransactionTest {
   private final FakeCluster cluster = new FakeCluster(1);
@@ -22,7 +22,7 @@ class TransactionTest {
     cluster.close();
   }
 
-  /** Takes an apple, if there is one and nobody has changed the cart. */
+  /** Moves an apple to the cart if the stock key exists and the cart still has this version. */
   private static Transaction takeApple(long cart) {
     return new Transaction()
         .when("stock/apples", If.exists())
@@ -36,7 +36,7 @@ class TransactionTest {
   }
 
   @Test
-  void aTransactionExecutesTheFirstOperationsIfAllConditionsHold() {
+  void aTransactionExecutesItsMainBranchIfAllConditionsHold() {
     client.put("stock/apples", "3");
     TransactionResult taken = client.commit(takeApple(0));
     assertThat(taken.applied()).isTrue();
@@ -49,7 +49,7 @@ class TransactionTest {
   }
 
   @Test
-  void aTransactionExecutesTheOtherOperationsIfAConditionDoesNotHold() {
+  void aTransactionExecutesItsOtherwiseBranchIfAConditionFails() {
     client.put("stock/apples", "3");
     client.put("cart/9", "pear;");
     TransactionResult refused = result(client.async().commit(takeApple(0)));
@@ -61,12 +61,12 @@ class TransactionTest {
     assertThatThrownBy(() -> refused.number(2)).isInstanceOf(IndexOutOfBoundsException.class);
     assertThat(client.get("stock/apples").valueAsString()).isEqualTo("3");
 
-    // It can be committed again, with the version that it has found.
+    // A retry with the version that the failed transaction read succeeds.
     assertThat(client.commit(takeApple(refused.value(1).version())).applied()).isTrue();
   }
 
   @Test
-  void aTransactionWhoseOperationCanNotBeExecutedChangesNothing() {
+  void aTransactionWithAFailingOperationChangesNothing() {
     client.put("text", "x");
     Transaction transaction =
         new Transaction().put("a", "1").delete("text").put("text", "y").increment("text", 1);
@@ -78,7 +78,7 @@ class TransactionTest {
   }
 
   @Test
-  void eachOperationOfATransactionSeesThoseBeforeIt() {
+  void eachOperationOfATransactionSeesTheEffectsOfEarlierOnes() {
     client.put("user/1", "a");
     client.put("user/2", "b");
     TransactionResult moved =
@@ -100,14 +100,14 @@ class TransactionTest {
   }
 
   @Test
-  void aConditionMayComeBehindTheOperationsThatItIsFor() {
+  void aConditionMayBeAddedAfterTheOperationsThatItGuards() {
     Transaction once = new Transaction().put("a", "1").when("a", If.absent()).put("b", "1");
     assertThat(client.commit(once).applied()).isTrue();
     assertThat(client.commit(once.when("b", If.exists())).applied()).isFalse();
   }
 
   @Test
-  void nothingIsRequiredBehindOtherwiseWhichComesOnce() {
+  void aConditionOrASecondOtherwiseAfterOtherwiseIsRejected() {
     Transaction begun = new Transaction().put("a", "1").otherwise();
     assertThatThrownBy(() -> begun.when("a", If.exists()))
         .isInstanceOf(IllegalStateException.class)
@@ -116,7 +116,7 @@ class TransactionTest {
   }
 
   @Test
-  void aTransactionOfTooManyPartsFailsBeforeItIsSent() {
+  void aTransactionWithTooManyOperationsFailsBeforeItIsSent() {
     Transaction large = new Transaction().when("k", If.absent());
     for (int i = 0; i < 1023; i++) {
       large.append("k", "x");

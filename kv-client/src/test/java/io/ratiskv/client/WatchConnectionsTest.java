@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Thousands of connections would keep a server busy with nothing. */
+/** Tests connection sharing, which spares a server thousands of idle connections. */
 @Timeout(60)
 class WatchConnectionsTest {
   private static final int SHARED = Limits.MAX_STREAMS_PER_CONNECTION;
@@ -44,9 +44,9 @@ class WatchConnectionsTest {
     assertThat(watches.get(0).version()).isEqualTo(1);
   }
 
-  /** The connection may be broken, and nobody knows yet. */
+  /** The old connection may be broken without either side having noticed. */
   @Test
-  void aWatchWithoutAnAnswerNeverMeetsTheSameConnectionAgain() {
+  void aWatchThatGetsNoResponseIsRetriedOnANewConnection() {
     client.close();
     client = client(Harness.SHORT_TIMEOUTS);
     watch(1);

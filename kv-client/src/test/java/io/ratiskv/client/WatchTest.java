@@ -24,18 +24,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Watches whose servers fail, and watches whose listeners are slow or go away. */
+/** Tests watches with failing servers, and with listeners that are slow or stop early. */
 @Timeout(30)
 class WatchTest {
   static final KeyRange RANGE = KeyRange.prefix("a");
 
   private final ScriptedTransport transport = new ScriptedTransport();
 
-  /** Callbacks run in the thread that makes them due, so that nothing can come later. */
+  /** Callbacks run on the thread that triggers them, so assertions need not wait. */
   private final KvClient client =
       Harness.scripted(transport).callbackExecutor(Runnable::run).build();
 
-  private final Recorder heard = new Recorder();
+  private final Recorder recorder = new Recorder();
 
   @BeforeEach
   void lead() {
@@ -47,7 +47,7 @@ class WatchTest {
     client.close();
   }
 
-  /** A reply that ends a point; 0 if more belongs to it. */
+  /** Builds a state reply. Version 0 marks a partial reply, which a later reply completes. */
   static WatchReply state(long version, String... keys) {
     WatchReply.Builder reply = WatchReply.newBuilder().setIsState(true).setVersion(version);
     for (String key : keys) {
@@ -56,7 +56,7 @@ class WatchTest {
     return reply.setEpoch(7).build();
   }
 
-  /** As {@link #state}. A key that begins with a hyphen is deleted. */
+  /** Builds a reply with changes; see {@link #state}. A leading hyphen marks a deleted key. */
   static WatchReply changes(long version, String... keys) {
     WatchReply.Builder reply = WatchReply.newBuilder().setVersion(version);
     for (String key : keys) {
@@ -75,8 +75,8 @@ class WatchTest {
   }
 
   @Test
-  void aWatchTellsOfTheStateAndThenOfEachChange() {
-    Watch watch = client.watch(RANGE, heard);
+  void aWatchDeliversTheStateAndThenEachChange() {
+    Watch watch = client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     WatchRequest request = server.take();
     assertThat(request.getFrom().toStringUtf8()).isEqualTo("a");
@@ -85,17 +85,17 @@ class WatchTest {
     server.say(state(5, "a1", "a2"));
     server.say(changes(6, "a3"));
     server.say(changes(9));
-    assertThat(heard.calls)
+    assertThat(recorder.calls)
         .containsExactly("state a1 a2", "reached 5", "changed a3", "reached 6", "reached 9");
     assertThat(watch.version()).isEqualTo(9);
     assertThat(server.unconsumed()).isZero();
   }
 
   @Test
-  void aWatchWithPreviousValuesTellsWhatAKeyWasBefore() {
+  void aWatchReportsPreviousValuesOnlyIfRequested() {
     List<Change> changes = new CopyOnWriteArrayList<>();
-    heard.sink = changes::addAll;
-    client.watchWithPrevious(RANGE, heard);
+    recorder.sink = changes::addAll;
+    client.watchWithPrevious(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     assertThat(server.take().getWithPrevious()).isTrue();
     WatchReply.Builder reply = changes(6, "a1", "-a2").toBuilder();
@@ -106,7 +106,7 @@ class WatchTest {
     assertThat(changes.get(1).previous().valueAsString()).isEqualTo("old");
     assertThat(changes.get(1).previous().version()).isEqualTo(4);
 
-    client.watch(RANGE, heard);
+    client.watch(RANGE, recorder);
     server = transport.acceptWatch();
     assertThat(server.take().getWithPrevious()).isFalse();
     server.say(reply.build());
@@ -114,8 +114,8 @@ class WatchTest {
   }
 
   @Test
-  void aWatchOfChangesGoesOnBehindThePositionOfAnEarlierOne() {
-    Watch first = client.watchChanges(RANGE, "", heard);
+  void watchChangesResumesAfterThePositionOfAnEarlierWatch() {
+    Watch first = client.watchChanges(RANGE, "", recorder);
     assertThat(first.position()).isEmpty();
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     assertThat(server.take().getStart()).isEqualTo(WatchRequest.Start.NEXT_CHANGE);
@@ -128,43 +128,43 @@ class WatchTest {
     server.say(changes(6, "a1"));
     assertThat(first.position()).isEqualTo("7-6");
 
-    client.watchChanges(RANGE, first.position(), heard);
+    client.watchChanges(RANGE, first.position(), recorder);
     server = transport.acceptWatch();
     WatchRequest later = server.take();
     assertThat(later.getStart()).isEqualTo(WatchRequest.Start.CHANGES);
     assertThat(later.getAfterVersion()).isEqualTo(6);
     assertThat(later.getEpoch()).isEqualTo(7);
     server.say(refusal(Code.CHANGES_FORGOTTEN));
-    assertThat(heard.calls)
+    assertThat(recorder.calls)
         .containsExactly("reached 0", "changed a1", "reached 6", "ended RefusedException");
-    assertThatThrownBy(() -> client.watchChanges(RANGE, "6", heard))
+    assertThatThrownBy(() -> client.watchChanges(RANGE, "6", recorder))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
-  void theStateOfAClusterWithoutAnyOperationIsComplete() {
-    client.watch(RANGE, heard);
+  void theEmptyStateOfANewClusterIsDeliveredAtVersionZero() {
+    client.watch(RANGE, recorder);
     transport.acceptWatch().say(state(0));
-    assertThat(heard.calls).containsExactly("state ", "reached 0");
+    assertThat(recorder.calls).containsExactly("state ", "reached 0");
   }
 
   @Test
-  void repliesOfOneTransactionComeTogether() {
-    client.watch(RANGE, heard);
+  void changesOfOneTransactionAreDeliveredTogether() {
+    client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     server.say(state(0, "a1"));
     server.say(state(5, "a2"));
     server.say(changes(0, "a3"));
     server.say(changes(0, "-a1"));
-    assertThat(heard.calls).containsExactly("state a1 a2", "reached 5");
+    assertThat(recorder.calls).containsExactly("state a1 a2", "reached 5");
     assertThat(server.unconsumed()).isZero();
     server.say(changes(6, "a4"));
-    assertThat(heard.calls).endsWith("changed a3 -a1 a4", "reached 6");
+    assertThat(recorder.calls).endsWith("changed a3 -a1 a4", "reached 6");
   }
 
   @Test
-  void aWatchGoesOnElsewhereBehindTheLastCompletePoint() {
-    client.watch(RANGE, heard);
+  void aWatchResumesOnAnotherServerAfterTheLastCompleteVersion() {
+    client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> first = transport.acceptWatch();
     first.say(state(5));
     first.say(changes(6, "a1"));
@@ -176,39 +176,39 @@ class WatchTest {
     WatchRequest request = second.take();
     assertThat(request.getAfterVersion()).isEqualTo(6);
     assertThat(request.getEpoch()).isEqualTo(7);
-    // The first one has nothing more to say.
+    // A late reply from the first server is ignored.
     first.say(changes(7, "a2", "a3"));
     second.say(changes(7, "a2", "a3"));
     second.say(refusal(Code.NOT_LEADER));
     ServerEnd<WatchRequest, WatchReply> third = transport.acceptWatch();
     assertThat(third.take().getAfterVersion()).isEqualTo(7);
     assertThat(second.isCancelled()).isTrue();
-    assertThat(heard.calls)
+    assertThat(recorder.calls)
         .containsExactly(
             "state ", "reached 5", "changed a1", "reached 6", "changed a2 a3", "reached 7");
   }
 
   @Test
-  void aStateReplacesChangesThatAreIncomplete() {
-    client.watch(RANGE, heard);
+  void aNewStateSupersedesPartiallyReceivedChanges() {
+    client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     server.say(state(5));
     server.say(changes(0, "a1"));
     server.say(state(9, "a9"));
-    assertThat(heard.calls).containsExactly("state ", "reached 5", "state a9", "reached 9");
+    assertThat(recorder.calls).containsExactly("state ", "reached 5", "state a9", "reached 9");
   }
 
-  /** Its connection may be that of other watches, on which nothing may stay unread. */
+  /** Watches share a connection, which unread replies would block. */
   @Test
-  void aWatchWithASlowListenerEndsItsStreamAndGoesOnOnceAllIsHeard() {
+  void aWatchWithASlowListenerClosesItsStreamAndResumesWhenTheListenerCatchesUp() {
     Queue<Runnable> callbacks = new ArrayDeque<>();
     try (KvClient slow = Harness.scripted(transport).callbackExecutor(callbacks::add).build()) {
-      slow.watch(RANGE, heard);
+      slow.watch(RANGE, recorder);
       ServerEnd<WatchRequest, WatchReply> first = transport.acceptWatch();
-      int version = sayTooMuch(first);
-      assertThat(heard.calls).isEmpty();
+      int version = sendUntilCancelled(first);
+      assertThat(recorder.calls).isEmpty();
       callbacks.remove().run();
-      assertThat(heard.calls).hasSize(2 * (version - 4)).endsWith("reached " + version);
+      assertThat(recorder.calls).hasSize(2 * (version - 4)).endsWith("reached " + version);
       ServerEnd<WatchRequest, WatchReply> second = transport.acceptWatch();
       assertThat(second.endpoint()).isEqualTo(first.endpoint());
       assertThat(second.take().getAfterVersion()).isEqualTo(version);
@@ -216,12 +216,12 @@ class WatchTest {
   }
 
   @Test
-  void aWatchWithASlowListenerGoesOnWhereTheLeaderIsThen() {
+  void aWatchWithASlowListenerResumesAtTheCurrentLeader() {
     Queue<Runnable> callbacks = new ArrayDeque<>();
     try (KvClient slow = Harness.scripted(transport).callbackExecutor(callbacks::add).build()) {
-      slow.watch(RANGE, heard);
+      slow.watch(RANGE, recorder);
       ServerEnd<WatchRequest, WatchReply> first = transport.acceptWatch();
-      sayTooMuch(first);
+      sendUntilCancelled(first);
       transport.leader().breakOff();
       Endpoint leader = transport.welcome().endpoint();
       assertThat(leader).isNotEqualTo(first.endpoint());
@@ -230,8 +230,8 @@ class WatchTest {
     }
   }
 
-  /** Tells of changes until the client ends the stream. Returns the version of the last one. */
-  private static int sayTooMuch(ServerEnd<WatchRequest, WatchReply> server) {
+  /** Sends changes until the client cancels the stream. Returns the version of the last change. */
+  private static int sendUntilCancelled(ServerEnd<WatchRequest, WatchReply> server) {
     server.say(state(5));
     int version = 5;
     while (!server.isCancelled()) {
@@ -244,64 +244,64 @@ class WatchTest {
   }
 
   @Test
-  void aWatchThatIsClosedByItsListenerTellsNothingMore() {
+  void aWatchClosedByItsListenerDeliversNoFurtherChanges() {
     CompletableFuture<Watch> watch = new CompletableFuture<>();
-    heard.onChange = () -> watch.join().close();
-    watch.complete(client.watch(RANGE, heard));
+    recorder.onChange = () -> watch.join().close();
+    watch.complete(client.watch(RANGE, recorder));
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     server.say(state(5));
     server.say(changes(6, "a1"));
     assertThat(server.isCancelled()).isTrue();
     server.say(changes(7, "a2"));
     watch.join().close();
-    assertThat(heard.calls)
+    assertThat(recorder.calls)
         .containsExactly(
             "state ", "reached 5", "changed a1", "reached 6", "ended ClientClosedException");
   }
 
   @Test
-  void aListenerThatThrowsEndsItsWatch() {
-    heard.onChange =
+  void aListenerThatThrowsTerminatesItsWatch() {
+    recorder.onChange =
         () -> {
           throw new IllegalStateException("of the listener's own");
         };
-    client.watch(RANGE, heard);
+    client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     server.say(state(5));
     server.say(changes(6, "a1"));
     assertThat(server.isCancelled()).isTrue();
-    assertThat(heard.calls).endsWith("changed a1", "ended ListenerFailedException");
-    assertThat(heard.end)
+    assertThat(recorder.calls).endsWith("changed a1", "ended ListenerFailedException");
+    assertThat(recorder.end)
         .hasMessageStartingWith(
             "the listener of a watch threw java.lang.IllegalStateException: of the listener's own")
         .hasCauseInstanceOf(IllegalStateException.class);
   }
 
   @Test
-  void aFinalRefusalEndsAWatch() {
-    client.watch(RANGE, heard);
+  void aPermanentRejectionTerminatesAWatch() {
+    client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     server.say(state(5));
     server.say(refusal(Code.DENIED));
-    assertThat(heard.calls).containsExactly("state ", "reached 5", "ended AccessDeniedException");
+    assertThat(recorder.calls).containsExactly("state ", "reached 5", "ended AccessDeniedException");
   }
 
   @Test
-  void closingTheClientEndsItsWatches() {
-    client.watch(RANGE, heard);
+  void closingTheClientClosesItsWatches() {
+    client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     client.close();
     assertThat(server.isCancelled()).isTrue();
-    client.watch(RANGE, heard);
-    assertThat(heard.calls)
+    client.watch(RANGE, recorder);
+    assertThat(recorder.calls)
         .containsExactly("ended ClientClosedException", "ended ClientClosedException");
   }
 
-  /** A frozen server says nothing, and a client that only watches expects nothing. */
+  /** A hung server sends nothing, and a watch alone awaits no response, so the client must ping. */
   @Test
-  void aWatchLeavesAFrozenLeaderAsSoonAsAnotherLeads() {
+  void aWatchFailsOverFromAHungLeaderAsSoonAsThereIsANewLeader() {
     try (KvClient other = Harness.scripted(transport).tuning(Harness.SHORT_TIMEOUTS).build()) {
-      other.watch(RANGE, heard);
+      other.watch(RANGE, recorder);
       ServerEnd<WatchRequest, WatchReply> frozen = transport.acceptWatch();
       frozen.say(state(5));
       ScriptedTransport.Session leader = transport.leader();
@@ -315,7 +315,7 @@ class WatchTest {
   }
 
   @Test
-  void aWatchMovesWhenALoadBalancerLeadsToAnotherLeader() {
+  void aWatchReconnectsWhenTheLeaderBehindALoadBalancerChanges() {
     long silence = 1L << 40;
     Tuning patient = new Tuning(silence, silence, 4 * silence, 5_000_000, 1_000_000, 5_000_000);
     try (KvClient other =
@@ -335,8 +335,8 @@ class WatchTest {
   }
 
   @Test
-  void aWatchStaysWhenTheClientComesBackToTheSameLeader() {
-    client.watch(RANGE, heard);
+  void aWatchKeepsItsStreamWhenTheClientReconnectsToTheSameLeader() {
+    client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     server.say(state(5));
     transport.leader().breakOff();
@@ -346,14 +346,14 @@ class WatchTest {
     assertThat(transport.welcome().endpoint()).isEqualTo(server.endpoint());
     server.say(changes(6, "a1"));
     assertThat(server.isCancelled()).isFalse();
-    assertThat(heard.calls).endsWith("changed a1", "reached 6");
+    assertThat(recorder.calls).endsWith("changed a1", "reached 6");
   }
 
   @Test
-  void aWatchLeavesAServerThatHasBecomeSilent() {
+  void aWatchReconnectsWhenItsServerStopsSending() {
     Tuning hasty = new Tuning(1L << 40, 1L << 40, 100_000_000, 5_000_000, 1_000_000, 5_000_000);
     try (KvClient other = Harness.scripted(transport).tuning(hasty).build()) {
-      other.watch(RANGE, heard);
+      other.watch(RANGE, recorder);
       ServerEnd<WatchRequest, WatchReply> silent = transport.acceptWatch();
       silent.say(state(5));
       assertThat(transport.acceptWatch().take().getAfterVersion()).isEqualTo(5);
@@ -361,7 +361,7 @@ class WatchTest {
     }
   }
 
-  /** Writes down each call. */
+  /** A listener that records each callback. */
   private static final class Recorder implements WatchListener {
     private final List<String> calls = new CopyOnWriteArrayList<>();
     private volatile Runnable onChange = () -> {};

@@ -67,7 +67,7 @@ class JacksonCodecsTest {
     }
   }
 
-  /** A strict mapper rejects its property when it reads a {@link Line}. */
+  /** Adds a property that a strict mapper rejects when it reads a {@link Line}. */
   public static class NotedLine extends Line {
     public String note = "ripe";
   }
@@ -86,7 +86,7 @@ class JacksonCodecsTest {
   private final JsonMapper mapper3 =
       JsonMapper.builder().enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
 
-  /** Returns the codecs of both versions. */
+  /** Returns the Jackson 2 and Jackson 3 codecs for a type. */
   private <T> List<Codec<T>> both(TypeReference<T> type) {
     return List.of(
         Jackson2Codec.of(mapper2, type),
