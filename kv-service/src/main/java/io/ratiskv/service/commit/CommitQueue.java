@@ -1,6 +1,7 @@
 package io.ratiskv.service.commit;
 
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.Pacing;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.ratis.Raft;
@@ -9,7 +10,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,115 +18,82 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the waiting requests and decides what happens to them next: they go into a log entry, or,
- * when only reads wait, a leadership check begins for them.
+ * Holds the waiting requests in order of arrival, and turns them into log entries and leadership
+ * checks when {@link Pacing} says that one is due.
  *
- * <p>An entry costs much the same whatever it holds. So one entry is in flight while the next one
- * fills. More are in flight when many bytes wait, or when the followers are distant ({@link
- * Pipeline}). Requests that can take much work to apply may be held back ({@link WorkScheduler}).
+ * <p>Writes need an entry. Reads need one only to keep their place among writes that are waiting or
+ * in flight, or if leadership checks fail; otherwise they move to {@link ReadChecks}. Requests that
+ * take much work to apply may be held back by the {@link WorkScheduler}.
  *
- * <p>Reads without a write take an entry, which is then empty, only if the leadership check fails.
- * A check covers the reads that came before it. With distant followers, checks overlap too, and
- * reads between writes take an entry instead of waiting for those in flight.
- *
- * <p>Any thread may call. Locks are taken in this order: the state machine's, a {@link
- * PendingEntry}'s or a peer stream's, and this object's last. So no method here answers or refuses
- * a request, submits an entry or begins a leadership check: all of that takes other locks.
+ * <p>Thread-safe. Locks are taken in this order: the state machine's, a {@link PendingEntry}'s or a
+ * peer stream's, and this object's last. So no method here responds to a request, submits an entry
+ * or begins a leadership check, all of which take other locks.
  */
 final class CommitQueue {
   static final int MAX_ENTRY_REQUESTS = 4096;
 
-  /** Room in an entry for the fields beside its commands. */
-  private static final int ENTRY_MARGIN_BYTES = 4096;
+  /** The space for commands in an entry; the rest is reserved for its other fields. */
+  private static final int MAX_COMMAND_BYTES = Limits.MAX_ENTRY_BYTES - 4096;
 
-  /** How many bytes an entry needs at most for a command, beside the command itself. */
-  private static final int COMMAND_MARGIN_BYTES = 8;
-
-  /** With so many bytes waiting, an entry doesn't wait until the one in flight is applied. */
-  private static final long MANY_BYTES = 256 << 10;
-
-  /** After a check has timed out, reads take entries for this long. */
-  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  /** Stands for "until woken", and is far from overflowing the clock. */
-  private static final long LONG_NANOS = TimeUnit.HOURS.toNanos(1);
+  /** The maximum encoding overhead of one command in an entry. */
+  private static final int COMMAND_OVERHEAD_BYTES = 8;
 
   private final ServiceLimits limits;
   private final Raft raft;
   private final LongSupplier nanoTime;
+  private final Pacing pacing;
 
-  /** The requests that were taken and not answered, and their bytes. */
+  /** The requests that were admitted and have no response yet, and their bytes. */
   private final AtomicLong pendingRequests = new AtomicLong();
 
   private final AtomicLong pendingBytes = new AtomicLong();
 
-  /** In the order in which they came. Guarded by this, as all below. */
-  private final Queue<Request> waiting = new ArrayDeque<>();
+  /** In order of arrival, after the reads in {@link #checks}. Guarded by this, as is all below. */
+  private final ArrayDeque<Request> waiting = new ArrayDeque<>();
 
+  private final ReadChecks checks;
+  private final CommitDelay commitDelay = new CommitDelay();
   private final WorkScheduler scheduler = new WorkScheduler();
 
-  /** The value of {@link #removed} once the requests that the scheduler released have left. */
-  private long releasedUpTo;
+  /** The entries that are submitted and neither applied nor rejected, oldest first. */
+  private final ArrayDeque<PendingEntry> entries = new ArrayDeque<>();
 
-  /** Includes the requests that the scheduler holds, as does the next. */
+  /** How many requests must leave {@link #waiting} before the scheduler releases more. */
+  private int aheadOfNextShare;
+
+  /** The writes that are in no entry yet, including those that are held back, and their bytes. */
   private int waitingWrites;
 
-  private long waitingBytes;
-  private final CommitDelay commitDelay = new CommitDelay();
-  private final Pipeline pipeline;
+  private long waitingWriteBytes;
 
-  /** The checks in flight, oldest first. */
-  private final ArrayDeque<Check> checks = new ArrayDeque<>();
+  /** The writes in {@link #entries}. */
+  private int writesInFlight;
 
-  /** How many requests have ever left {@link #waiting}. */
-  private long removed;
+  /** Whether a check has failed since the last entry, so that its reads need an entry. */
+  private boolean hasCheckFailed;
 
-  /** The last check failed, so the reads that wait need an entry. */
-  private boolean needsEntry;
-
-  private long noCheckBeforeNanos;
-
-  /** When the last entry was taken. */
-  private long takenNanos;
-
-  /** When the last check began. */
-  private long checkedNanos;
-
-  /** A thread has taken an entry and not submitted it yet. Until then no other may take one. */
+  /** Whether an entry was taken and is not submitted yet. No other step may overtake it. */
   private boolean submitting;
 
   private boolean closed;
 
-  /** The thread in {@link #next}, and when it wakes by itself. */
+  /** The thread in {@link #next}, and when its wait times out. */
   private @Nullable Thread thread;
 
   private long wakeNanos;
 
-  /** What the committer's thread does next: it submits an entry, or begins a check. */
-  sealed interface Step permits PendingEntry, Check {}
-
-  /** A leadership check for the oldest reads. It is void once they are in an entry. */
-  static final class Check implements Step {
-    /** The value of {@link CommitQueue#removed} once its reads have left the queue. */
-    private final long upTo;
-
-    private final long endNanos;
-
-    private Check(long upTo, long endNanos) {
-      this.upTo = upTo;
-      this.endNanos = endNanos;
-    }
-  }
+  /** What the committer's thread does next: submit an entry, or begin a leadership check. */
+  sealed interface Step permits PendingEntry, ReadChecks.Check {}
 
   CommitQueue(ServiceLimits limits, Raft raft, LongSupplier nanoTime) {
     this.limits = limits;
     this.raft = raft;
     this.nanoTime = nanoTime;
-    this.noCheckBeforeNanos = nanoTime.getAsLong();
-    this.pipeline = new Pipeline(raft::roundTripNanos, noCheckBeforeNanos);
+    this.pacing = new Pacing(limits.entriesInFlight(), 1);
+    this.checks = new ReadChecks(pacing, nanoTime.getAsLong());
   }
 
-  /** Counts a request until its {@link #release}; or returns why there is no room for it. */
+  /** Counts a request until its {@link #release}, or returns which limit it would exceed. */
   Refusal.@Nullable Builder admit(Request request) {
     long count = pendingRequests.incrementAndGet();
     long size = pendingBytes.addAndGet(request.bytes());
@@ -139,7 +106,7 @@ final class CommitQueue {
         : Refusals.of(Code.OVERLOADED, size, limits.pendingBytes());
   }
 
-  /** To be called just before a request is answered or refused. */
+  /** Stops counting a request. Call it just before the response is sent. */
   void release(Request request) {
     pendingRequests.decrementAndGet();
     pendingBytes.addAndGet(-request.bytes());
@@ -149,7 +116,7 @@ final class CommitQueue {
    * Adds a request that was admitted.
    *
    * @param maySubmit whether the calling thread submits the entry if one is due now
-   * @return the entry that it has to submit; null if there is none
+   * @return the entry that the caller must submit, or null
    * @throws RejectedExecutionException if the queue is closed
    */
   @Nullable PendingEntry add(Request request, boolean maySubmit) {
@@ -161,14 +128,13 @@ final class CommitQueue {
       if (!scheduler.hold(request)) {
         waiting.add(request);
       }
-      waitingBytes += request.bytes();
-      long now = nanoTime.getAsLong();
       if (request instanceof Request.Write) {
         waitingWrites++;
-        pipeline.written(now);
+        waitingWriteBytes += request.bytes();
       }
-      commitDelay.arrived();
-      if (maySubmit && waitNanos(now) <= 0 && isEntryWanted(now)) {
+      commitDelay.requestArrived();
+      long now = nanoTime.getAsLong();
+      if (maySubmit && entryWaitNanos(now) <= 0) {
         return takeEntry(now);
       }
       sleeper = sleeper(now);
@@ -184,18 +150,11 @@ final class CommitQueue {
       synchronized (this) {
         thread = Thread.currentThread();
         long now = nanoTime.getAsLong();
-        Check check = checks.peek();
-        if (check != null && now - check.endNanos >= 0) {
-          checkFailed(check);
-          noCheckBeforeNanos = now + PAUSE_NANOS;
+        Step step = poll(now);
+        if (step != null || (closed && waitingRequests() == 0 && !submitting)) {
+          return step;
         }
         wait = waitNanos(now);
-        if (wait <= 0) {
-          return isEntryWanted(now) ? takeEntry(now) : beginCheck(now);
-        }
-        if (closed && waiting.isEmpty() && waitingWrites == 0 && !submitting) {
-          return null;
-        }
         wakeNanos = now + wait;
       }
       LockSupport.parkNanos(this, wait);
@@ -203,108 +162,123 @@ final class CommitQueue {
     throw new InterruptedException();
   }
 
-  /** How long until a step is due, if nothing changes meanwhile; zero or less: it is due. */
+  /** Returns the step that is due, or null. */
+  synchronized @Nullable Step poll(long now) {
+    if (checks.timeoutNanos(now) <= 0) {
+      checks.suspend(now);
+      fallBackToEntry();
+    }
+    if (entryWaitNanos(now) <= 0) {
+      return takeEntry(now);
+    }
+    return checkWaitNanos(now) <= 0 ? beginCheck(now) : null;
+  }
+
+  /** Returns whether the waiting requests go into a log entry instead of a leadership check. */
+  private boolean needsEntry(long now) {
+    return waitingWrites > 0
+        || (!waiting.isEmpty()
+            && (writesInFlight > 0 || hasCheckFailed || checks.isSuspended(now)));
+  }
+
+  /** Returns the time until an entry is due, if nothing else happens; zero or less if it is. */
+  private long entryWaitNanos(long now) {
+    if (submitting || !needsEntry(now)) {
+      return Pacing.UNTIL_ACKNOWLEDGED;
+    }
+    // While work is held back, further entries would only queue up for the state machine.
+    boolean isFull =
+        scheduler.heldRequests() == 0
+            && (waitingWriteBytes >= MAX_COMMAND_BYTES || waiting.size() >= MAX_ENTRY_REQUESTS);
+    if (entries.isEmpty()) {
+      return isFull ? 0 : commitDelay.waitNanos(now);
+    }
+    return pacing.waitNanos(
+        entries.size(),
+        isFull,
+        now - entries.getFirst().createdNanos(),
+        now - entries.getLast().createdNanos(),
+        raft.roundTripNanos());
+  }
+
+  /** Returns the time until a check is due, if nothing else happens; zero if it is. */
+  private long checkWaitNanos(long now) {
+    // An entry in flight may hold earlier reads of the same client, which must not be overtaken.
+    return submitting || waiting.isEmpty() || needsEntry(now) || !entries.isEmpty()
+        ? Pacing.UNTIL_ACKNOWLEDGED
+        : checks.waitNanos(raft.roundTripNanos(), now);
+  }
+
   private long waitNanos(long now) {
-    if (submitting) {
-      return LONG_NANOS;
-    }
-    if (isEntryWanted(now)) {
-      if (!pipeline.isDistant()) {
-        return scheduler.heldRequests() > 0 ? 0 : commitDelay.waitNanos(now);
-      }
-      return pipeline.entriesInFlight() == 0 || waitingBytes >= MANY_BYTES
-          ? 0
-          : takenNanos + pipeline.intervalNanos() - now;
-    }
-    // While an entry is in flight, it may hold what the client of a read wrote before.
-    boolean mayCheck = !waiting.isEmpty() && waitingWrites == 0 && pipeline.entriesInFlight() == 0;
-    if (checks.isEmpty()) {
-      return mayCheck ? 0 : LONG_NANOS;
-    }
-    long timeout = checks.getFirst().endNanos - now;
-    boolean overlaps = pipeline.admitsCheck(checks.size()) && checks.getLast().upTo < checkable();
-    return mayCheck && overlaps
-        ? Math.min(timeout, checkedNanos + pipeline.intervalNanos() - now)
-        : timeout;
-  }
-
-  /** Whether there is a reason for an entry, and room for it in flight. */
-  private boolean isEntryWanted(long now) {
-    // Entries that are full of work would only queue up for the state machine.
-    boolean isPipelining =
-        pipeline.admitsEntry(now)
-            && (scheduler.heldRequests() == 0
-                || pipeline.entriesInFlight() < limits.entriesInFlight());
-    boolean isBetweenWrites = isPipelining && pipeline.carriesWrites(now);
-    boolean forReads =
-        !waiting.isEmpty()
-            && checks.isEmpty()
-            && (needsEntry || isBetweenWrites || now - noCheckBeforeNanos < 0);
-    return (waitingWrites > 0 || forReads)
-        && (pipeline.entriesInFlight() == 0
-            || isPipelining
-            || (pipeline.entriesInFlight() < limits.entriesInFlight()
-                && waitingBytes >= MANY_BYTES));
-  }
-
-  /** Up to where a check that begins now would cover the reads. */
-  private long checkable() {
-    return removed + Math.min(waiting.size(), MAX_ENTRY_REQUESTS);
+    return Math.min(checks.timeoutNanos(now), Math.min(entryWaitNanos(now), checkWaitNanos(now)));
   }
 
   /**
-   * The committer's thread if something is due before it wakes by itself, else null. Waking it
-   * costs more than most of what it does. It is woken without the lock, which it needs at once.
+   * Returns the committer's thread if a step is due before its wait times out, otherwise null. The
+   * caller unparks it after releasing the lock, which that thread needs immediately.
    */
   private @Nullable Thread sleeper(long now) {
     return closed || now + waitNanos(now) - wakeNanos < 0 ? thread : null;
   }
 
-  private Check beginCheck(long now) {
-    Check check = new Check(checkable(), now + pipeline.timeoutNanos());
-    checks.add(check);
-    checkedNanos = now;
-    return check;
+  private ReadChecks.Check beginCheck(long now) {
+    List<Request.ReadOnly> reads = new ArrayList<>();
+    while (reads.size() < MAX_ENTRY_REQUESTS && waiting.peek() instanceof Request.ReadOnly read) {
+      remove();
+      reads.add(read);
+    }
+    return checks.begin(reads, raft.roundTripNanos(), now);
   }
 
-  /** Moves as many requests into an entry as it has room for. */
-  private PendingEntry takeEntry(long now) {
-    PendingEntry entry = new PendingEntry(this, raft.state().digest());
-    if (scheduler.heldRequests() > 0 && removed >= releasedUpTo) {
-      scheduler.releaseShare(waiting);
-      releasedUpTo = removed + waiting.size();
+  /** Moves the reads of all checks back to the head of the queue. */
+  private void cancelChecks() {
+    List<Request.ReadOnly> reads = checks.cancelAll();
+    for (int i = reads.size() - 1; i >= 0; i--) {
+      waiting.addFirst(reads.get(i));
     }
-    int room = Limits.MAX_ENTRY_BYTES - ENTRY_MARGIN_BYTES;
+  }
+
+  private void fallBackToEntry() {
+    cancelChecks();
+    hasCheckFailed = true;
+  }
+
+  /** Moves as many requests into an entry as fit. */
+  private PendingEntry takeEntry(long now) {
+    // Otherwise a read could see what its client wrote after it.
+    cancelChecks();
+    if (scheduler.heldRequests() > 0 && aheadOfNextShare == 0) {
+      scheduler.releaseShare(waiting);
+      aheadOfNextShare = waiting.size();
+    }
+    PendingEntry entry = new PendingEntry(this, raft.state().digest(), now);
+    int space = MAX_COMMAND_BYTES;
     while (!waiting.isEmpty() && entry.size() < MAX_ENTRY_REQUESTS) {
       if (waiting.element() instanceof Request.Write write) {
-        room -= write.bytes() + COMMAND_MARGIN_BYTES;
-        if (room < 0) {
+        space -= write.bytes() + COMMAND_OVERHEAD_BYTES;
+        if (space < 0) {
           break;
         }
+        waitingWrites--;
+        waitingWriteBytes -= write.bytes();
       }
       entry.add(remove());
     }
-    checks.clear();
-    needsEntry = false;
-    pipeline.entryTaken(now);
-    commitDelay.submitted();
-    takenNanos = now;
+    entries.add(entry);
+    writesInFlight += entry.writes();
+    hasCheckFailed = false;
     submitting = true;
     return entry;
   }
 
   private Request remove() {
     Request first = waiting.remove();
-    removed++;
     scheduler.removed(first);
-    waitingBytes -= first.bytes();
-    if (first instanceof Request.Write) {
-      waitingWrites--;
-    }
+    aheadOfNextShare = Math.max(0, aheadOfNextShare - 1);
     return first;
   }
 
-  /** The entry taken last was submitted: another thread may take the next one. */
+  /** Records that the entry taken last was submitted, so that the next step may follow. */
   void submitted() {
     Thread sleeper;
     synchronized (this) {
@@ -315,80 +289,74 @@ final class CommitQueue {
   }
 
   /**
-   * An entry is applied or refused, and no longer in flight. To be called just before its last
-   * answer, so that the client's next request needn't wait for anything. Ratis's own reply can't
-   * tell: 3.3.0 loses it if the server loses its leadership while it applies the entry ({@code
+   * Records that an entry was applied or rejected. Call it just before the entry's last response,
+   * so that the client's next request finds nothing in flight. Ratis's own reply cannot be used:
+   * 3.3.0 loses it if the server steps down while it applies the entry ({@code
    * PendingRequests.RequestMap.remove} fails because its limits are closed by then).
    */
   void finished(PendingEntry entry) {
     Thread sleeper;
     synchronized (this) {
       long now = nanoTime.getAsLong();
-      pipeline.entryFinished();
-      commitDelay.answered(entry.size(), waiting.size(), now - takenNanos, now);
+      entries.remove(entry);
+      writesInFlight -= entry.writes();
+      commitDelay.entryFinished(entry.size(), now - entry.createdNanos(), now);
       sleeper = sleeper(now);
       notifyAll();
     }
     LockSupport.unpark(sleeper);
   }
 
-  /** A check has succeeded: takes out its reads; none if it is void. */
-  List<Request.ReadOnly> takeReads(Check confirmed) {
-    List<Request.ReadOnly> reads = new ArrayList<>();
+  /** Removes the reads that a successful check covers; none if it was cancelled. */
+  List<Request.ReadOnly> takeReads(ReadChecks.Check confirmed) {
+    List<Request.ReadOnly> reads;
     Thread sleeper;
     synchronized (this) {
-      if (!checks.contains(confirmed)) {
-        return reads;
-      }
-      // It also covers the reads of earlier checks.
-      checks.removeIf(check -> check.upTo <= confirmed.upTo);
-      while (removed < confirmed.upTo) {
-        reads.add((Request.ReadOnly) remove());
-      }
+      reads = checks.removeUpTo(confirmed);
       sleeper = sleeper(nanoTime.getAsLong());
     }
     LockSupport.unpark(sleeper);
     return reads;
   }
 
-  /** A check has failed: its reads take an entry, unless it is void. */
-  synchronized void checkFailed(Check failed) {
+  /** Sends the reads of a failed check through the log, unless it was cancelled. */
+  synchronized void checkFailed(ReadChecks.Check failed) {
     if (checks.contains(failed)) {
-      checks.clear();
-      needsEntry = true;
+      fallBackToEntry();
       LockSupport.unpark(thread);
     }
   }
 
   synchronized Committer.Load load() {
     return new Committer.Load(
-        pendingRequests.get(),
-        pendingBytes.get(),
-        waiting.size() + scheduler.heldRequests(),
-        pipeline.entriesInFlight());
+        pendingRequests.get(), pendingBytes.get(), waitingRequests(), entries.size());
   }
 
-  /** Accepts no more requests. {@link #next} goes on with those that wait. */
+  private int waitingRequests() {
+    return checks.reads() + waiting.size() + scheduler.heldRequests();
+  }
+
+  /** Accepts no more requests. {@link #next} continues with those that are waiting. */
   synchronized void close() {
     closed = true;
     LockSupport.unpark(thread);
   }
 
-  /** Takes out all requests that wait. */
+  /** Removes all requests that are in no entry. */
   synchronized List<Request> drain() {
+    cancelChecks();
     List<Request> rest = new ArrayList<>(waiting);
     rest.addAll(scheduler.drain());
     waiting.clear();
     waitingWrites = 0;
-    waitingBytes = 0;
-    checks.clear();
+    waitingWriteBytes = 0;
     return rest;
   }
 
   /** Waits until no entry is in flight, or the timeout passes. */
   synchronized void awaitEntries(Duration timeout) throws InterruptedException {
     long endNanos = System.nanoTime() + timeout.toNanos();
-    while (pipeline.entriesInFlight() > 0 && endNanos - System.nanoTime() > 0) {
+    while (!entries.isEmpty() && endNanos - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, endNanos - System.nanoTime());
     }
   }

@@ -208,7 +208,7 @@ public final class Committer {
       for (CommitQueue.Step step = queue.next(); step != null; step = queue.next()) {
         if (step instanceof PendingEntry entry) {
           submit(entry);
-        } else if (step instanceof CommitQueue.Check check) {
+        } else if (step instanceof ReadChecks.Check check) {
           checkLeadership(check);
         }
       }
@@ -220,7 +220,7 @@ public final class Committer {
   }
 
   /** Begins a check. Its reads are answered by the thread that ends it. */
-  private void checkLeadership(CommitQueue.Check check) {
+  private void checkLeadership(ReadChecks.Check check) {
     long begun = System.nanoTime();
     try {
       leadershipCheck.begin(
@@ -238,7 +238,7 @@ public final class Committer {
   }
 
   /** Runs while no entry is applied. So the reads don't see what their clients wrote after them. */
-  private void answer(CommitQueue.Check check, KvState state) {
+  private void answer(ReadChecks.Check check, KvState state) {
     for (Request.ReadOnly read : queue.takeReads(check)) {
       queue.release(read);
       read.answered(state);

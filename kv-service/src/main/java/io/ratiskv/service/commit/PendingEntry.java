@@ -24,6 +24,7 @@ import java.util.List;
  */
 final class PendingEntry implements EntryListener, CommitQueue.Step {
   private final CommitQueue queue;
+  private final long createdNanos;
   private final LogEntry.Builder logEntry = LogEntry.newBuilder();
   private final List<Request> requests = new ArrayList<>();
 
@@ -31,8 +32,9 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
   private int answered;
 
   /** Creates an entry without requests, of a leader with this digest. */
-  PendingEntry(CommitQueue queue, KvState.DigestAt digest) {
+  PendingEntry(CommitQueue queue, KvState.DigestAt digest, long now) {
     this.queue = queue;
+    this.createdNanos = now;
     if (digest.index() > 0) {
       logEntry.setCheck(
           DigestCheck.newBuilder().setIndex(digest.index()).setDigest(digest.digest()));
@@ -48,6 +50,14 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
 
   int size() {
     return requests.size();
+  }
+
+  int writes() {
+    return logEntry.getCommandsCount();
+  }
+
+  long createdNanos() {
+    return createdNanos;
   }
 
   /** The entry, but for what {@link ClusterClock#stamp} adds. */

@@ -37,7 +37,7 @@ public record ServiceLimits(
    * that fell far behind receives all data again while it still holds the old.
    *
    * <p>A client sends up to {@link io.ratiskv.protocol.Limits#SESSION_WINDOW} batches at once, and
-   * a few reads. Four large entries keep log, network and state machine busy at the same time. A
+   * a few reads. With 32 entries in flight, a write waits a 32nd of a round trip at most. A
    * hundred slow scans have 50 MiB of unread replies.
    */
   public static ServiceLimits forEachOf(int servers) {
@@ -45,7 +45,7 @@ public record ServiceLimits(
     long pendingBytes = Math.min(PENDING_BYTES, heap / 16);
     long dataBytes = Math.max((heap - (1L << 30)) / 2, (heap - (64L << 20)) / 3);
     return new ServiceLimits(
-        16_384, pendingBytes, 64, 4, 100, 20_000, Math.max(MIN_DATA_BYTES, dataBytes));
+        16_384, pendingBytes, 64, 32, 100, 20_000, Math.max(MIN_DATA_BYTES, dataBytes));
   }
 
   public ServiceLimits withDataBytes(long bytes) {

@@ -21,12 +21,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class CommitterTest {
+  private static final int WINDOW = 4;
+
   private final FakeRaft raft = new FakeRaft();
   private final FakeClient client = new FakeClient();
-  private Committer committer = committer(ServiceLimits.DEFAULT);
+  private final AtomicLong skippedNanos = new AtomicLong();
+  private Committer committer =
+      committer(new ServiceLimits(1_000, 64 << 20, 64, WINDOW, 1, 1, 1 << 30));
 
   private Committer committer(ServiceLimits limits) {
-    return raft.committer(limits, System::nanoTime);
+    return raft.committer(limits, () -> System.nanoTime() + skippedNanos.get());
   }
 
   @BeforeEach
@@ -74,7 +78,7 @@ class CommitterTest {
   void noEntryIsSubmittedWhileACallerSubmitsOne() throws Exception {
     CompletableFuture<Void> go = raft.blockSubmits();
     CompletableFuture<Void> first =
-        CompletableFuture.runAsync(() -> committer.offerAndSubmit(large(1)));
+        CompletableFuture.runAsync(() -> committer.offerAndSubmit(paced(1)));
     assertNoOtherSubmitsUntil(go);
     first.get(10, TimeUnit.SECONDS);
   }
@@ -82,7 +86,7 @@ class CommitterTest {
   @Test
   void noEntryIsSubmittedWhileTheCommittersThreadSubmitsOne() throws Exception {
     CompletableFuture<Void> go = raft.blockSubmits();
-    offer(large(1));
+    offer(paced(1));
     assertNoOtherSubmitsUntil(go);
   }
 
@@ -90,8 +94,8 @@ class CommitterTest {
     await().until(() -> raft.submitter() != null);
     Thread holder = raft.submitter();
 
-    offer(large(2));
-    assertThat(committer.offerAndSubmit(large(3))).isNull();
+    offer(paced(2));
+    assertThat(committer.offerAndSubmit(paced(3))).isNull();
 
     assertThat(raft.submitter()).isSameAs(holder);
     go.complete(null);
@@ -119,9 +123,9 @@ class CommitterTest {
   }
 
   @Test
-  void largeRequestsHaveSeveralEntriesInFlightUpToALimit() throws Exception {
+  void theEntriesInFlightAreBoundedByTheConfiguredLimit() throws Exception {
     fillEntriesInFlight();
-    offer(large(99));
+    offer(paced(99));
     assertThat(raft.nothingSubmitted()).as("no fifth entry").isTrue();
   }
 
@@ -357,8 +361,8 @@ class CommitterTest {
   /** Submits as many entries as may be in flight. */
   private List<FakeRaft.Submitted> fillEntriesInFlight() throws InterruptedException {
     List<FakeRaft.Submitted> inFlight = new ArrayList<>();
-    for (int i = 0; i < ServiceLimits.DEFAULT.entriesInFlight(); i++) {
-      inFlight.add(submitted(large(1000 + i)));
+    for (int i = 0; i < WINDOW; i++) {
+      inFlight.add(submitted(paced(1000 + i)));
     }
     return inFlight;
   }
@@ -369,9 +373,11 @@ class CommitterTest {
     return raft.next();
   }
 
-  /** A request so large that its entry doesn't wait for the one in flight. */
-  private Request large(long sequence) {
-    return client.put(1, sequence, "k", "x".repeat(256 << 10));
+  /** Returns a write, and makes an entry due for it: the followers are distant, and time passes. */
+  private Request paced(long sequence) {
+    raft.roundTripNanos = TimeUnit.MINUTES.toNanos(WINDOW);
+    skippedNanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
+    return client.put(1, sequence, "k", "v");
   }
 
   private void offer(Request request) {

@@ -340,8 +340,11 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   /** The distance to the followers. */
   public volatile long roundTripNanos;
 
+  /** Supplies each reading of the round-trip time. */
+  volatile LongSupplier roundTrips = () -> roundTripNanos;
+
   @Override
   public long roundTripNanos() {
-    return roundTripNanos;
+    return roundTrips.getAsLong();
   }
 }

@@ -6,8 +6,13 @@ import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.Reply;
+import io.ratiskv.testing.TestSeed;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -17,17 +22,42 @@ class PipeliningTest {
   private long nanos;
   private final CommitQueue queue = new CommitQueue(ServiceLimits.DEFAULT, raft, () -> nanos);
 
-  private static final class Read implements Request.ReadOnly {
+  /** The requests that were rejected, or covered by a successful check. */
+  private final List<Request> ended = new ArrayList<>();
+
+  private final class Read implements Request.ReadOnly {
     @Override
     public int bytes() {
       return 1;
     }
 
     @Override
-    public void refused(Refusal.Builder refusal) {}
+    public void refused(Refusal.Builder refusal) {
+      ended.add(this);
+    }
 
     @Override
     public void answered(KvState state) {}
+  }
+
+  private final class Write implements Request.Write {
+    @Override
+    public int bytes() {
+      return 1;
+    }
+
+    @Override
+    public Command command() {
+      return Command.getDefaultInstance();
+    }
+
+    @Override
+    public void refused(Refusal.Builder refusal) {
+      ended.add(this);
+    }
+
+    @Override
+    public void replied(Reply reply) {}
   }
 
   PipeliningTest() {
@@ -44,14 +74,14 @@ class PipeliningTest {
     return left;
   }
 
-  private static Request write() {
-    return Request.OwnWrite.of(Command.newBuilder());
+  private Request write() {
+    return new Write();
   }
 
   @Test
   void entriesLeaveAtIntervalsWithoutWaitingForThoseInFlight() {
     assertThat(leavesAfter(0, write())).isTrue();
-    assertThat(leavesAfter(4, write())).isFalse();
+    assertThat(leavesAfter(3, write())).isFalse();
     assertThat(leavesAfter(1, write())).isTrue();
     assertThat(leavesAfter(5, new Read())).as("a read between writes").isTrue();
   }
@@ -70,7 +100,7 @@ class PipeliningTest {
       leavesAfter(5, write());
     }
 
-    assertThat(queue.load().entries()).isEqualTo(32);
+    assertThat(queue.load().entries()).isEqualTo(ServiceLimits.DEFAULT.entriesInFlight());
   }
 
   @Test
@@ -80,11 +110,11 @@ class PipeliningTest {
   }
 
   @Test
-  void entriesOverlapBetweenZonesAlthoughTheDiskTakesLongerThanTheNetwork() {
+  void entriesOverlapBetweenAvailabilityZones() {
     raft.roundTripNanos = TimeUnit.MILLISECONDS.toNanos(2);
 
     assertThat(leavesAfter(0, write())).isTrue();
-    assertThat(leavesAfter(8, write())).isTrue();
+    assertThat(leavesAfter(4, write())).isTrue();
   }
 
   /** Busy machines respond slowly, so near followers can look a few milliseconds away. */
@@ -103,7 +133,7 @@ class PipeliningTest {
       if (millis % 30 == 0) {
         queue.finished(inFlight.remove());
       }
-      assertThat(queue.load().entries()).as("the writes of 19 ms").isLessThanOrEqualTo(4);
+      assertThat(queue.load().entries()).as("the writes of 9 ms").isLessThanOrEqualTo(2);
     }
   }
 
@@ -112,9 +142,9 @@ class PipeliningTest {
     Read first = new Read();
     Read second = new Read();
     Read third = new Read();
-    CommitQueue.Check one = checkFor(first);
-    CommitQueue.Check two = checkFor(second);
-    CommitQueue.Check three = checkFor(third);
+    ReadChecks.Check one = checkFor(first);
+    ReadChecks.Check two = checkFor(second);
+    ReadChecks.Check three = checkFor(third);
 
     assertThat(queue.takeReads(two)).containsExactly(first, second);
     assertThat(queue.takeReads(one)).isEmpty();
@@ -122,8 +152,70 @@ class PipeliningTest {
     assertThat(queue.takeReads(three)).as("its read is in the entry now").isEmpty();
   }
 
-  private CommitQueue.Check checkFor(Read read) throws InterruptedException {
+  @Test
+  void aFullEntryDoesNotWaitForTheOneInFlight() {
+    raft.roundTripNanos = 0;
+    assertThat(leavesAfter(0, write())).isTrue();
+    for (int i = 1; i < CommitQueue.MAX_ENTRY_REQUESTS; i++) {
+      assertThat(leavesAfter(0, write())).isFalse();
+    }
+
+    assertThat(leavesAfter(0, write())).isTrue();
+  }
+
+  @Test
+  void readsReturnToLeadershipChecksOnceTheWritesAreApplied() throws InterruptedException {
+    PendingEntry write = queue.add(write(), true);
+    queue.submitted();
+    nanos += TimeUnit.MILLISECONDS.toNanos(10);
+    PendingEntry barrier = queue.add(new Read(), true);
+    queue.submitted();
+    queue.finished(write);
+
+    assertThat(leavesAfter(10, new Read())).as("no barrier follows a barrier").isFalse();
+    queue.finished(barrier);
+
+    assertThat(queue.next()).isInstanceOf(ReadChecks.Check.class);
+  }
+
+  /** The round-trip time is measured by another thread, so it can change between two readings. */
+  @Test
+  void everyRequestLeavesOnceAndInOrderHoweverTheRoundTripTimeChanges() throws Exception {
+    SplittableRandom random = new SplittableRandom(TestSeed.next());
+    raft.roundTrips = () -> TimeUnit.MICROSECONDS.toNanos(random.nextInt(200, 20_000));
+    List<Request> added = new ArrayList<>();
+    Queue<PendingEntry> entries = new ArrayDeque<>();
+    Queue<ReadChecks.Check> checks = new ArrayDeque<>();
+
+    while (added.size() < 5_000 || ended.size() < added.size()) {
+      nanos += random.nextInt(2_000_000);
+      int action = random.nextInt(6);
+      if (action < 2 && added.size() < 5_000) {
+        Request request = random.nextInt(8) == 0 ? write() : new Read();
+        added.add(request);
+        assertThat(queue.add(request, false)).isNull();
+      } else if (action == 2 && !entries.isEmpty()) {
+        entries.remove().refuse(Refusal.newBuilder());
+      } else if (action == 3 && !checks.isEmpty()) {
+        ended.addAll(queue.takeReads(checks.remove()));
+      } else if (action == 4 && !checks.isEmpty() && random.nextInt(4) == 0) {
+        queue.checkFailed(checks.remove());
+      }
+      CommitQueue.Step step = queue.poll(nanos);
+      if (step instanceof PendingEntry entry) {
+        entries.add(entry);
+        queue.submitted();
+      } else if (step instanceof ReadChecks.Check check) {
+        checks.add(check);
+      }
+      assertThat(nanos).as("no request is lost").isLessThan(TimeUnit.MINUTES.toNanos(1));
+    }
+
+    assertThat(ended).isEqualTo(added);
+  }
+
+  private ReadChecks.Check checkFor(Read read) throws InterruptedException {
     assertThat(leavesAfter(10, read)).isFalse();
-    return (CommitQueue.Check) queue.next();
+    return (ReadChecks.Check) queue.next();
   }
 }

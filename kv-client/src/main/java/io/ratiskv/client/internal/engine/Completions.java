@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -37,6 +39,11 @@ public final class Completions {
   /** Completes the futures unless the application has supplied an executor. */
   private final @Nullable SharedWorkers shared;
 
+  /** Whether a delivery is stuck in the queue of {@link #shared}, so that later ones bypass it. */
+  private volatile boolean isSharedBlocked;
+
+  private final AtomicBoolean isFinished = new AtomicBoolean();
+
   /** Bytes of values that were read and wait for the callback executor. */
   private final AtomicLong undeliveredBytes = new AtomicLong();
 
@@ -64,7 +71,7 @@ public final class Completions {
     this.maxBytes = maxBytes;
     this.executor = executor;
     this.threads = executor instanceof ClientThreads own ? own : new ClientThreads();
-    this.shared = executor instanceof ClientThreads ? new SharedWorkers(threads) : null;
+    this.shared = executor instanceof ClientThreads ? SharedWorkers.join() : null;
     this.delivered = delivered;
   }
 
@@ -186,10 +193,27 @@ public final class Completions {
               }
             });
     deliveries.add(delivery);
-    if (shared == null) {
+    if (!offerToShared(delivery)) {
       execute(delivery);
-    } else {
-      shared.execute(delivery);
+    }
+  }
+
+  private boolean offerToShared(Delivery delivery) {
+    if (shared == null || isSharedBlocked || isFinished.get()) {
+      return false;
+    }
+    delivery.isQueued = true;
+    try {
+      shared.execute(
+          () -> {
+            delivery.isQueued = false;
+            isSharedBlocked = false;
+            delivery.run();
+          });
+      return true;
+    } catch (RejectedExecutionException e) {
+      // The last client has closed meanwhile.
+      return false;
     }
   }
 
@@ -223,19 +247,32 @@ public final class Completions {
     }
   }
 
-  /** Tells callers who wait behind a callback that blocks. */
+  /**
+   * Starts another task for each delivery that a blocking callback has held up since the last call.
+   * Called by the ticker's thread.
+   */
   void rescue() {
-    if (shared != null) {
-      shared.rescue();
+    for (Delivery delivery : deliveries) {
+      if (delivery.isStuck()) {
+        if (delivery.isQueued) {
+          isSharedBlocked = true;
+          // The pool may have started it just before the flag was set.
+          if (!delivery.isQueued) {
+            isSharedBlocked = false;
+          }
+        }
+        execute(delivery);
+      }
     }
-    deliveries.stream().filter(Delivery::isStuck).forEach(this::execute);
   }
 
+  /** Completes the futures of all settled calls, and stops the threads. */
   void finish() {
     long end = System.nanoTime() + FINISH_NANOS;
+    boolean wasFinished = isFinished.getAndSet(true);
     deliveries.forEach(delivery -> delivery.finish(end));
-    if (shared != null) {
-      shared.close(end);
+    if (shared != null && !wasFinished) {
+      shared.leave(end);
     }
     threads.close(end);
   }
@@ -246,10 +283,13 @@ public final class Completions {
     private final Runnable allTaken;
     private final AtomicInteger next = new AtomicInteger();
 
-    /** Progress at the last check. Used by the ticker's thread alone. */
-    private int seen;
+    /** Whether it waits in the queue of the shared pool. */
+    private volatile boolean isQueued;
 
-    private int rescuedAt;
+    /** The progress at the last check and at the last rescue. Used by the ticker's thread alone. */
+    private int seen = -1;
+
+    private int rescuedAt = -1;
 
     Delivery(List<PendingCall<?>> calls, Runnable allTaken) {
       this.calls = calls;
@@ -258,8 +298,9 @@ public final class Completions {
 
     @Override
     public void run() {
-      if (isDelivering()) {
-        // A callback led here, and the executor runs tasks on the calling thread.
+      // A single callback has no others to share a batch with. Deliveries nest if the executor runs
+      // tasks on the calling thread.
+      if (calls.size() == 1 || isDelivering()) {
         tellAll();
         return;
       }
@@ -297,12 +338,12 @@ public final class Completions {
     }
 
     /**
-     * Whether it has started and made no progress since the last check. True only once for each
-     * call that blocks, so that a slow executor isn't flooded.
+     * Returns whether it has made no progress since the last check, although it has started or is
+     * in the shared pool. True only once for each position, so that a slow executor is not flooded.
      */
     boolean isStuck() {
       int now = next.get();
-      boolean stuck = now > 0 && now < calls.size() && now == seen && now != rescuedAt;
+      boolean stuck = (now > 0 || isQueued) && now < calls.size() && now == seen && now != rescuedAt;
       seen = now;
       if (stuck) {
         rescuedAt = now;

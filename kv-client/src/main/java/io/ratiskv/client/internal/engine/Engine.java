@@ -40,9 +40,7 @@ public final class Engine implements Connection.Owner {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long SLEEP_NANOS = TimeUnit.HOURS.toNanos(1);
 
-  /**
-   * Sweeps between two ticks if there are only scans and watches: thousands, perhaps, and quiet.
-   */
+  /** The sweeps between two ticks that only watch for a silent server or a blocked pool. */
   private static final int QUIET_SWEEPS = 5;
 
   private static final long CLOSE_SESSION_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -228,6 +226,9 @@ public final class Engine implements Connection.Owner {
         now -> {
           failOverdue(now);
           leader.check(!streams.isEmpty(), now);
+          if (completions.areDue() && !closed) {
+            ticker.planBy(now + tuning.sweepNanos());
+          }
         });
   }
 
@@ -258,16 +259,16 @@ public final class Engine implements Connection.Owner {
     try {
       long now = System.nanoTime();
       change.accept(now);
+      if (!closed && (!waits || calls.hasFullBatch())) {
+        pump(now);
+      }
+      settled = completions.take();
       if (!closed) {
-        if (!waits || calls.hasLargeBatch()) {
-          pump(now);
-        }
-        ticker.planBy(nextTick(now));
+        ticker.planBy(nextTick(settled.size() > 1, now));
       }
       if (closing) {
         changed.signalAll();
       }
-      settled = completions.take();
     } finally {
       lock.unlock();
     }
@@ -289,19 +290,28 @@ public final class Engine implements Connection.Owner {
     return calls.needConnection() || !streams.isEmpty();
   }
 
-  /** There is a tick every sweep while the client is in use; an idle client sleeps. */
-  private long nextTick(long now) {
+  /**
+   * Returns when the next tick is needed. Each tick wakes a thread, which costs about as much as a
+   * call, so ticks are frequent only during a search for the leader, near a deadline, and while
+   * callbacks could block each other. An idle client has none.
+   *
+   * @param hasSeveralResults whether this step has settled more than one call
+   */
+  private long nextTick(boolean hasSeveralResults, long now) {
     Connection connection = leader.connection();
     boolean isAnswerDue = connection != null && connection.isAnswerDue();
     if (isAnswerDue || !calls.isEmpty() || completions.areDue()) {
       activeNanos = now;
     }
-    long next = now + SLEEP_NANOS;
-    if (now - activeNanos < IDLE_NANOS) {
-      next = now + tuning.sweepNanos();
-    } else if (!streams.isEmpty()) {
-      next = now + QUIET_SWEEPS * tuning.sweepNanos();
+    boolean isActive = now - activeNanos < IDLE_NANOS;
+    long sweep = tuning.sweepNanos();
+    long wait = SLEEP_NANOS;
+    if (hasSeveralResults || (isActive && (connection == null || !connection.isReady()))) {
+      wait = sweep;
+    } else if (isActive || !streams.isEmpty()) {
+      wait = Math.max(sweep, Math.min(QUIET_SWEEPS * sweep, calls.deadlineNanos() - now));
     }
+    long next = now + wait;
     if (connection != null) {
       return connection.isReady() ? calls.pauseEndOr(next, now) : next;
     }

@@ -9,6 +9,7 @@ import io.ratiskv.protocol.v1.Fenced;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -17,13 +18,19 @@ import org.jspecify.annotations.Nullable;
  * says of it. Guarded by the engine's lock.
  */
 final class PendingCalls {
+  /** Stands for any longer timeout, which could overflow the clock. */
+  private static final long FAR_NANOS = TimeUnit.HOURS.toNanos(1);
+
   private final Completions completions;
   private final Resolves resolves;
   private final Writes writes;
   private final Reads reads;
 
-  /** In their order. Settled ones are removed with the next tick. */
+  /** In call order. Settled calls are removed by the next tick, or earlier from the head. */
   private final ArrayDeque<PendingCall<?>> calls = new ArrayDeque<>();
+
+  /** No later than the earliest deadline of {@link #calls}. */
+  private long deadlineNanos = System.nanoTime() + FAR_NANOS;
 
   private long lastTicket;
   private boolean sessionClosed;
@@ -36,7 +43,11 @@ final class PendingCalls {
   }
 
   void add(PendingCall<?> call) {
+    while (!calls.isEmpty() && calls.element().isSettled()) {
+      calls.remove();
+    }
     calls.add(call);
+    includeDeadline(call, call.madeNanos());
     call.setTicket(++lastTicket);
     if (call instanceof PendingWrite write) {
       writes.add(write);
@@ -45,6 +56,16 @@ final class PendingCalls {
     } else if (call instanceof PendingResolve resolve) {
       resolves.add(resolve);
     }
+  }
+
+  private void includeDeadline(PendingCall<?> call, long now) {
+    long left = call.timeoutNanos() - (now - call.madeNanos());
+    deadlineNanos = now + Math.min(left, deadlineNanos - now);
+  }
+
+  /** Returns a time up to which no call times out. */
+  long deadlineNanos() {
+    return deadlineNanos;
   }
 
   /** Whether there is nothing for the next tick to look at. */
@@ -63,9 +84,9 @@ final class PendingCalls {
     return resolves.pauseEndOr(reads.pause.endOr(writes.pause.endOr(paced)));
   }
 
-  /** Whether enough calls wait to be sent without gathering more. */
-  boolean hasLargeBatch() {
-    return writes.queue.isLarge() || reads.queue.isLarge();
+  /** Returns whether the waiting writes or reads fill a batch. */
+  boolean hasFullBatch() {
+    return writes.queue.isFull() || reads.queue.isFull();
   }
 
   /** There is a new stream to the leader: what was in flight has to be sent again. */
@@ -89,11 +110,15 @@ final class PendingCalls {
    */
   void fail(Function<PendingCall<?>, @Nullable Failure> reason, @Nullable Connection on) {
     int before = completions.unsettled();
+    long now = System.nanoTime();
+    deadlineNanos = now + FAR_NANOS;
     calls.removeIf(
         call -> {
           Failure why = call.isSettled() ? null : reason.apply(call);
           if (why != null) {
             completions.giveUp(call, why);
+          } else if (!call.isSettled()) {
+            includeDeadline(call, now);
           }
           return call.isSettled();
         });

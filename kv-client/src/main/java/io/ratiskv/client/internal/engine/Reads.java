@@ -24,15 +24,13 @@ import org.jspecify.annotations.Nullable;
  * effect. Guarded by the engine's lock.
  */
 final class Reads {
-  private static final int MAX_IN_FLIGHT = 8;
-
   /**
    * Reads that were sent together.
    *
    * @param results for the keys of all reads; null for those that are missing
    */
   private record Request(
-      long id, long session, List<PendingRead> reads, List<@Nullable ReadResult> results) {}
+      long id, long session, long sentNanos, List<PendingRead> reads, List<@Nullable ReadResult> results) {}
 
   final CallQueue<PendingRead> queue = new CallQueue<>();
   final Backoff pause;
@@ -76,21 +74,24 @@ final class Reads {
   /** Called after {@link Writes#pump}. */
   void pump(Connection to, Writes writes, long now) {
     while (!pause.isOn(now)
-        && unanswered.size() < MAX_IN_FLIGHT
-        && queue.isDue(unanswered.size(), to.latencyNanos(), now)
+        && queue.isDue(unanswered.size(), oldestSentNanos(now), to.latencyNanos(), now)
         && writes.areUnderWay(to)) {
-      List<PendingRead> reads = queue.take(read -> !writes.holdBack(read));
+      List<PendingRead> reads = queue.take(read -> !writes.holdBack(read), now);
       if (reads.isEmpty()) {
         return;
       }
       int keys = reads.stream().mapToInt(PendingRead::weight).sum();
       Request request =
           new Request(
-              ++lastId, writes.sessionForReads(), reads, Arrays.asList(new ReadResult[keys]));
+              ++lastId, writes.sessionForReads(), now, reads, Arrays.asList(new ReadResult[keys]));
       long after = request.session == 0 ? 0 : writes.lastSequence();
       unanswered.put(request.id, request);
       to.send(request.id, now, () -> message(request, after));
     }
+  }
+
+  private long oldestSentNanos(long now) {
+    return unanswered.isEmpty() ? now : unanswered.firstEntry().getValue().sentNanos;
   }
 
   /** Called by the transport without the lock: uses only what never changes. */

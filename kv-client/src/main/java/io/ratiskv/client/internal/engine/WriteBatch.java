@@ -22,6 +22,8 @@ final class WriteBatch {
   /** How often it was sent, on all streams. */
   private int sends;
 
+  private long sentNanos;
+
   /** Made when first sent. Two threads of the transport may do so at once, with the same result. */
   private @Nullable ByteString operations;
 
@@ -36,7 +38,13 @@ final class WriteBatch {
 
   void send(Connection to, long firstUnanswered, long now) {
     sends++;
+    sentNanos = now;
     to.send(this, now, () -> message(firstUnanswered));
+  }
+
+  /** Returns when it was last sent. */
+  long sentNanos() {
+    return sentNanos;
   }
 
   boolean isAwaited() {

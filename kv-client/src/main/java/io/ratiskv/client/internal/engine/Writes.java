@@ -146,13 +146,18 @@ final class Writes {
       }
     }
     while (session.nextSequence - session.firstUnanswered() < Limits.SESSION_WINDOW
-        && queue.isDue(session.unanswered.size(), to.latencyNanos(), now)) {
-      List<PendingWrite> writes = queue.take(write -> true);
+        && queue.isDue(session.unanswered.size(), oldestSentNanos(now), to.latencyNanos(), now)) {
+      List<PendingWrite> writes = queue.take(write -> true, now);
       writes.removeIf(write -> failsBelow(to.featureLevel(), write));
       if (!writes.isEmpty()) {
         number(writes, now).send(to, session.firstUnanswered(), now);
       }
     }
+  }
+
+  private long oldestSentNanos(long now) {
+    WriteBatch oldest = session.unanswered.peek();
+    return oldest == null ? now : oldest.sentNanos();
   }
 
   private void open(Connection to, long now) {
@@ -220,7 +225,7 @@ final class Writes {
     abandon("cannot reopen the session: " + Refusals.describe(refusal), by);
     Failure failure = Refusals.failure(refusal);
     while (!queue.isEmpty()) {
-      queue.take(write -> true).forEach(write -> completions.fail(write, failure));
+      queue.take(write -> true, now).forEach(write -> completions.fail(write, failure));
     }
   }
 

@@ -1,28 +1,33 @@
 package io.ratiskv.client.internal.engine;
 
-import static java.util.concurrent.TimeUnit.HOURS;
+import static java.util.Collections.nCopies;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
+import io.ratiskv.protocol.Limits;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
 class CallQueueTest {
-  private static final long NEAR = MILLISECONDS.toNanos(1);
+  private static final long NEAR = MILLISECONDS.toNanos(1) / 2;
   private static final long DISTANT = MILLISECONDS.toNanos(80);
 
   private final CallQueue<PendingRead> queue = new CallQueue<>();
-  private final long start = System.nanoTime() - 1;
-  private final long sweep = start + HOURS.toNanos(1);
+  private final long start = System.nanoTime();
+  private final long sweep = start + MILLISECONDS.toNanos(100);
 
-  /** Sends one read, and leaves another one waiting. */
+  private static PendingRead read(int keys) {
+    return new PendingRead(nCopies(keys, ByteString.copyFromUtf8("k")), DISTANT, false);
+  }
+
+  /** Sends one read as the second batch in flight, and leaves another one waiting. */
   private void sendOneOfTwo(long latencyNanos) {
-    PendingRead first = new PendingRead(List.of(ByteString.copyFromUtf8("a")), DISTANT, false);
+    PendingRead first = read(1);
     queue.add(first);
-    queue.add(new PendingRead(List.of(ByteString.copyFromUtf8("b")), DISTANT, false));
-    assertThat(queue.isDue(0, latencyNanos, start)).isTrue();
-    assertThat(queue.take(first::equals)).containsExactly(first);
+    queue.add(read(1));
+    assertThat(queue.isDue(1, start, latencyNanos, start)).isTrue();
+    assertThat(queue.take(first::equals, start)).containsExactly(first);
+    assertThat(queue.isDue(2, start, latencyNanos, start)).isFalse();
   }
 
   @Test
@@ -35,13 +40,23 @@ class CallQueueTest {
   @Test
   void callsThatAreHeldBackDoNotRestartTheTimerOfADistantCluster() {
     sendOneOfTwo(DISTANT);
-    long due = queue.dueOr(sweep, start);
-    assertThat(due - start).isBetween(DISTANT / 8, sweep - start - 1);
-
-    assertThat(queue.take(read -> false)).isEmpty();
-
+    long due = start + DISTANT / 8;
     assertThat(queue.dueOr(sweep, start)).isEqualTo(due);
-    assertThat(queue.isDue(2, DISTANT, due - 1)).isFalse();
-    assertThat(queue.isDue(2, DISTANT, due)).isTrue();
+
+    assertThat(queue.take(read -> false, due - 2)).isEmpty();
+
+    assertThat(queue.isDue(2, start, DISTANT, due - 1)).isFalse();
+    assertThat(queue.isDue(2, start, DISTANT, due)).isTrue();
+  }
+
+  @Test
+  void aFullBatchIsDueImmediately() {
+    sendOneOfTwo(NEAR);
+
+    queue.add(read(Limits.MAX_BATCH_OPERATIONS - 1));
+
+    assertThat(queue.isDue(2, start, NEAR, start)).isTrue();
+    assertThat(queue.take(read -> true, start)).hasSize(2);
+    assertThat(queue.isFull()).isFalse();
   }
 }

@@ -2,30 +2,27 @@ package io.ratiskv.client.internal.engine;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
+/** How a client completes its futures while another client's callbacks block the shared pool. */
 class SharedWorkersTest {
   private final Semaphore gate = new Semaphore(0);
-  private final AtomicInteger fallbacks = new AtomicInteger();
-  private final SharedWorkers other = new SharedWorkers(Runnable::run);
-  private final SharedWorkers workers =
-      new SharedWorkers(
-          task -> {
-            fallbacks.incrementAndGet();
-            task.run();
-          });
+  private final SharedWorkers other = SharedWorkers.join();
+  private final Completions completions = new Completions(100, 100, new ClientThreads(), () -> {});
 
   @AfterEach
   void close() {
-    gate.release(Integer.MAX_VALUE / 2);
-    workers.close(System.nanoTime());
-    other.close(System.nanoTime());
+    unblock();
+    completions.finish();
+    other.leave(System.nanoTime());
   }
 
   private void blockAllThreads() throws InterruptedException {
@@ -41,52 +38,59 @@ class SharedWorkersTest {
     assertThat(blocked.await(1, MINUTES)).isTrue();
   }
 
-  private CompletableFuture<Thread> submit() {
-    return CompletableFuture.supplyAsync(Thread::currentThread, workers);
+  private void unblock() {
+    gate.release(10_000);
+  }
+
+  /** Settles a call, and returns a future of the thread that runs its callback. */
+  private CompletableFuture<Thread> deliver() {
+    CompletableFuture<Thread> thread = new CompletableFuture<>();
+    PendingRead read = new PendingRead(List.of(), 1, false);
+    read.tell(thread, () -> thread.complete(Thread.currentThread()));
+    completions.settle(read, List.of(), null);
+    completions.deliver(completions.take(), () -> {});
+    return thread;
   }
 
   @Test
-  void tasksUseTheFallbackWhileAnotherClientsCallbacksBlockThePool() throws Exception {
+  void callbacksRunOnTheClientsOwnThreadsWhileThePoolIsBlocked() throws Exception {
     blockAllThreads();
-    CompletableFuture<Thread> waiting = submit();
-    workers.rescue();
+    CompletableFuture<Thread> waiting = deliver();
+    completions.rescue();
     assertThat(waiting).isNotDone();
 
-    workers.rescue();
+    completions.rescue();
 
-    assertThat(waiting).isDone();
-    assertThat(submit()).as("the next task does not wait at all").isDone();
-    assertThat(fallbacks).hasValue(2);
+    assertThat(waiting.get(1, MINUTES)).isNotInstanceOf(ForkJoinWorkerThread.class);
+    assertThat(deliver().get(1, MINUTES))
+        .as("the next callback needs no rescue")
+        .isNotInstanceOf(ForkJoinWorkerThread.class);
   }
 
   @Test
-  void tasksReturnToThePoolOnceItRunsAgain() throws Exception {
+  void callbacksReturnToThePoolOnceItRunsAgain() throws Exception {
     blockAllThreads();
-    var unused = submit();
-    workers.rescue();
-    workers.rescue();
+    var unused = deliver();
+    completions.rescue();
+    completions.rescue();
 
-    gate.release(Integer.MAX_VALUE / 2);
+    unblock();
 
-    Thread last;
-    do {
-      last = submit().get(1, MINUTES);
-    } while (last == Thread.currentThread());
-    assertThat(last.getName()).isEqualTo("ratiskv-callback");
+    await().until(() -> deliver().get(1, MINUTES) instanceof ForkJoinWorkerThread);
   }
 
   @Test
-  void closingTwiceLosesNoTaskAndLeavesThePoolToTheOtherClients() throws Exception {
+  void closingTwiceLosesNoCallbackAndLeavesThePoolToTheOtherClients() throws Exception {
     blockAllThreads();
-    CompletableFuture<Thread> waiting = submit();
+    CompletableFuture<Thread> waiting = deliver();
 
-    workers.close(System.nanoTime());
-    workers.close(System.nanoTime());
+    completions.finish();
+    completions.finish();
 
     assertThat(waiting).isDone();
-    assertThat(submit()).isDone();
-    gate.release(Integer.MAX_VALUE / 2);
+    assertThat(deliver().get(1, MINUTES)).isNotInstanceOf(ForkJoinWorkerThread.class);
+    unblock();
     assertThat(CompletableFuture.supplyAsync(Thread::currentThread, other).get(1, MINUTES))
-        .isNotSameAs(Thread.currentThread());
+        .isInstanceOf(ForkJoinWorkerThread.class);
   }
 }
