@@ -13,24 +13,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * The entries that a follower has appended but not applied.
  *
- * <p>Ratis 3.3.0 keeps each of them on the heap, beside its transaction, and never frees those that
- * an installed snapshot makes obsolete. This class counts them, and frees the obsolete ones.
- * Thread-safe.
+ * <p>Ratis 3.3.0 keeps each of them on the heap, together with its transaction context, and never
+ * frees those that an installed snapshot makes obsolete. This class counts them, and frees the
+ * obsolete ones. Thread-safe.
  */
 public final class ApplyBacklog {
   /** Counted for each entry besides its data, so that a bound on bytes also bounds their number. */
   public static final int ENTRY_BYTES = 4 << 10;
 
-  /** What each entry counts as, by its index. */
+  /** The size counted for each entry, in bytes, by log index. */
   private final TreeMap<Long, Long> weights = new TreeMap<>();
 
   private long bytes;
 
-  /** Ratis's concurrent map of the transactions; null before {@link #attach}. */
+  /** Ratis's concurrent map of transaction contexts; null before {@link #attach}. */
   private volatile @Nullable Map<TermIndex, ?> transactions;
 
   /**
-   * Finds the transactions of the server that owns this backlog.
+   * Locates the transaction contexts of the server that owns this backlog.
    *
    * @throws IllegalStateException if they are not accessible
    */
@@ -61,7 +61,7 @@ public final class ApplyBacklog {
     release(snapshotIndex);
   }
 
-  /** Stops counting the entries up to an index, which the state now includes. */
+  /** Stops counting the entries up to an index, which have now been applied. */
   synchronized void release(long appliedIndex) {
     Map.Entry<Long, Long> first = weights.firstEntry();
     while (first != null && first.getKey() <= appliedIndex) {

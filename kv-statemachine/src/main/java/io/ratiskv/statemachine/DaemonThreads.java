@@ -2,7 +2,7 @@ package io.ratiskv.statemachine;
 
 import java.util.concurrent.ThreadFactory;
 
-/** Threads that a server starts. They have names, and none keeps the process alive. */
+/** Creates the server's background threads: named daemons that do not keep the JVM alive. */
 public final class DaemonThreads {
   private DaemonThreads() {}
 

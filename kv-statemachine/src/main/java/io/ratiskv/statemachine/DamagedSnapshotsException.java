@@ -3,8 +3,8 @@ package io.ratiskv.statemachine;
 import java.io.IOException;
 
 /**
- * A server needs a snapshot to start from, and has none that is intact. The message names each
- * damaged file and its fault, and says what to do.
+ * Thrown if a server needs a snapshot to start and has no intact one. The message names each
+ * corrupt file and its defect, and explains how to recover.
  */
 public final class DamagedSnapshotsException extends IOException {
   private static final long serialVersionUID = 1L;

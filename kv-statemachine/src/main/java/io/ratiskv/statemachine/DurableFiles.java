@@ -17,8 +17,8 @@ import java.util.Set;
 import org.apache.ratis.util.FileUtils;
 
 /**
- * Creates and changes files and folders durably: when a method returns, a power failure can't undo
- * it. Only the owner gets permissions, if the file system has POSIX permissions.
+ * Creates and changes files and directories durably: once a method returns, its change survives a
+ * power failure. Only the owner gets permissions, if the file system has POSIX permissions.
  */
 public final class DurableFiles {
   private static final int BUFFER_BYTES = 1 << 16;
@@ -26,43 +26,49 @@ public final class DurableFiles {
 
   private DurableFiles() {}
 
-  /** Where the bytes of a file come from. */
+  /** Writes the content of a file. */
   @FunctionalInterface
   public interface Content {
     void writeTo(OutputStream out) throws IOException;
   }
 
-  /** Creates {@code folder} and its parents, as far as they are absent. */
-  public static void createFolder(Path folder) throws IOException {
-    if (Files.exists(folder)) {
+  /** Creates {@code directory} and any missing parents. */
+  public static void createFolder(Path directory) throws IOException {
+    if (Files.exists(directory)) {
       return;
     }
-    if (folder.getParent() != null) {
-      createFolder(folder.getParent());
+    if (directory.getParent() != null) {
+      createFolder(directory.getParent());
     }
     try {
-      Files.createDirectory(folder, attributes(folder, "rwx------"));
+      Files.createDirectory(directory, attributes(directory, "rwx------"));
     } catch (FileAlreadyExistsException e) {
-      // Another process was faster. The folder's lock decides which of them may use it.
-      if (!Files.isDirectory(folder)) {
+      // Another process created it first. The directory lock decides which process may use it.
+      if (!Files.isDirectory(directory)) {
         throw e;
       }
     }
-    forceParent(folder);
+    forceParent(directory);
   }
 
   public static FileChannel open(Path file, OpenOption... options) throws IOException {
     return FileChannel.open(file, Set.of(options), attributes(file, "rw-------"));
   }
 
-  /** Replaces the content of {@code file}. After a crash it has all of the old or of the new. */
+  /**
+   * Atomically replaces the content of {@code file}: a crash leaves either the old or the new
+   * content.
+   */
   public static void replace(Path file, Path temporary, byte[] content) throws IOException {
     write(temporary, out -> out.write(content));
     Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     forceParent(file);
   }
 
-  /** Writes the bytes of a file durably, but not its name. A crash may leave a part of them. */
+  /**
+   * Writes and fsyncs a file, but not its directory entry. A crash during the call may leave a
+   * partial file.
+   */
   public static void write(Path file, Content content) throws IOException {
     try (FileChannel channel =
         open(
@@ -77,11 +83,11 @@ public final class DurableFiles {
     }
   }
 
-  /** Makes durable which files {@code folder} has, and their names. */
-  public static void forceFolder(Path folder) throws IOException {
-    // Other systems can't open a folder as a file, and need no fsync for it.
-    if (isPosix(folder)) {
-      try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+  /** Fsyncs {@code directory}, which makes its entries durable. */
+  public static void forceFolder(Path directory) throws IOException {
+    // Non-POSIX systems cannot open a directory as a file, and need no fsync for it.
+    if (isPosix(directory)) {
+      try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
         channel.force(true);
       }
     }
@@ -93,7 +99,7 @@ public final class DurableFiles {
     forceParent(top);
   }
 
-  /** Makes the name of {@code path} durable. */
+  /** Fsyncs the parent directory, which makes the directory entry of {@code path} durable. */
   public static void forceParent(Path path) throws IOException {
     Path parent = path.getParent();
     if (parent != null) {
@@ -101,17 +107,17 @@ public final class DurableFiles {
     }
   }
 
-  /** Whether anyone but the owner has any permission. */
+  /** Returns whether anyone but the owner has any permission. */
   public static boolean isOpenToOthers(Path path) throws IOException {
     return isPosix(path) && !permissions(path).endsWith("------");
   }
 
-  /** Takes away all permissions but the owner's; only the owner can do that. */
+  /** Removes all group and other permissions. Only the owner may do this. */
   public static void closeToOthers(Path path) throws IOException {
     Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx------"));
   }
 
-  /** For example {@code rwxr-x---}. */
+  /** Returns the POSIX permissions, for example {@code rwxr-x---}. */
   public static String permissions(Path path) throws IOException {
     return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
   }

@@ -29,20 +29,20 @@ public final class EntryMessage implements Message {
     return listener;
   }
 
-  /** To be called before Ratis appends the entry. */
+  /** Marks the entry as possibly logged. Must be called before Ratis appends it. */
   void appending() {
     appending = true;
   }
 
   /**
-   * Whether the entry may be in the log. If this is false once Ratis has replied, the entry was not
-   * appended and never will be.
+   * Returns whether the entry may be in the log. If this is false once Ratis has replied, the entry
+   * was not appended and never will be.
    */
   public boolean mayBeLogged() {
     return appending;
   }
 
-  /** Shows only the length: clients' data doesn't belong in log files. */
+  /** Returns only the length, because client data must not appear in log files. */
   @Override
   public String toString() {
     return "EntryMessage[" + content.size() + " bytes]";

@@ -1,18 +1,18 @@
 package io.ratiskv.statemachine;
 
 /**
- * Stops a server that can't go on, mostly after an error that makes its state or its answers
- * unreliable. A server process exits at once, without any clean-up that could block.
+ * Stops a server that cannot continue, usually after an error that makes its state or its responses
+ * unreliable. A server process exits immediately, without any cleanup that could block.
  */
 @FunctionalInterface
 public interface Fatal {
   /**
-   * May be called by any thread, and more than once. It may return; the caller then does nothing
-   * more.
+   * Stops the server. May be called by any thread, and more than once. If it returns, the caller
+   * must do no further work.
    */
   void halt(Reason reason, String message, Throwable cause);
 
-  /** The reason, with the exit code of the process. */
+  /** Why the server stops, with the exit code of the process. */
   enum Reason {
     /** Not an error: the server was removed from its cluster. */
     REMOVED(0),
@@ -25,11 +25,11 @@ public interface Fatal {
     APPLY_FAILED(21),
     /** A snapshot from the leader could not be loaded. */
     SNAPSHOT_INSTALL_FAILED(22),
-    /** Ratis closed its division. */
+    /** Ratis closed its division, which is this server's member of the Raft group. */
     DIVISION_CLOSED(23),
-    /** Requests can't be submitted to Raft any more, so no client would be answered. */
+    /** Requests can no longer be submitted to Raft, so no client would get a response. */
     SERVICE_FAILED(24),
-    /** The heap is full. Any thread may have ended, so nothing is certain any more. */
+    /** The heap is exhausted. Any thread may have died, so the server is no longer reliable. */
     OUT_OF_MEMORY(25),
     /** The server was replaced while it was down, or is a member of two clusters. */
     MEMBERSHIP_CONFLICT(26);

@@ -34,17 +34,18 @@ import org.slf4j.LoggerFactory;
  * The state machine that Ratis runs. It applies the committed entries to the {@link KvState} and
  * takes snapshots of it.
  *
- * <p>Ratis calls {@code initialize} once. Each time the leader sends a snapshot, Ratis calls {@code
- * pause} and then, on the applying thread, {@code reinitialize}. At the end it calls {@code close}.
- * An object can't be used again after that.
+ * <p>Ratis calls {@code initialize} once. Each time the leader sends a snapshot, Ratis calls
+ * {@code pause} and then, on the applying thread, {@code reinitialize}. On shutdown it calls
+ * {@code close}; an instance cannot be reused after that.
  *
- * <p>One thread, the applying thread (Ratis's {@code StateMachineUpdater}), calls {@code
- * applyTransaction}, {@code takeSnapshot} and {@code reinitialize}. The submitting thread calls
- * {@code startTransaction} and {@code preAppendTransaction}; a thread of Ratis's calls {@code
- * pause}. Any thread may call the methods that this class adds.
+ * <p>One thread, the applying thread (Ratis's {@code StateMachineUpdater}), calls
+ * {@code applyTransaction}, {@code takeSnapshot} and {@code reinitialize}. The submitting thread
+ * calls {@code startTransaction} and {@code preAppendTransaction}; another Ratis thread calls
+ * {@code pause}. Any thread may call the methods that this class adds.
  *
- * <p>Expected outcomes are replies. An error after which this replica could not follow the others,
- * or would differ from them, goes to {@link Fatal}.
+ * <p>Expected outcomes, including rejected commands, are returned as replies. An error that would
+ * stop this replica from following the log, or make it diverge from the others, is reported to
+ * {@link Fatal}.
  */
 public final class KvStateMachine extends BaseStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(KvStateMachine.class);
@@ -67,7 +68,10 @@ public final class KvStateMachine extends BaseStateMachine {
   /** Replaced by the applying thread when a snapshot is installed. */
   private volatile KvState state = KvState.empty();
 
-  /** Whether {@link #state} is a placeholder, and why. Written with {@link #applying} held. */
+  /**
+   * This flag and {@link #isLoading} show whether {@link #state} is a placeholder, and why. Both
+   * are written with {@link #applying} held.
+   */
   private volatile boolean isEmpty = true;
 
   private volatile boolean isLoading;
@@ -76,20 +80,20 @@ public final class KvStateMachine extends BaseStateMachine {
   private volatile long appliedNanos = System.nanoTime();
 
   /**
-   * Counts since the last snapshot began. Written by the applying thread with {@link #applying}
-   * held; other threads hold it to read them.
+   * The entries and bytes applied since the last snapshot started. Written by the applying thread
+   * with {@link #applying} held; other threads hold it to read them.
    */
   private long entriesSince;
 
   private long bytesSince;
 
-  /** The highest snapshot index that Ratis knows. A lower one must not be reported. */
+  /** The highest snapshot index known to Ratis. A lower index must never be reported. */
   private long reported = RaftLog.INVALID_LOG_INDEX;
 
   /**
-   * Counts the snapshots that this server has taken since its start.
+   * Counts the snapshots that this server has taken since it started.
    *
-   * @param nanos the total time that writing them took
+   * @param nanos the total time spent writing them
    * @param lastMillis when the last one was finished, in Unix milliseconds; 0 if none was
    */
   public record SnapshotCounts(long taken, long failed, long nanos, long lastMillis) {}
@@ -99,11 +103,11 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Creates a state machine that reports changes of the members and of the leader.
+   * Creates a state machine that reports membership and leader changes.
    *
-   * @param members receives each committed entry that changes the members, after Ratis has written
-   *     it to its file of members, or failed to; called by the thread that did so
-   * @param leaderChanged called before this server starts to lead or follow in a new term
+   * @param members receives each committed configuration entry, after Ratis has written it to its
+   *     configuration file, or failed to; called on the thread that wrote the file
+   * @param leaderChanged called before this server becomes leader or follower in a new term
    */
   public KvStateMachine(
       SnapshotPolicy policy, Fatal fatal, Consumer<LogEntryProto> members, Runnable leaderChanged) {
@@ -135,20 +139,21 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /**
-   * When an entry was applied last, by {@link System#nanoTime}. Any thread may ask. One that asks
-   * for the {@link #state} and then for this never gets a time before that state.
+   * Returns when an entry was last applied or a snapshot loaded, by {@link System#nanoTime}.
+   * Thread-safe. A caller that reads {@link #state} first and then this time never gets a time
+   * older than that state.
    */
   public long appliedNanos() {
     return appliedNanos;
   }
 
   /**
-   * Lets {@code reader} read the state if all entries up to {@code index} are applied; otherwise
+   * Passes the state to {@code reader} if all entries up to {@code index} are applied; otherwise
    * returns false. No entry is applied meanwhile, so {@code reader} must be quick.
    *
-   * <p>Any thread may call this, but it must not hold a lock that {@code reader} or an {@link
-   * EntryListener} takes. Both are called with this class's lock held, which is therefore the
-   * outermost.
+   * <p>Any thread may call this, but it must not hold a lock that {@code reader} or an
+   * {@link EntryListener} takes. Both are called with this class's lock held, which is therefore
+   * the outermost.
    */
   public boolean readAt(long index, Consumer<KvState> reader) {
     applying.lock();
@@ -193,12 +198,12 @@ public final class KvStateMachine extends BaseStateMachine {
         .startAndTransition(
             () -> {
               files.init(storage);
-              become(files.load());
+              switchTo(files.load());
             },
             IOException.class);
   }
 
-  private void become(SnapshotReader.@Nullable Loaded loaded) {
+  private void switchTo(SnapshotReader.@Nullable Loaded loaded) {
     if (loaded == null) {
       return;
     }
@@ -219,8 +224,8 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Ratis calls this while the applying thread is running. So an entry may still be applied
-   * afterwards, to the state that {@link #reinitialize} replaces.
+   * Pauses for a snapshot installation. Ratis calls this while the applying thread is running, so
+   * an entry may still be applied afterwards, to the state that {@link #reinitialize} replaces.
    */
   @Override
   public void pause() {
@@ -235,7 +240,7 @@ public final class KvStateMachine extends BaseStateMachine {
             () -> {
               try {
                 dropState();
-                become(files.loadInstalled());
+                switchTo(files.loadInstalled());
                 files.prune();
               } catch (IOException e) {
                 fatal.halt(
@@ -260,8 +265,8 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Accepts only entries of the service in this process. Other clients of Ratis's ports can't
-   * write.
+   * Accepts only entries submitted by the service in this process, so clients that connect directly
+   * to the Ratis ports cannot write.
    */
   @Override
   public TransactionContext startTransaction(RaftClientRequest request) {
@@ -282,9 +287,9 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Ratis calls this just before it appends an entry. All failures before it leave the log as it
-   * is. After it none does for certain: {@code cancelTransaction}, too, is called for entries that
-   * are in the log.
+   * Marks the entry as possibly logged; Ratis calls this just before appending it. A failure before
+   * this call leaves the log unchanged. After it, no failure proves that: Ratis calls even
+   * {@code cancelTransaction} for entries that are in the log.
    */
   @Override
   public TransactionContext preAppendTransaction(TransactionContext transaction) {
@@ -324,7 +329,7 @@ public final class KvStateMachine extends BaseStateMachine {
     return CompletableFuture.completedFuture(APPLIED);
   }
 
-  /** Ratis calls this on the applying thread for its own entries. */
+  /** Advances the applied index past an internal Ratis entry. Called on the applying thread. */
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
     applying.lock();
@@ -337,8 +342,9 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /**
-   * A cluster of {@code kv server} begins with a snapshot. Others, such as Ratis's MiniRaftCluster,
-   * begin with their first entry, and have no older servers.
+   * Initializes the state if no snapshot was loaded. A {@code kv server} cluster always starts from
+   * a snapshot. Other clusters, such as Ratis's MiniRaftCluster, start from their first entry and
+   * have no servers of older versions, so they use the newest feature level.
    */
   private void beginWithoutSnapshot() {
     if (isEmpty) {
@@ -360,8 +366,8 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Whether an idle server should take a snapshot, so that it has few entries to apply after a
-   * restart. Any thread may ask.
+   * Returns whether an idle server should take a snapshot, so that it has few entries to replay
+   * after a restart. Thread-safe.
    */
   public boolean isSnapshotDueWhenIdle() {
     applying.lock();
@@ -372,16 +378,16 @@ public final class KvStateMachine extends BaseStateMachine {
     }
   }
 
-  /** Whether a requested snapshot has not begun yet. Any thread may ask. */
+  /** Returns whether a requested snapshot has not started yet. Thread-safe. */
   public boolean awaitsSnapshot() {
     return snapshotRequest.get() != null;
   }
 
   /**
-   * Begins a snapshot if one is due. Another thread writes it, and a later call reports it.
+   * Starts a snapshot if one is due. Another thread writes it, and a later call reports it.
    *
    * <p>Ratis calls this each time it has applied entries, because {@code RaftSettings} sets its
-   * trigger to one entry. It does nothing if it gets {@link RaftLog#INVALID_LOG_INDEX}.
+   * trigger to one entry. Ratis ignores a result of {@link RaftLog#INVALID_LOG_INDEX}.
    *
    * @return the index up to which the log may be purged, which is that of the oldest snapshot kept
    */

@@ -13,7 +13,9 @@ import java.util.function.LongSupplier;
  * <p>Thread-safe.
  */
 public final class LogRetention {
-  /** How many compactions one transfer may delay. This bounds the additional disk usage. */
+  /**
+   * How many compactions one snapshot transfer may delay. This bounds the additional disk usage.
+   */
   static final int MAX_DELAYED_COMPACTIONS = 4;
 
   private final Map<String, Hold> holds = new HashMap<>();

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps a log's flush index below every truncation that Ratis has queued but not executed.
  *
- * <p>Ratis 3.3.0 lowers the flush index only once the disk has been truncated. Until then the index
- * counts the replaced entries, so the new entries at those indices pass as durable: a leader counts
- * itself in their quorum, and a follower acknowledges, applies and snapshots them. This class
- * corrects the index itself, so all its users are right.
+ * <p>Ratis 3.3.0 lowers the flush index only once the log on disk has been truncated. Until then
+ * the index counts the replaced entries, so the new entries at those indices appear durable: a
+ * leader counts itself in their quorum, and a follower acknowledges, applies and snapshots them.
+ * This class corrects the index itself, so every reader of it gets the right value.
  *
  * <p>A state machine returns this object from {@link StateMachine#data}. Thread-safe.
  */
@@ -77,7 +77,10 @@ public class PendingTruncations implements StateMachine.DataApi {
       this.firstRemoved = firstRemoved;
     }
 
-    /** The log worker calls this just before it lowers the flush index. */
+    /**
+     * Records that the log worker has executed this truncation. The worker calls this just before
+     * it lowers the flush index.
+     */
     @Override
     public Void get() throws InterruptedException, ExecutionException {
       worker = Thread.currentThread();
@@ -97,7 +100,8 @@ public class PendingTruncations implements StateMachine.DataApi {
 
     @Override
     public long get() {
-      // In this order: a truncation stays pending until the original index has been lowered.
+      // Read the queue before the index: a truncation stays pending until the original index has
+      // been lowered.
       long limit = Long.MAX_VALUE;
       for (Truncation truncation : pending) {
         limit = Math.min(limit, truncation.firstRemoved - 1);
@@ -110,7 +114,10 @@ public class PendingTruncations implements StateMachine.DataApi {
       return original.updateIncreasingly(index, log);
     }
 
-    /** Ends a truncation, or a snapshot installation, which discards the log worker's queue. */
+    /**
+     * Lowers or resets the index. Ratis calls this after a truncation, which is then no longer
+     * pending, and after a snapshot installation, which discards the log worker's whole queue.
+     */
     @Override
     public boolean setUnconditionally(long index, Consumer<Object> log) {
       boolean isChanged = original.setUnconditionally(index, log);

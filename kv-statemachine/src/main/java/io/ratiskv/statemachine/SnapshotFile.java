@@ -14,10 +14,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A snapshot on a server's disk: {@code snapshot.TERM_INDEX}.
+ * A snapshot file on a server's disk, named {@code snapshot.TERM_INDEX}.
  *
- * @param term of the last entry in it, as the name says
- * @param index of the last entry in it, as the name says
+ * @param term the term of its last entry, from the file name
+ * @param index the index of its last entry, from the file name
  */
 public record SnapshotFile(Path file, long term, long index) {
   private static final Pattern NAME = Pattern.compile("snapshot\\.(\\d{1,18})_(\\d{1,18})");
@@ -26,13 +26,13 @@ public record SnapshotFile(Path file, long term, long index) {
     return "snapshot." + term + "_" + index;
   }
 
-  /** The snapshots in {@code folder}, which may be absent, newest first. */
-  public static List<SnapshotFile> list(Path folder) throws IOException {
-    if (!Files.isDirectory(folder)) {
+  /** Returns the snapshots in {@code directory}, newest first; none if it does not exist. */
+  public static List<SnapshotFile> list(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
       return List.of();
     }
     List<SnapshotFile> found = new ArrayList<>();
-    try (Stream<Path> files = Files.list(folder)) {
+    try (Stream<Path> files = Files.list(directory)) {
       for (Path file : files.toList()) {
         Matcher name = NAME.matcher(String.valueOf(file.getFileName()));
         if (name.matches()) {
@@ -46,15 +46,17 @@ public record SnapshotFile(Path file, long term, long index) {
     return found;
   }
 
-  /** Whether it has entries after that one. Raft orders entries by term first. */
+  /**
+   * Returns whether the snapshot ends after the given entry, comparing terms first as Raft does.
+   */
   public boolean isAfter(long otherTerm, long otherIndex) {
     return term > otherTerm || (term == otherTerm && index > otherIndex);
   }
 
   /**
-   * Reads the whole file and keeps only its numbers.
+   * Verifies the whole file without loading its data, and returns its summary.
    *
-   * @throws CorruptSnapshotException if it is damaged
+   * @throws CorruptSnapshotException if it is corrupt
    */
   public SnapshotSummary check() throws IOException {
     SnapshotSummary summary = SnapshotReader.check(file);
@@ -65,7 +67,7 @@ public record SnapshotFile(Path file, long term, long index) {
   /**
    * Reads the whole file into memory.
    *
-   * @throws CorruptSnapshotException if it is damaged
+   * @throws CorruptSnapshotException if it is corrupt
    */
   public SnapshotReader.Loaded load() throws IOException {
     SnapshotReader.Loaded loaded = SnapshotReader.read(file);

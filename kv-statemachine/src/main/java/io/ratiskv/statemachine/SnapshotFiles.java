@@ -32,18 +32,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshot files of one server: {@code sm/snapshot.TERM_INDEX} in its Ratis folder.
+ * The snapshot files of one server: {@code sm/snapshot.TERM_INDEX} in its Ratis directory.
  *
  * <p>A snapshot is written to a temporary file, forced to disk and then renamed. It is read and
- * checked completely before it is used. The newest {@value #KEPT} are kept, and the log from the
- * older one on, so a corrupt file loses no data. A thread of its own writes them, one at a time,
- * while entries go on being applied.
+ * checked completely before it is used. The newest {@value #KEPT} are kept, along with the log
+ * since the older one, so a corrupt file loses no data. A dedicated thread writes snapshots, one at
+ * a time, while entries continue to be applied.
  *
- * <p>When the leader sends a snapshot, Ratis replaces the whole folder but doesn't force it to
+ * <p>When the leader sends a snapshot, Ratis replaces the whole directory but doesn't force it to
  * disk. {@link #loadInstalled} does that.
  */
 final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
-  /** At least two: a follower may be receiving one when the next is taken. */
+  /**
+   * The number of snapshots kept. At least two, because a follower may still be receiving one when
+   * the next is taken.
+   */
   static final int KEPT = 2;
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
@@ -53,15 +56,15 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
   private final ExecutorService writer =
       Executors.newSingleThreadExecutor(DaemonThreads.named("kv-snapshot"));
 
-  /** Of the Raft group; null before {@link #init}. */
+  /** The Raft group's storage directory; null before {@link #init}. */
   private volatile @Nullable RaftStorageDirectory directory;
 
-  /** Kept in memory, because Ratis asks for it before each message to a follower. */
+  /** The newest snapshot. Cached, because Ratis requests it before each message to a follower. */
   private volatile @Nullable SnapshotInfo latest;
 
   /**
-   * Completed with what {@link #finished} returns. Null if no snapshot has been begun since it
-   * returned the last one. Used only by the applying thread.
+   * The snapshot in progress, completed with the result for {@link #finished}. Null if none was
+   * started since that method last returned a result. Used only by the applying thread.
    */
   private @Nullable CompletableFuture<Long> writing;
 
@@ -74,7 +77,7 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     return new SnapshotCounts(taken.sum(), failed.sum(), nanos.sum(), lastMillis);
   }
 
-  /** The length of the newest snapshot; 0 if there is none. */
+  /** Returns the size of the newest snapshot in bytes; 0 if there is none. */
   long latestBytes() {
     SnapshotInfo newest = latest;
     return newest == null ? 0 : newest.getFiles().stream().mapToLong(FileInfo::getFileSize).sum();
@@ -84,40 +87,41 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
   public void init(RaftStorage storage) throws IOException {
     directory = storage.getStorageDir();
     finishInterruptedInstall();
-    Files.createDirectories(folder());
+    Files.createDirectories(snapshotDirectory());
     DurableFiles.deleteTree(temporary());
     Files.createDirectories(temporary());
   }
 
   /**
-   * Ratis installs a snapshot in two steps: it renames the old folder, then moves the new one into
-   * its place. After a crash between the two there is no folder, so this moves the old one back;
-   * the log still continues from it. If there is a folder, this deletes the old one.
+   * Recovers from a crash during a snapshot installation. Ratis first renames the old directory,
+   * then moves the new one into its place. After a crash between the two steps the snapshot
+   * directory is missing, so this moves the old one back; the log still continues from it. If the
+   * snapshot directory exists, this deletes the old one.
    */
   private void finishInterruptedInstall() throws IOException {
     for (Path path : list(directory().getRoot().toPath())) {
-      if (path.getFileName().toString().startsWith(folder().getFileName() + ".tmp")) {
-        if (Files.exists(folder())) {
+      if (path.getFileName().toString().startsWith(snapshotDirectory().getFileName() + ".tmp")) {
+        if (Files.exists(snapshotDirectory())) {
           DurableFiles.deleteTree(path);
         } else {
           LOG.warn(
               "the server stopped while it installed a snapshot; returning to the snapshots in {}",
               path);
-          Files.move(path, folder());
+          Files.move(path, snapshotDirectory());
         }
       }
     }
   }
 
   /**
-   * Loads the newest snapshot that is whole and that the log continues.
+   * Loads the newest intact snapshot that the log continues without a gap.
    *
-   * @return null if there is none and none is needed
-   * @throws DamagedSnapshotsException if one is needed
+   * @return null if there is no snapshot and none is needed
+   * @throws DamagedSnapshotsException if a snapshot is needed and none is usable
    */
   SnapshotReader.@Nullable Loaded load() throws IOException {
     latest = null;
-    StartingSnapshot found = StartingSnapshot.load(folder(), logStart());
+    StartingSnapshot found = StartingSnapshot.load(snapshotDirectory(), logStart());
     if (found == null) {
       return null;
     }
@@ -142,27 +146,27 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
   /** Forces the snapshot that the leader sent to disk, and loads it. */
   SnapshotReader.Loaded loadInstalled() throws IOException {
     latest = null;
-    List<SnapshotFile> files = SnapshotFile.list(folder());
+    List<SnapshotFile> files = SnapshotFile.list(snapshotDirectory());
     if (files.isEmpty()) {
-      throw new NoSuchFileException(folder().toString(), null, "the directory has no snapshot");
+      throw new NoSuchFileException(snapshotDirectory().toString(), null, "the directory has no snapshot");
     }
     SnapshotFile installed = files.get(0);
     // Windows can only flush a file that is open for writing.
     try (FileChannel channel = FileChannel.open(installed.file(), StandardOpenOption.WRITE)) {
       channel.force(true);
     }
-    DurableFiles.forceFolder(folder());
-    DurableFiles.forceParent(folder());
+    DurableFiles.forceFolder(snapshotDirectory());
+    DurableFiles.forceParent(snapshotDirectory());
     SnapshotReader.Loaded loaded = installed.load();
     latest = info(installed);
     return loaded;
   }
 
   /**
-   * Begins to write a snapshot. Only the applying thread may call, and only if none {@link
-   * #isBeingWritten}.
+   * Starts writing a snapshot in the background. Only the applying thread may call this, and only
+   * while {@link #isBeingWritten} is false.
    *
-   * @param request completed with its index when it is on disk, or exceptionally
+   * @param request completed with the snapshot's index once it is on disk, or exceptionally
    */
   void begin(SnapshotView view, CompletableFuture<Long> request) {
     writing = CompletableFuture.supplyAsync(() -> take(view, request), writer);
@@ -194,7 +198,7 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
   /** Writes a snapshot, and publishes it unless there is a newer one by now. */
   void write(SnapshotView view) throws IOException {
     String name = SnapshotFile.name(view.term(), view.index());
-    Path file = folder().resolve(name);
+    Path file = snapshotDirectory().resolve(name);
     Path partial = temporary().resolve(name + ".partial");
     try {
       DurableFiles.write(partial, view::writeTo);
@@ -202,7 +206,7 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     } finally {
       Files.deleteIfExists(partial);
     }
-    DurableFiles.forceFolder(folder());
+    DurableFiles.forceFolder(snapshotDirectory());
     synchronized (this) {
       SnapshotInfo newest = latest;
       if (newest == null || newest.getIndex() < view.index()) {
@@ -211,13 +215,16 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     }
   }
 
-  /** Whether a snapshot is being written, or {@link #finished} hasn't returned its result yet. */
+  /**
+   * Returns whether a snapshot is being written, or {@link #finished} hasn't returned its result
+   * yet.
+   */
   boolean isBeingWritten() {
     return writing != null;
   }
 
   /**
-   * Reports, once, that a snapshot was written.
+   * Returns the result of a finished snapshot, once per snapshot.
    *
    * @return the index up to which the log may be purged; -1 if there is nothing to report
    */
@@ -235,24 +242,27 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     return latest;
   }
 
-  /** Does nothing: Ratis calls it often, on the applying thread. {@link #prune} does this. */
+  /**
+   * Does nothing, because Ratis calls it often and on the applying thread. {@link #prune} deletes
+   * old snapshots instead.
+   */
   @Override
   public void cleanupOldSnapshots(@Nullable SnapshotRetentionPolicy policy) {}
 
   /**
-   * Deletes all but the newest {@link #KEPT} snapshots, and the files that Ratis leaves beside an
+   * Deletes all but the newest {@link #KEPT} snapshots, and the files that Ratis leaves next to an
    * installed one.
    *
-   * @return the index of the oldest one kept, up to which the log may be purged; -1 while there are
-   *     fewer
+   * @return the index of the oldest snapshot kept, up to which the log may be purged; -1 while
+   *     there are fewer than {@link #KEPT}
    */
   long prune() throws IOException {
-    List<SnapshotFile> files = SnapshotFile.list(folder());
+    List<SnapshotFile> files = SnapshotFile.list(snapshotDirectory());
     boolean areEnough = files.size() >= KEPT;
     for (SnapshotFile old : files.subList(Math.min(KEPT, files.size()), files.size())) {
       Files.deleteIfExists(old.file());
     }
-    for (Path path : list(folder())) {
+    for (Path path : list(snapshotDirectory())) {
       String name = path.getFileName().toString();
       if (name.endsWith(".md5") || (name.endsWith(CORRUPT) && areEnough)) {
         Files.deleteIfExists(path);
@@ -263,10 +273,10 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
 
   @Override
   public void format() {
-    // Ratis has emptied the folder.
+    // Ratis has already emptied the directory.
   }
 
-  /** The index of the first entry in the log; empty if there is no log. */
+  /** Returns the index of the first entry in the log; empty if there is no log. */
   private OptionalLong logStart() throws IOException {
     return list(directory().getCurrentDir().toPath()).stream()
         .map(path -> SEGMENT.matcher(path.getFileName().toString()))
@@ -275,11 +285,11 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
         .min();
   }
 
-  private static List<Path> list(Path folder) throws IOException {
-    if (!Files.isDirectory(folder)) {
+  private static List<Path> list(Path parent) throws IOException {
+    if (!Files.isDirectory(parent)) {
       return List.of();
     }
-    try (Stream<Path> paths = Files.list(folder)) {
+    try (Stream<Path> paths = Files.list(parent)) {
       return paths.toList();
     }
   }
@@ -292,7 +302,7 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     return found;
   }
 
-  private Path folder() {
+  private Path snapshotDirectory() {
     return directory().getStateMachineDir().toPath();
   }
 
@@ -300,7 +310,7 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     return directory().getTmpDir().toPath();
   }
 
-  /** A snapshot that is being written is finished first, by its own thread. */
+  /** Shuts down the writer thread without waiting. A snapshot in progress is still completed. */
   @Override
   public void close() {
     writer.shutdown();

@@ -6,17 +6,17 @@ package io.ratiskv.statemachine;
  *
  * <p>If half of the last snapshot is more than {@code logBytes}, that much log must have
  * accumulated. So a server writes at most two bytes of snapshots for each byte of log, and a
- * restart reads at most half as much again as the snapshot. An idle server has time for more: an
- * eighth of the last snapshot is enough.
+ * restart reads at most 1.5 times the snapshot's size. An idle server takes snapshots sooner: once
+ * the log reaches an eighth of the last snapshot.
  *
- * @param logBytes bytes of log entries; {@link #NEVER} for no limit
- * @param logEntries number of log entries; {@link #NEVER} for no limit
+ * @param logBytes the threshold in bytes of log entries; {@link #NEVER} for no limit
+ * @param logEntries the threshold in log entries; {@link #NEVER} for no limit
  */
 public record SnapshotPolicy(long logBytes, long logEntries) {
   public static final long NEVER = -1;
 
-  /** Applying fewer bytes of entries at a restart takes no noticeable time. */
-  private static final long LEAST_WHEN_IDLE = 1 << 20;
+  /** An idle server takes no snapshot for fewer log bytes, because replaying them is fast. */
+  private static final long MIN_BYTES_WHEN_IDLE = 1 << 20;
 
   /** 64 MiB or a million entries, which a restart applies within a few seconds. */
   public static final SnapshotPolicy DEFAULT = new SnapshotPolicy(64L << 20, 1_000_000);
@@ -37,22 +37,25 @@ public record SnapshotPolicy(long logBytes, long logEntries) {
   }
 
   /**
-   * Whether a busy server should take a snapshot.
+   * Returns whether a busy server should take a snapshot.
    *
-   * @param bytes of the entries applied since the last snapshot
+   * @param bytes the size of the entries applied since the last snapshot
    * @param entries their number
    * @param snapshotBytes the length of the last snapshot; 0 if there is none
    */
   boolean isDue(long bytes, long entries, long snapshotBytes) {
-    return (passes(bytes, logBytes) && bytes >= snapshotBytes / 2) || passes(entries, logEntries);
+    return (reaches(bytes, logBytes) && bytes >= snapshotBytes / 2) || reaches(entries, logEntries);
   }
 
-  /** Whether an idle server should take a snapshot; never if {@code logBytes} is {@link #NEVER}. */
+  /**
+   * Returns whether an idle server should take a snapshot; never if {@code logBytes} is
+   * {@link #NEVER}.
+   */
   boolean isDueWhenIdle(long bytes, long snapshotBytes) {
-    return logBytes != NEVER && bytes >= Math.max(LEAST_WHEN_IDLE, snapshotBytes / 8);
+    return logBytes != NEVER && bytes >= Math.max(MIN_BYTES_WHEN_IDLE, snapshotBytes / 8);
   }
 
-  private static boolean passes(long value, long bound) {
+  private static boolean reaches(long value, long bound) {
     return bound != NEVER && value >= bound;
   }
 }

@@ -10,28 +10,29 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshot from which a state is restored: the newest that is whole and that the log continues.
+ * The snapshot from which the state is restored at startup: the newest intact one that the log
+ * continues without a gap.
  *
- * @param corrupt newer ones, which are damaged
- * @param faults what is wrong with them; empty if there are none
+ * @param corrupt the newer snapshots that were skipped as corrupt
+ * @param faults a description of their defects; empty if there are none
  */
 public record StartingSnapshot(
     SnapshotFile file, SnapshotReader.Loaded loaded, List<SnapshotFile> corrupt, String faults) {
   /**
-   * Finds and loads it. Changes no file.
+   * Finds and loads the starting snapshot. Changes no file.
    *
-   * @param folder with the snapshots
+   * @param directory the snapshot directory
    * @param logStart the index of the log's first entry; empty if the log is empty
    * @return null if there is no snapshot, and the log starts at the beginning or is empty
-   * @throws DamagedSnapshotsException if a snapshot is needed and none can be used: names each file
-   *     that was tried, and what is wrong with it
+   * @throws DamagedSnapshotsException if a snapshot is needed and none can be used; the message
+   *     names each file that was tried and its defect
    */
-  public static @Nullable StartingSnapshot load(Path folder, OptionalLong logStart)
+  public static @Nullable StartingSnapshot load(Path directory, OptionalLong logStart)
       throws IOException {
     List<SnapshotFile> corrupt = new ArrayList<>();
     StringBuilder faults = new StringBuilder();
-    for (SnapshotFile file : SnapshotFile.list(folder)) {
-      // An older snapshot needs the log to bring back what was in the damaged one.
+    for (SnapshotFile file : SnapshotFile.list(directory)) {
+      // An older snapshot is usable only if the log can replay what the corrupt one contained.
       if (file.index() + 1 < logStart.orElse(corrupt.isEmpty() ? 0 : Long.MAX_VALUE)) {
         break;
       }
@@ -48,7 +49,7 @@ public record StartingSnapshot(
     throw new DamagedSnapshotsException(
         faults
             + "there is no intact snapshot in "
-            + folder
+            + directory
             + " that is continued by the log, which "
             + (logStart.isPresent() ? "begins at index " + logStart.getAsLong() : "is empty")
             + ". Nothing was changed. This server's data is unusable: let it rejoin the cluster");

@@ -20,12 +20,12 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the operations of one batch after the other on the store, and collects their results.
+ * Executes the operations of a batch on the store, in order, and collects their results.
  *
  * <p>Not thread-safe.
  */
 final class BatchExecutor {
-  /** How much of a value that is not a number is shown to the client. */
+  /** How many bytes of a non-numeric value are returned with the error of an increment. */
   private static final int SHOWN_BYTES = 32;
 
   private final Store store;
@@ -36,16 +36,16 @@ final class BatchExecutor {
 
   private BatchResult.Builder result = BatchResult.newBuilder();
 
-  /** Of the client whose batch is being executed. */
+  /** The principal of the client whose batch is being executed. */
   private String principal = "";
 
   /** The version of the operation that is being executed. */
   private long version;
 
-  /** Null outside of a transaction. */
+  /** The open transaction; null outside a transaction. */
   private @Nullable OpenTransaction transaction;
 
-  /** Why the operation that is being executed is refused. */
+  /** Why the current operation was rejected; null if it was not. */
   private OperationRefusal.@Nullable Builder refusal;
 
   BatchExecutor(Store store, OperationCounts counts) {
@@ -55,13 +55,16 @@ final class BatchExecutor {
     this.quota = new DataQuota(store);
   }
 
-  /** Starts an entry at the cluster's feature level, with the data limit that the entry has. */
+  /** Starts an entry at the cluster's feature level, with the data limit carried in the entry. */
   void beginEntry(int featureLevel, long maxDataBytes) {
     budget.beginEntry(featureLevel);
     quota.setLimit(featureLevel >= FeatureLevel.ENFORCED_LIMITS ? maxDataBytes : 0);
   }
 
-  /** Returns why a batch must wait for another entry; null if it can be executed now. */
+  /**
+   * Returns a rejection if the batch needs work that exceeds this entry's budget, so that it must
+   * be retried in a later entry; null if it can be executed now.
+   */
   @Nullable Reply postpone(EntryDecoder.Request batch) {
     return budget.isEntrySpent() && WorkSteps.of(batch.operations()) > 0
         ? new Reply.Refused(Code.OVERLOADED, budget.entryWork(), Limits.MAX_ENTRY_WORK)
@@ -71,7 +74,7 @@ final class BatchExecutor {
   /**
    * Executes a batch.
    *
-   * @param firstVersion the version of the first operation; the others have the next ones
+   * @param firstVersion the version of the first operation; the others get consecutive versions
    */
   BatchResult execute(EntryDecoder.Request batch, long firstVersion) {
     result = BatchResult.newBuilder().setVersion(firstVersion);
@@ -87,7 +90,7 @@ final class BatchExecutor {
         result.addNumbers(executeWithinQuota(operation));
         counts.count(Kind.of(operation.getKind()), refusal != null);
       } else {
-        // The number is 0: the client may not be allowed to read the value either.
+        // The numeric result is 0, because the client may not be allowed to read the value.
         result.addNumbers(refuse(byLeader.getCode(), byLeader.getActual(), byLeader.getLimit()));
       }
       if (refusal != null) {
@@ -97,7 +100,10 @@ final class BatchExecutor {
     return result.build();
   }
 
-  /** Near the data limit, executes a single operation so that it can be rolled back. */
+  /**
+   * Executes an operation. Near the data limit it runs in a store transaction, so that it can be
+   * rolled back if it exceeds the limit.
+   */
   private long executeWithinQuota(Operation operation) {
     if (operation.getKind() == Operation.Kind.TRANSACTION || quota.hasRoomFor(operation)) {
       return execute(operation);
@@ -113,7 +119,7 @@ final class BatchExecutor {
     return number;
   }
 
-  /** Refuses the operation if its changes exceed the data limit. */
+  /** Returns whether the operation's changes exceed the data limit, and rejects it if so. */
   private boolean exceedsQuota() {
     if (quota.admits()) {
       return false;
@@ -122,7 +128,7 @@ final class BatchExecutor {
     return true;
   }
 
-  /** Refuses the operation if its batch may start no more work. */
+  /** Returns whether the batch has spent its work budget, and rejects the operation if so. */
   private boolean exceedsWork() {
     if (budget.isBatchSpent()) {
       refuse(Code.OVERLOADED, budget.batchWork(), Limits.MAX_BATCH_WORK);
@@ -130,7 +136,7 @@ final class BatchExecutor {
     return budget.isBatchSpent();
   }
 
-  /** Returns the operation's number in the result. */
+  /** Executes an operation and returns its numeric result. */
   private long execute(Operation operation) {
     Bytes key =
         transaction == null ? Bytes.copyOf(operation.getKey()) : transaction.keyOf(operation);
@@ -158,7 +164,7 @@ final class BatchExecutor {
     };
   }
 
-  /** Refuses the operation; returns 0, which is then its number. */
+  /** Rejects the current operation and returns 0, its numeric result. */
   private long refuse(Code code, long actual, long limit) {
     return refuse(code, actual, limit, ByteString.EMPTY);
   }
@@ -178,7 +184,7 @@ final class BatchExecutor {
     return value.length();
   }
 
-  /** Puts a value that expires as the old one does. */
+  /** Puts a value, keeping the TTL or lease of the old value. */
   private long replace(Bytes key, Bytes bytes, @Nullable Value old) {
     Value value = Value.of(bytes, version);
     store.put(key, old == null ? value : value.withExpiry(old.expiry()));
@@ -194,20 +200,23 @@ final class BatchExecutor {
     return length;
   }
 
-  /** Deletes as much of a range as the entry allows. The client continues if keys are left. */
+  /**
+   * Deletes as much of a range as the entry's budget allows. If keys remain, the operation is
+   * marked as unfinished and the client sends another.
+   */
   private long deleteStepwise(KeyRange range) {
-    int most = budget.mayDeleteStepwise();
-    List<Bytes> keys = store.keys(range, most + 1);
-    if (keys.size() > most) {
+    int maxKeys = budget.mayDeleteStepwise();
+    List<Bytes> keys = store.keys(range, maxKeys + 1);
+    if (keys.size() > maxKeys) {
       result.addUnfinished(result.getNumbersCount());
-      keys.remove(most);
+      keys.remove(maxKeys);
     }
     budget.deletedStepwise(keys.size());
     keys.forEach(key -> store.delete(key, version));
     return keys.size();
   }
 
-  /** In a transaction, deletes all keys of a range or none. */
+  /** Deletes a range: atomically inside a transaction, and otherwise in steps. */
   private long deleteRange(KeyRange range) {
     if (transaction == null) {
       return deleteStepwise(range);
@@ -217,15 +226,18 @@ final class BatchExecutor {
     }
     List<Bytes> keys = store.keys(range, budget.mayDeleteAtomically() + 1);
     keys.forEach(budget::listed);
-    if (!mayDeleteAtOnce(keys.size())) {
+    if (!chargeAtomicDeletion(keys.size())) {
       return 0;
     }
     keys.forEach(key -> store.delete(key, version));
     return keys.size();
   }
 
-  /** Refuses the operation if it would delete too many keys. */
-  private boolean mayDeleteAtOnce(int keys) {
+  /**
+   * Charges an atomic deletion to the budget, or rejects the operation and returns false if it
+   * would delete too many keys.
+   */
+  private boolean chargeAtomicDeletion(int keys) {
     int excess = keys - budget.mayDeleteAtomically();
     if (excess > 0) {
       refuse(Code.TOO_MANY_KEYS, Limits.MAX_DELETED_KEYS + excess, Limits.MAX_DELETED_KEYS);
@@ -292,7 +304,7 @@ final class BatchExecutor {
     return true;
   }
 
-  /** Returns null if no key is selected, or if the operation is refused. */
+  /** Evaluates a selector. Returns null if no key matches, or if the operation is rejected. */
   private KeySelection.@Nullable Match select(Bytes prefix, Selector selector) {
     if (exceedsWork()) {
       return null;
@@ -328,9 +340,12 @@ final class BatchExecutor {
     return store.expire(key, expiry) ? 1 : 0;
   }
 
-  /** Whether there is room in a lease for a key; refuses the operation if not. */
+  /**
+   * Returns whether the key exists and can be attached to the lease. Rejects the operation if the
+   * lease is full, has ended or belongs to another principal.
+   */
   private boolean mayAttach(Expiry expiry) {
-    Lease lease = own(expiry.lease());
+    Lease lease = ownedLease(expiry.lease());
     if (lease == null || store.get(expiry.key()) == null) {
       return false;
     }
@@ -340,13 +355,16 @@ final class BatchExecutor {
     return refusal == null;
   }
 
-  /** The cluster's time after so many milliseconds. */
+  /** Returns the cluster time {@code millis} milliseconds from now. */
   private long after(long millis) {
     return expiries.time().millis() + millis;
   }
 
-  /** An open lease of this client; null if there is none, and then the operation is refused. */
-  private @Nullable Lease own(long id) {
+  /**
+   * Returns the open lease with this id if the current principal owns it. Otherwise rejects the
+   * operation and returns null.
+   */
+  private @Nullable Lease ownedLease(long id) {
     Lease lease = expiries.lease(id);
     boolean isClosed = transaction != null && transaction.hasClosed(id);
     if (lease != null && !isClosed && lease.principal().equals(principal)) {
@@ -358,7 +376,7 @@ final class BatchExecutor {
 
   private long openLease(long id, long millis) {
     if (expiries.lease(id) != null) {
-      // A renewal could not be rolled back.
+      // Reopening a lease renews it, except in a transaction: a renewal cannot be rolled back.
       return transaction == null ? renewLease(id, millis) : refuse(Code.LEASE_ENDED, 0, 0);
     }
     int open = expiries.leases().size();
@@ -378,7 +396,7 @@ final class BatchExecutor {
   }
 
   private long renewLease(long id, long millis) {
-    Lease lease = own(id);
+    Lease lease = ownedLease(id);
     if (lease != null) {
       expiries.put(lease.until(after(millis)));
     }
@@ -386,8 +404,8 @@ final class BatchExecutor {
   }
 
   private long closeLease(long id) {
-    Lease lease = expiries.lease(id) == null ? null : own(id);
-    if (lease == null || exceedsWork() || !mayDeleteAtOnce(lease.keys().size())) {
+    Lease lease = expiries.lease(id) == null ? null : ownedLease(id);
+    if (lease == null || exceedsWork() || !chargeAtomicDeletion(lease.keys().size())) {
       return 0;
     }
     lease.keys().forEach(each -> budget.listed(each.key()));

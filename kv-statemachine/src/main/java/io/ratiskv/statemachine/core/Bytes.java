@@ -38,12 +38,12 @@ public final class Bytes implements Comparable<Bytes> {
     return array.length;
   }
 
-  /** The same bytes, not copied. */
+  /** Returns the same bytes without copying them. */
   public ByteString toByteString() {
     return UnsafeByteOperations.unsafeWrap(array);
   }
 
-  /** The array itself, which the caller must not change. */
+  /** Returns the backing array, which the caller must not modify. */
   byte[] array() {
     return array;
   }
@@ -63,7 +63,7 @@ public final class Bytes implements Comparable<Bytes> {
     return Arrays.hashCode(array);
   }
 
-  /** Shows only the length: clients' data doesn't belong in log files. */
+  /** Returns only the length, because client data must not appear in log files. */
   @Override
   public String toString() {
     return "Bytes[" + array.length + "]";

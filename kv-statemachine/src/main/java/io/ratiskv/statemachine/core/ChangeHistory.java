@@ -5,45 +5,45 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest changes to the store, in order, bounded in bytes. Each has a position: the next change
- * has the next one. Positions mean nothing to another history.
+ * The latest changes to the store, in order, bounded in bytes. Watches read them. Changes have
+ * consecutive positions, which are meaningful only within one history.
  *
  * <p>The applying thread writes; it publishes the changes of a batch together. Any thread may call
  * the public methods, which hold a lock for a short time.
  */
 public final class ChangeHistory {
-  /** The largest value fits with the one that it replaces. */
+  /** The size limit, which is enough for the largest value plus the value that it replaces. */
   static final long MAX_BYTES = 4 << 20;
 
-  /** Returned if the history doesn't reach back. */
+  /** Returned by {@link #after} for a version that the history does not cover. */
   public static final long UNKNOWN = -1;
 
   /**
-   * What a change counts beside its key and its values. It takes a quarter of that in memory; but
-   * the more small changes there are, the longer the values live that they replace, and the garbage
-   * collector copies them like data.
+   * The bytes counted for each change besides its key and values. The real overhead is a quarter of
+   * this. It is overstated because many small changes keep replaced values alive for longer, and
+   * the garbage collector then copies them like live data.
    */
   private static final int CHANGE_BYTES = 512;
 
-  /** A slice ends with the first complete operation after so many changes. */
+  /** After this many changes, a slice ends at the next operation boundary. */
   private static final int SLICE_CHANGES = 1000;
 
-  /** Not published yet. Used only by the applying thread. */
-  private final List<Change> fresh = new ArrayList<>();
+  /** The changes that are not published yet. Used only by the applying thread. */
+  private final List<Change> unpublished = new ArrayList<>();
 
   /**
-   * The change at position p is at p modulo the length, a power of two. There is room for as many
-   * as can be in {@link #MAX_BYTES}. Guarded by this.
+   * A ring buffer: position p is stored at p modulo the length, a power of two. It holds as many
+   * changes as can fit in {@link #MAX_BYTES}. Guarded by {@code this}.
    */
   private final @Nullable Change[] ring = new Change[(int) MAX_BYTES / CHANGE_BYTES];
 
-  /** The position of the oldest change. Guarded by this, as all below. */
+  /** The position of the oldest change. Guarded by {@code this}, as are all fields below. */
   private long first;
 
   /** The position of the next change. Written only by the applying thread. */
   private long end;
 
-  /** All changes after this version are known. */
+  /** The history contains every change after this version. */
   private long since;
 
   private long version;
@@ -53,10 +53,10 @@ public final class ChangeHistory {
   /**
    * A change of one key.
    *
-   * @param value null: the key was deleted
-   * @param previous the value before; null: there was no such key
-   * @param isExpired whether the key was deleted because its TTL or lease ran out
-   * @param bytes what the change takes in the history
+   * @param value the new value; null if the key was deleted
+   * @param previous the old value; null if the key did not exist
+   * @param isExpired whether the key was deleted because its TTL or lease expired
+   * @param bytes the size counted for the change in the history
    */
   public record Change(
       long position,
@@ -68,10 +68,10 @@ public final class ChangeHistory {
       long bytes) {}
 
   /**
-   * Changes that follow each other. It never ends within a transaction.
+   * Consecutive changes. A slice never ends inside a transaction.
    *
-   * @param end the position after them
-   * @param version there are no other changes up to this version
+   * @param end the position after the last change
+   * @param version the version up to which the changes are complete
    */
   public record Slice(List<Change> changes, long end, long version) {}
 
@@ -82,31 +82,31 @@ public final class ChangeHistory {
   }
 
   /**
-   * Adds a change. Both values count, since only the history may still keep them. Of an append,
-   * only what it adds counts: the values share their bytes.
+   * Adds a change. Both values count towards its size, since the history may hold the only
+   * reference to them. For an append only the added bytes count, because the values share the rest.
    */
   void add(Bytes key, @Nullable Value now, @Nullable Value old, long ofVersion, boolean isExpired) {
     long kept = (long) CHANGE_BYTES + key.length() + (now == null ? 0 : now.length());
     if (old != null) {
       kept += now != null && now.isAppended() ? -old.length() : old.length();
     }
-    fresh.add(new Change(end + fresh.size(), ofVersion, key, now, old, isExpired, kept));
+    unpublished.add(new Change(end + unpublished.size(), ofVersion, key, now, old, isExpired, kept));
   }
 
-  /** Shows the changes up to a version to other threads. */
+  /** Makes the changes up to a version visible to other threads. */
   void publish(long upTo) {
     Runnable woken = null;
     synchronized (this) {
       version = upTo;
-      for (Change change : fresh) {
+      for (Change change : unpublished) {
         append(change);
       }
-      if (!fresh.isEmpty()) {
+      if (!unpublished.isEmpty()) {
         woken = waiting;
         waiting = null;
       }
     }
-    fresh.clear();
+    unpublished.clear();
     if (woken != null) {
       woken.run();
     }
@@ -137,17 +137,17 @@ public final class ChangeHistory {
     return change;
   }
 
-  /** The position of the next change. */
+  /** Returns the position of the next change. */
   public synchronized long end() {
     return end;
   }
 
-  /** What its changes count together, which is at least what they take in memory. */
+  /** Returns the counted size of all changes, an upper bound on their heap usage. */
   public synchronized long bytes() {
     return bytes;
   }
 
-  /** The position of the first change after a version, or {@link #UNKNOWN}. */
+  /** Returns the position of the first change after a version, or {@link #UNKNOWN}. */
   public synchronized long after(long known) {
     if (known < since || known > version) {
       return UNKNOWN;
@@ -165,7 +165,9 @@ public final class ChangeHistory {
     return low;
   }
 
-  /** The next changes from a position on; null if the first of them is forgotten. */
+  /**
+   * Returns the next changes, starting at a position; null if that position was already evicted.
+   */
   public synchronized @Nullable Slice from(long position) {
     if (position < first) {
       return null;
@@ -181,8 +183,8 @@ public final class ChangeHistory {
   }
 
   /**
-   * Runs a task once when there is a change at the position: now, or later on the applying thread.
-   * So it must be quick. There is one such task at most; a new one replaces it.
+   * Runs a task once, when a change exists at the position: immediately, or later on the applying
+   * thread, so it must be quick. At most one task waits; a new one replaces it.
    */
   public void await(long position, Runnable task) {
     synchronized (this) {

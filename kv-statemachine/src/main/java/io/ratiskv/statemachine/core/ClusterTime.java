@@ -3,32 +3,32 @@ package io.ratiskv.statemachine.core;
 import io.ratiskv.protocol.Limits;
 
 /**
- * The cluster's time. It never runs faster than a clock, so nothing expires early.
+ * The replicated cluster time. It never runs faster than a real clock, so nothing expires early.
  *
- * <p>Each leader measures it: it adds to the time that its state has when it begins to lead what
- * has passed since, and writes this reading into its entries. If an entry has a reading of another
- * term, nobody knows when it was made. Then the time doesn't move until the next reading, and from
- * there it goes on by what passes between the readings. Otherwise the time could jump just after a
- * key was told when to expire.
+ * <p>Each leader measures it: to the time in its state when it became leader it adds the time
+ * elapsed since, and writes this reading into its entries. If an entry carries a reading from
+ * another term, the age of that reading is unknown. The time then stands still until the next
+ * reading, and from there advances by the difference between readings. Otherwise the time could
+ * jump forward just after a key's deadline was set.
  *
- * @param millis in milliseconds
- * @param term of the last entry
- * @param ahead how far the readings of this term are ahead of the time; {@link #UNKNOWN} until the
- *     next one
+ * @param millis the time in milliseconds
+ * @param term the term of the last entry
+ * @param ahead how far this term's readings are ahead of the time; {@link #UNKNOWN} until the next
+ *     reading
  */
 record ClusterTime(long millis, long term, long ahead) {
   static final long UNKNOWN = -1;
 
-  /** A later time would overflow together with the longest time to live. */
+  /** The maximum time. Adding the longest TTL to a later time would overflow. */
   static final long MAX_MILLIS = Long.MAX_VALUE - Limits.MAX_EXPIRY_MILLIS;
 
   static final ClusterTime START = new ClusterTime(0, 0, 0);
 
   /**
-   * The time after an entry.
+   * Returns the time after applying an entry.
    *
    * @param entryTerm the entry's term in the log
-   * @param readingTerm the term in which the leader read its clock; 0: it has not
+   * @param readingTerm the term in which the leader read its clock; 0 if the entry has no reading
    */
   ClusterTime after(long entryTerm, long readingTerm, long reading) {
     long before = entryTerm == term ? ahead : 0;

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 final class Conditions {
   private Conditions() {}
 
-  /** Whether a condition holds for the value of its key; null if there is no such key. */
+  /** Returns whether a condition holds for its key's value, which is null for a missing key. */
   static boolean holds(Condition condition, @Nullable Value value) {
     long wanted = condition.getNumber();
     return switch (condition.getKind()) {
@@ -28,12 +28,12 @@ final class Conditions {
     };
   }
 
-  /** The version of a missing key is 0. */
+  /** Returns the value's version; 0 for a missing key. */
   static long version(@Nullable Value value) {
     return value == null ? 0 : value.version();
   }
 
-  /** The number that the value of a key shows; a missing key shows 0. */
+  /** Returns the value as an integer: 0 for a missing key, empty if it is not an integer. */
   static OptionalLong number(@Nullable Value value) {
     return value == null ? OptionalLong.of(0) : value.number();
   }

@@ -3,8 +3,8 @@ package io.ratiskv.statemachine.core;
 import java.io.IOException;
 
 /**
- * A snapshot is damaged, or the file is none. The message names the file and the offset, and says
- * what was expected and what was found.
+ * Thrown if a snapshot is corrupt, or the file is not a snapshot. The message names the file, the
+ * offset, what was expected and what was found.
  */
 public final class CorruptSnapshotException extends IOException {
   private static final long serialVersionUID = 1L;

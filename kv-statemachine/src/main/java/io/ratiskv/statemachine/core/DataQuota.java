@@ -6,13 +6,13 @@ import io.ratiskv.protocol.v1.Operation;
 /**
  * Enforces the data limit on what an operation has actually changed, before it is committed.
  *
- * <p>Beyond the limit there is a reserve, so that a full store can be locked and its queues
- * drained. Only a small operation that adds a leased key may take space from it. Keys with a TTL,
- * such as the attempt counter that a job's claim writes, can hold half of it. Permanent keys can
- * hold none, so a key in the reserve cannot be made permanent either.
+ * <p>Beyond the limit there is a reserve, so that clients can still acquire locks and drain queues
+ * in a full store. Only a small operation that adds a leased key may take space from it. Keys with
+ * a TTL, such as the attempt counter that a job's claim writes, can hold half of it. Permanent keys
+ * can hold none, so a key in the reserve cannot be made permanent either.
  */
 final class DataQuota {
-  /** More than a single-key operation can add besides its value. */
+  /** An upper bound on the bytes that a single-key operation adds besides its value. */
   private static final long MAX_KEY_GROWTH_BYTES =
       KvState.KEY_OVERHEAD_BYTES
           + Limits.MAX_KEY_BYTES
@@ -58,7 +58,7 @@ final class DataQuota {
     }
     long reserve = Limits.reserveBytes(limit);
     if (total - limit > reserve) {
-      // Only a lowered limit leaves data beyond the reserve.
+      // Data can exceed the reserve only after the limit was lowered.
       return total <= totalBefore;
     }
     long leased = store.leasedBytes();

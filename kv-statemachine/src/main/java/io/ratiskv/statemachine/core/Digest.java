@@ -7,20 +7,20 @@ import io.ratiskv.statemachine.core.KvState.DigestAt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running hash over all entries with their indices and replies. What it hashes is the same in all
- * versions, or replicas would stop in a rolling upgrade. Replicas with the same digest at the same
- * index have the same history, and so the same state, as far as 64 bits can show.
+ * A running hash over all entries with their indices and replies. The hashed input must be the same
+ * in all releases, or replicas would halt in a rolling upgrade. Replicas with the same digest at
+ * the same index have the same history, and so the same state, barring a 64-bit hash collision.
  *
- * <p>It remembers its last values. An entry may hold the leader's digest at an earlier index, which
- * is compared with them.
+ * <p>Recent digests are retained. An entry may carry the leader's digest at an earlier index, which
+ * is compared with the retained one to detect divergence.
  */
 final class Digest {
-  /** How many values are remembered, a power of two. Far fewer entries are in flight. */
+  /** How many recent digests are retained, a power of two. Far fewer entries are in flight. */
   private static final int REMEMBERED = 1024;
 
   private final HashStream64 stream = Hashing.xxh3_64().hashStream();
 
-  /** The last values, each at its index modulo the length. */
+  /** The recent digests, each stored at its log index modulo the length. */
   private final @Nullable DigestAt[] last = new DigestAt[REMEMBERED];
 
   private volatile DigestAt latest;
@@ -34,14 +34,15 @@ final class Digest {
     return (int) (index & REMEMBERED - 1);
   }
 
-  /**
-   * The digest with which a new epoch of the cluster begins, after {@code value} in the old one.
-   */
+  /** Returns the first digest of a new epoch, given the last digest of the old one. */
   static long inEpoch(long value, long epoch) {
     return Hashing.xxh3_64().hashStream().putLong(value).putLong(epoch).getAsLong();
   }
 
-  /** Begins an entry. A {@link #reply} for each reply must follow, and then {@link #end}. */
+  /**
+   * Starts hashing an entry. The caller must then call {@link #reply} for each reply, and finally
+   * {@link #end}.
+   */
   void begin(long index, byte[] entry) {
     stream.reset().putLong(latest.digest()).putLong(index);
     stream.putLong(Hashing.xxh3_64().hashBytesToLong(entry));
@@ -84,8 +85,8 @@ final class Digest {
   }
 
   /**
-   * Compares the leader's digest with the one that this replica had at the same index, if it still
-   * remembers that.
+   * Compares the leader's digest with this replica's digest at the same index, if that is still
+   * retained.
    *
    * @throws IllegalStateException if they differ
    */
@@ -100,7 +101,7 @@ final class Digest {
     }
   }
 
-  /** The digest after the last entry. Any thread may ask. */
+  /** Returns the digest after the last entry. Thread-safe. */
   DigestAt latest() {
     return latest;
   }

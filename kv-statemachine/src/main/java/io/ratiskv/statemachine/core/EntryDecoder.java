@@ -24,22 +24,22 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * executed.
  */
 public final class EntryDecoder {
-  /** Unknown fields would take many times their encoded length. */
+  /** Discards unknown fields, which would take many times their encoded size on the heap. */
   private static final Parser<LogEntry> PARSER = DiscardUnknownFieldsParser.wrap(LogEntry.parser());
 
   /**
    * A decoded entry.
    *
-   * @param entry its byte strings refer to the bytes that were decoded
+   * @param entry the parsed message, whose byte strings alias the input array
    * @param requests its commands
    */
   record Decoded(LogEntry entry, List<Request> requests) {}
 
   /**
-   * A command.
+   * A decoded command.
    *
-   * @param operations of a batch; else empty
-   * @param refused the operations that the leader has refused, by their positions
+   * @param operations the operations if the command is a batch; otherwise empty
+   * @param refused the operations that the leader rejected, by position
    */
   record Request(
       Command command, List<Operation> operations, Map<Integer, OperationRefusal> refused) {}
@@ -49,10 +49,11 @@ public final class EntryDecoder {
   /**
    * Decodes an entry.
    *
-   * @param clusterLevel the feature level before the entry. Its operations may need this level, or
-   *     that of the entry
+   * @param clusterLevel the feature level before the entry. The operations may use features up to
+   *     this level or the entry's own, whichever is higher
    * @throws MalformedException if the bytes are not a valid entry
-   * @throws IllegalStateException if a newer server wrote it: this one can't do what the others do
+   * @throws IllegalStateException if the entry needs a feature level that this server does not
+   *     support
    */
   static Decoded decode(byte[] bytes, int clusterLevel) throws MalformedException {
     MalformedException.check(
@@ -145,7 +146,9 @@ public final class EntryDecoder {
     }
   }
 
-  /** Checks the numbers of a fence, whose first unanswered number may be 0. */
+  /**
+   * Checks the sequence numbers of a fence. Unlike in a batch, {@code firstUnanswered} may be 0.
+   */
   public static void checkFence(long sequence, long firstUnanswered) throws MalformedException {
     checkNumbers(sequence, firstUnanswered == 0 ? 1 : firstUnanswered);
   }

@@ -2,11 +2,11 @@ package io.ratiskv.statemachine.core;
 
 /**
  * Receives the replies to the commands of one entry, in order, while the entry is applied. Methods
- * are called on the applying thread, and must be quick and not throw. They see the state after the
- * commands replied to so far.
+ * are called on the applying thread, and must be quick and not throw. The state that they receive
+ * includes all commands replied to so far.
  */
 public interface EntryListener {
-  /** Ignores the replies. For entries that another server submitted. */
+  /** Ignores the replies. Used for entries that another server submitted. */
   EntryListener NONE = new EntryListener() {};
 
   /** Called before the first command. */
@@ -15,7 +15,8 @@ public interface EntryListener {
   /**
    * Called after each command.
    *
-   * @param position of the command in the entry, from 0. A malformed entry gets one refusal, at 0
+   * @param position the command's position in the entry, from 0. A malformed entry gets a single
+   *     refusal, at position 0
    */
   default void replied(KvState state, int position, Reply reply) {}
 }

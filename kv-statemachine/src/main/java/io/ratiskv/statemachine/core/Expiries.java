@@ -8,10 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's time, the open leases, and an index of all that expires. The {@link Store} reports
- * each change of a value, also one that is taken back, so the index always agrees with the values.
+ * The cluster time, the open leases, and an index of everything that expires. The {@link Store}
+ * reports every change of a value, including rollbacks, so the index always matches the values.
  *
- * <p>One thread writes. Any thread may ask for the time and the counts.
+ * <p>One thread writes. Any thread may read the time and the counts.
  */
 final class Expiries {
   private static final Expiry NEVER = new Expiry(Long.MAX_VALUE, 0, Bytes.EMPTY);
@@ -20,10 +20,10 @@ final class Expiries {
   private final Map<String, Integer> perPrincipal = new HashMap<>();
   private final NavigableSet<Expiry> ofLeases = new TreeSet<>();
 
-  /** Of the keys without a lease. */
+  /** The deadlines of the keys that have a TTL rather than a lease. */
   private final NavigableSet<Expiry> ofKeys = new TreeSet<>();
 
-  /** Written only by the writing thread, as are the next three. */
+  /** Written only by the writing thread, as are the next three fields. */
   private volatile ClusterTime time = ClusterTime.START;
 
   private volatile long nextMillis = Long.MAX_VALUE;
@@ -34,12 +34,14 @@ final class Expiries {
     return time;
   }
 
-  /** Sets the time, which must not go back. */
+  /** Sets the cluster time, which must not move backwards. */
   void advance(ClusterTime to) {
     time = to;
   }
 
-  /** The time at which a lease or a key expires next; {@link Long#MAX_VALUE} if none does. */
+  /**
+   * Returns the time at which a lease or a key expires next; {@link Long#MAX_VALUE} if none does.
+   */
   long nextMillis() {
     return nextMillis;
   }
@@ -49,9 +51,10 @@ final class Expiries {
   }
 
   /**
-   * What has expired first and is not deleted yet; null if there is nothing.
+   * Returns the next expired key or lease to delete; null if there is none.
    *
-   * @param leasesFirst whether all leases come before the keys: somebody may wait for a lock
+   * @param leasesFirst whether expired leases precede all expired keys, because a client may be
+   *     waiting for a lock that a lease holds
    */
   @Nullable Expiry firstDue(boolean leasesFirst) {
     if (nextMillis > time.millis()) {
@@ -76,13 +79,14 @@ final class Expiries {
     return lease == null ? ofValue.deadlineMillis() : lease.deadlineMillis();
   }
 
-  /** An open lease; null if there is none. */
+  /** Returns the open lease with this id; null if there is none. */
   @Nullable Lease lease(long id) {
     return leases.get(id);
   }
 
   /**
-   * The lease of a key. It is open, because the keys of a lease are deleted before it is removed.
+   * Returns the lease of a key. It is always open, because a lease's keys are deleted before the
+   * lease is removed.
    */
   private Lease open(Expiry ofKey) {
     Lease lease = leases.get(ofKey.lease());
@@ -92,7 +96,7 @@ final class Expiries {
     return lease;
   }
 
-  /** Adds a lease, or replaces it by one with another deadline. */
+  /** Adds a lease, or replaces it with its renewed copy. */
   void put(Lease lease) {
     Lease old = leases.put(lease.id(), lease);
     if (old == null) {
@@ -104,7 +108,7 @@ final class Expiries {
     findNext();
   }
 
-  /** Removes a lease without keys. */
+  /** Removes a lease, which must have no keys left. */
   void remove(Lease lease) {
     leases.remove(lease.id());
     perPrincipal.computeIfPresent(lease.principal(), (p, count) -> count == 1 ? null : count - 1);
@@ -112,8 +116,8 @@ final class Expiries {
     findNext();
   }
 
-  /** The value of a key was replaced. Null stands for no value. */
-  @SuppressWarnings({"NonAtomicVolatileUpdate", "ReferenceEquality"}) // one thread writes
+  /** Updates the index after a key's value was replaced. Null stands for a missing key. */
+  @SuppressWarnings({"NonAtomicVolatileUpdate", "ReferenceEquality"}) // Only one thread writes.
   void changed(@Nullable Value now, @Nullable Value old) {
     Expiry after = now == null ? null : now.expiry();
     Expiry before = old == null ? null : old.expiry();
@@ -141,7 +145,7 @@ final class Expiries {
     nextMillis = Math.min(first(ofLeases).deadlineMillis(), first(ofKeys).deadlineMillis());
   }
 
-  /** The open leases by their ids. */
+  /** Returns the open leases by id. */
   Map<Long, Lease> leases() {
     return leases;
   }
@@ -150,7 +154,7 @@ final class Expiries {
     return perPrincipal.getOrDefault(principal, 0);
   }
 
-  /** How many keys expire, by themselves or with a lease. */
+  /** Returns the number of keys that have a TTL or a lease. */
   long keys() {
     return keys;
   }

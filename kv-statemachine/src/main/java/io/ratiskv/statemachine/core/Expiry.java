@@ -3,12 +3,12 @@ package io.ratiskv.statemachine.core;
 import java.util.Comparator;
 
 /**
- * What the cluster deletes by itself: a key, or a lease with all its keys. What is deleted first
- * comes first.
+ * A scheduled deletion: of a key, or of a lease with all its keys. Ordered by deadline.
  *
- * @param deadlineMillis by the cluster's time; 0 for the key of a lease, which is deleted with it
- * @param lease 0 for a key that has a deadline of its own
- * @param key empty for the lease itself
+ * @param deadlineMillis the deadline in cluster time; 0 for a leased key, which is deleted with its
+ *     lease
+ * @param lease the lease id; 0 for a key with a TTL
+ * @param key the key; empty for the lease itself
  */
 record Expiry(long deadlineMillis, long lease, Bytes key) implements Comparable<Expiry> {
   private static final Comparator<Expiry> ORDER =

@@ -4,24 +4,25 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** Says which keys a client may read and write. */
+/** Decides which keys a client may read and write. */
 public interface KeyAccess {
   boolean mayRead(ByteString key);
 
   boolean mayWrite(ByteString key);
 
   /**
-   * Whether the client may write all keys of a range.
+   * Returns whether the client may write all keys of a range.
    *
-   * @param end exclusive; empty: there is no end
+   * @param end the exclusive end key; empty for no upper bound
    */
   boolean mayWriteRange(ByteString from, ByteString end);
 
   /**
-   * Whether the client may execute an operation. Conditions and gets read, the others write. An
-   * increment does both, since its answer is the number. A client that has a session may have
-   * leases. A selector, and an operation on the selected key, need the permission for the prefix,
-   * which covers every key that starts with it. A transaction is forbidden if anything in it is.
+   * Returns whether the client may execute an operation. Conditions and gets need read permission;
+   * other operations on keys need write permission. An increment needs both, since it returns the
+   * value. Any client with a session may use leases. A selector, and an operation on the selected
+   * key, need the permission for the prefix, which covers every key that starts with it. A
+   * transaction is forbidden if anything in it is.
    */
   default boolean allows(Operation operation) {
     ByteString key = operation.getKey();

@@ -1,15 +1,15 @@
 package io.ratiskv.statemachine.core;
 
 /**
- * The keys from one on, up to but not including another.
+ * A half-open range of keys.
  *
- * @param from the first key of the range; empty: the first of all
- * @param end the first key behind the range; empty: there is none
+ * @param from the inclusive start key; empty for no lower bound
+ * @param end the exclusive end key; empty for no upper bound
  */
 public record KeyRange(Bytes from, Bytes end) {
   static final KeyRange ALL = new KeyRange(Bytes.EMPTY, Bytes.EMPTY);
 
-  /** Whether a key that is not below {@code from} is in the range. */
+  /** Returns whether a key that is not below {@code from} is in the range. */
   boolean reaches(Bytes key) {
     return end.length() == 0 || key.compareTo(end) < 0;
   }

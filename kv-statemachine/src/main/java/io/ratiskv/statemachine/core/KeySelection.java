@@ -20,7 +20,7 @@ final class KeySelection {
   /**
    * A key that meets the selector's requirements.
    *
-   * @param rank ascends with the keys
+   * @param rank the candidate's position in key order
    */
   private record Candidate(Position position, Value value, int rank) {}
 
@@ -31,21 +31,21 @@ final class KeySelection {
   /** A node or a value, with the path that leads to it. */
   private static final class Position {
     final @Nullable Position parent;
-    final int place;
+    final int slot;
     final Branch branch;
 
-    /** The number of bytes that all keys from here on share. */
+    /** The length of the prefix that all keys in this subtree share. */
     final int length;
 
-    /** Whether these bytes agree with the pattern. */
+    /** Whether that prefix matches the pattern so far. */
     boolean matches = true;
 
-    /** In a node, the place that is visited next. */
+    /** For a node, the slot to visit next. */
     int next = RadixNode.HERE;
 
-    Position(@Nullable Position parent, int place, Branch branch, int length) {
+    Position(@Nullable Position parent, int slot, Branch branch, int length) {
       this.parent = parent;
-      this.place = place;
+      this.slot = slot;
       this.branch = branch;
       this.length = length;
     }
@@ -62,7 +62,7 @@ final class KeySelection {
   private final int limit;
   private final long wanted;
 
-  /** The first candidates by version; the head is the last of them. */
+  /** The best candidates so far in version order, as a heap whose head is the last of them. */
   private final PriorityQueue<Candidate> first;
 
   private @Nullable Candidate found;
@@ -109,46 +109,49 @@ final class KeySelection {
     }
     byte[] key = new byte[found.position().length];
     for (Position at = found.position(); at.parent != null; at = at.parent) {
-      if (at.place != RadixNode.HERE) {
+      if (at.slot != RadixNode.HERE) {
         byte[] shared = at.branch.shared;
-        key[at.parent.length] = at.parentNode().label(at.place);
+        key[at.parent.length] = at.parentNode().label(at.slot);
         System.arraycopy(shared, 0, key, at.parent.length + 1, shared.length);
       }
     }
     return new Match(Bytes.wrap(key), found.value());
   }
 
-  /** Returns the position that has all keys with the prefix; null if there are none. */
+  /** Returns the subtree that holds all keys with the prefix; null if there are none. */
   private @Nullable Position descend(RadixNode root) {
     Position at = new Position(null, RadixNode.HERE, root, 0);
     while (at.length < prefix.length) {
       if (!(at.branch instanceof RadixNode node)) {
         return null;
       }
-      int place = node.find(prefix[at.length]);
-      Branch child = node.at(place);
+      int slot = node.find(prefix[at.length]);
+      Branch child = node.at(slot);
       if (child == null || !agrees(child, prefix, at.length + 1)) {
         return null;
       }
-      at = enter(at, place, child);
+      at = enter(at, slot, child);
     }
     return at;
   }
 
-  /** Returns whether the shared bytes equal those of a key from an offset on, until one ends. */
+  /**
+   * Returns whether the branch's shared bytes match the key from {@code offset}, up to the end of
+   * the shorter of the two.
+   */
   private static boolean agrees(Branch branch, byte[] key, int offset) {
     int length = Math.min(branch.shared.length, key.length - offset);
     return Arrays.equals(branch.shared, 0, length, key, offset, offset + length);
   }
 
-  private Position enter(Position parent, int place, Branch child) {
-    int added = place == RadixNode.HERE ? 0 : 1 + child.shared.length;
-    Position at = new Position(parent, place, child, parent.length + added);
+  private Position enter(Position parent, int slot, Branch child) {
+    int added = slot == RadixNode.HERE ? 0 : 1 + child.shared.length;
+    Position at = new Position(parent, slot, child, parent.length + added);
     if (pattern.length > 0) {
       at.matches = parent.matches && at.length - prefix.length <= pattern.length;
       for (int i = Math.max(0, prefix.length - parent.length); i < added && at.matches; i++) {
         byte expected = pattern[parent.length + i - prefix.length];
-        byte actual = i == 0 ? at.parentNode().label(place) : child.shared[i - 1];
+        byte actual = i == 0 ? at.parentNode().label(slot) : child.shared[i - 1];
         at.matches = expected == '?' || expected == actual;
         comparedBytes++;
       }
@@ -156,14 +159,14 @@ final class KeySelection {
     return at;
   }
 
-  /** Examines the keys from a position on, in ascending order. */
+  /** Examines the keys in a subtree, in ascending order. */
   private void walk(Position start) {
     Position at = start;
     while (at != null && at != start.parent) {
       if (at.branch instanceof RadixNode node && at.next <= node.last()) {
-        int place = at.next++;
-        Branch child = node.at(place);
-        at = child == null ? at : enter(at, place, child);
+        int slot = at.next++;
+        Branch child = node.at(slot);
+        at = child == null ? at : enter(at, slot, child);
       } else if (at.branch instanceof Value value && !examine(at, value)) {
         return;
       } else {
@@ -172,7 +175,7 @@ final class KeySelection {
     }
   }
 
-  /** Returns whether the search continues. */
+  /** Examines one key, and returns whether the search continues. */
   private boolean examine(Position at, Value value) {
     if (++examined > limit) {
       return false;
@@ -198,8 +201,8 @@ final class KeySelection {
     return (pattern.length == 0 || (at.matches && at.length - prefix.length == pattern.length))
         && (!selector.getLeased() || value.isLeased())
         && (before == 0 || Long.compareUnsigned(value.version(), before) < 0)
-        // Only a key that ends in a node is the start of other keys.
-        && (mark.length == 0 || at.place != RadixNode.HERE || !hasMark(at.parentNode()));
+        // Only a key that ends in an inner node can be a prefix of other keys.
+        && (mark.length == 0 || at.slot != RadixNode.HERE || !hasMark(at.parentNode()));
   }
 
   private boolean hasMark(RadixNode node) {

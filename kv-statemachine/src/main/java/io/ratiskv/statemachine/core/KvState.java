@@ -20,19 +20,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Determinism</h2>
  *
- * What {@link #apply} does depends only on the state, and on the entry's term, index and bytes.
+ * The effect of {@link #apply} depends only on the state, and on the entry's term, index and bytes.
  *
  * <h2>Threads</h2>
  *
  * One thread applies entries, calls {@link #get} and {@link #walk}, and takes snapshots. Any thread
- * may call the other methods. While an entry is being applied, they may already include some of its
- * commands.
+ * may call the other methods. While an entry is being applied, their results may already include
+ * some of its commands.
  */
 public final class KvState {
-  /** What the store adds to each key, on average. */
+  /** The average heap overhead of a key in the store, in bytes. */
   public static final long KEY_OVERHEAD_BYTES = 100;
 
-  /** The index entry of an expiring key, without its copy of the key. */
+  /** The heap size of an expiring key's index entry, excluding its copy of the key. */
   private static final long EXPIRY_OVERHEAD_BYTES = 110;
 
   private final long clusterEpoch;
@@ -42,19 +42,19 @@ public final class KvState {
   private final OperationCounts operations = new OperationCounts();
   private final BatchExecutor executor;
 
-  /** Written only by the applying thread, as are the next three. */
+  /** Written only by the applying thread, as are the next three fields. */
   private volatile int featureLevel;
 
   private volatile long expiredKeys;
   private volatile Parameters parameters;
 
-  /** Of the last operation. */
+  /** The version of the last operation. */
   private volatile long version;
 
   /**
    * The digest after an entry.
    *
-   * @param index of the entry; 0 before the first
+   * @param index the entry's log index; 0 before the first entry
    */
   public record DigestAt(long index, long digest) {}
 
@@ -71,12 +71,14 @@ public final class KvState {
     rememberPastWrites();
   }
 
-  /** The state before the first entry, at the first feature level. */
+  /** Returns the state before the first entry, at the first feature level. */
   public static KvState empty() {
     return empty(0, FeatureLevel.BASIC);
   }
 
-  /** The state before the first entry of a cluster that begins in an epoch, at a feature level. */
+  /**
+   * Returns the state of a new cluster before its first entry, with this epoch and feature level.
+   */
   public static KvState empty(long epoch, int featureLevel) {
     DigestAt none = new DigestAt(0, 0);
     SnapshotSummary nothing =
@@ -85,12 +87,12 @@ public final class KvState {
   }
 
   /**
-   * Applies a log entry. Any bytes get a reply.
+   * Applies a log entry. A malformed entry gets a refusal as its reply, not an exception.
    *
-   * @param term of the entry
-   * @param index of the entry, above that of the last one
-   * @throws IllegalStateException if this replica would differ from the others, or does so already.
-   *     The process must stop then
+   * @param term the entry's term
+   * @param index the entry's index, which must exceed that of the previous entry
+   * @throws IllegalStateException if this replica has diverged from the others, or would. The
+   *     process must then stop
    */
   public void apply(long term, long index, byte[] entry, EntryListener listener) {
     if (index <= digest().index()) {
@@ -117,10 +119,10 @@ public final class KvState {
   }
 
   /**
-   * Sets the feature level and the time, and deletes what has expired. At the first feature level
-   * there is no time, because older servers don't know it.
+   * Advances the feature level and the cluster time, and deletes expired keys and leases. The first
+   * feature level has no cluster time, because older servers do not support it.
    */
-  @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
   private void begin(long term, LogEntry entry) {
     if (entry.getFeatureLevel() > featureLevel) {
       featureLevel = entry.getFeatureLevel();
@@ -176,17 +178,17 @@ public final class KvState {
     return new Reply.Configured(parameters);
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
   private Reply batch(long index, EntryDecoder.Request request) {
     Batch batch = request.command().getBatch();
     String principal = request.command().getPrincipal();
     long fingerprint = Fingerprint.of(batch.getOperations().asReadOnlyByteBuffer());
-    Reply answer = sessions.admit(index, principal, batch, fingerprint);
-    if (answer == null) {
-      answer = executor.postpone(request);
+    Reply reply = sessions.admit(index, principal, batch, fingerprint);
+    if (reply == null) {
+      reply = executor.postpone(request);
     }
-    if (answer != null) {
-      return answer;
+    if (reply != null) {
+      return reply;
     }
     BatchResult result = executor.execute(request, version + 1);
     version = version + request.operations().size();
@@ -195,7 +197,7 @@ public final class KvState {
     return new Reply.Applied(batch.getSession(), batch.getSequence(), false, stored);
   }
 
-  /** Random for each new cluster. A restore from a backup begins a new epoch. */
+  /** Returns the cluster's epoch, which is random for each new cluster and renewed by a restore. */
   public long clusterEpoch() {
     return clusterEpoch;
   }
@@ -205,23 +207,24 @@ public final class KvState {
     return version >= SnapshotSummary.EPOCH_VERSIONS;
   }
 
-  /** The highest feature level of all entries so far. */
+  /** Returns the highest feature level of all entries so far. */
   public int featureLevel() {
     return featureLevel;
   }
 
-  /** The cluster's time in milliseconds, as the last entry told it. */
+  /** Returns the cluster time in milliseconds, as of the last entry. */
   public long timeMillis() {
     return store.expiries().time().millis();
   }
 
-  /** The time that the next entry would tell if the leader of a term had this reading. */
+  /** Returns the cluster time that a next entry with this term and clock reading would set. */
   public long timeMillis(long term, long reading) {
     return store.expiries().time().after(term, term, reading).millis();
   }
 
   /**
-   * The cluster's time at which a lease or a key expires next; {@link Long#MAX_VALUE} if none does.
+   * Returns the cluster time at which a lease or a key expires next; {@link Long#MAX_VALUE} if none
+   * does.
    */
   public long nextExpiryMillis() {
     return store.expiries().nextMillis();
@@ -235,27 +238,27 @@ public final class KvState {
     return store.expiries().deadlineMillis(value.expiry());
   }
 
-  /** How many leases are open. */
+  /** Returns the number of open leases. */
   public int leases() {
     return store.expiries().leases().size();
   }
 
-  /** How many keys expire, by themselves or with a lease. */
+  /** Returns the number of keys that have a TTL or a lease. */
   public long expiringKeys() {
     return store.expiries().keys();
   }
 
-  /** How many keys have expired since this object was created. */
+  /** Returns how many keys have expired since this object was created. */
   public long expiredKeys() {
     return expiredKeys;
   }
 
-  /** The version of the last operation. */
+  /** Returns the version of the last operation. */
   public long version() {
     return version;
   }
 
-  /** The latest changes, up to {@link #version}. */
+  /** Returns the latest changes, up to {@link #version}. */
   public ChangeHistory history() {
     return store.history();
   }
@@ -265,15 +268,17 @@ public final class KvState {
   }
 
   /**
-   * Begins a walk over the present entries of a range. Any thread may walk, while entries go on
-   * being applied. As long as the walk is referenced, it keeps the values that were replaced since
-   * in memory.
+   * Starts iterating over a point-in-time view of a range. Any thread may use the iterator while
+   * entries continue to be applied. As long as it is referenced, it retains the values that have
+   * since been replaced.
    */
   public RadixWalk walk(KeyRange range, boolean descending) {
     return new RadixWalk(store.freeze(), range, descending);
   }
 
-  /** The last sequence number that a session has executed; -1 if there is no such session. */
+  /**
+   * Returns the last sequence number that a session has executed; -1 if there is no such session.
+   */
   public long lastSequence(long session) {
     Session known = sessions.all().get(session);
     return known == null ? -1 : known.next() - 1;
@@ -283,30 +288,30 @@ public final class KvState {
     return parameters;
   }
 
-  /** Whether a session exists and belongs to another principal. */
+  /** Returns whether a session exists and belongs to another principal. */
   public boolean isAnothers(long session, String principal) {
     Session known = sessions.all().get(session);
     return known != null && !known.principal().equals(principal);
   }
 
-  /** The index of the last log entry that used a session, by session id. */
+  /** Returns the index of the last log entry that used a session, by session id. */
   public Map<Long, Long> sessionLastIndices() {
     Map<Long, Long> indices = new HashMap<>();
     sessions.all().forEach((id, session) -> indices.put(id, session.lastIndex()));
     return indices;
   }
 
-  /** How many sessions expired since this object was created. */
+  /** Returns how many sessions expired since this object was created. */
   public long expired() {
     return sessions.expired();
   }
 
-  /** The digest after the last entry applied. */
+  /** Returns the digest after the last entry applied. */
   public DigestAt digest() {
     return digest.latest();
   }
 
-  /** The operations executed since this object was created. */
+  /** Returns the counts of the operations executed since this object was created. */
   public OperationCounts operations() {
     return operations;
   }
@@ -315,7 +320,7 @@ public final class KvState {
     return store.keys();
   }
 
-  /** Bytes of keys and values. */
+  /** Returns the total size of the keys and values, in bytes. */
   public long bytes() {
     return store.bytes();
   }
@@ -343,19 +348,19 @@ public final class KvState {
   }
 
   /**
-   * How many batches got a stored reply instead of being executed again, since this object was
-   * created.
+   * Returns how many batches got a stored reply instead of being executed again, since this object
+   * was created.
    */
   public long duplicates() {
     return sessions.duplicates();
   }
 
   /**
-   * Takes a view of the present state, which another thread can write to a file while entries go on
-   * being applied. The cost is that of a list of the sessions and leases.
+   * Returns a point-in-time view of the state, which another thread can write to a file while
+   * entries continue to be applied. Only the lists of sessions and leases are copied.
    *
-   * @param term of the last entry applied
-   * @param index of the last entry applied, including Raft's own entries
+   * @param term the term of the last applied entry
+   * @param index the index of the last applied entry, including Raft's internal entries
    */
   public SnapshotView view(long term, long index) {
     List<Session> open = List.copyOf(sessions.all().values());

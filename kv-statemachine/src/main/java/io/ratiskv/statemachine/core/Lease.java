@@ -4,12 +4,12 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * An open lease. Renewing it makes a new object with the same set of keys.
+ * An open lease. A renewal creates a new object that shares the set of keys.
  *
- * @param id not 0; an unsigned number
- * @param principal that opened it; empty if it was anonymous
- * @param deadlineMillis the cluster's time at which it ends, unless it is renewed
- * @param keys that are deleted with it. Only the applying thread may use them
+ * @param id an unsigned number other than 0
+ * @param principal the principal that opened the lease; empty if anonymous
+ * @param deadlineMillis the cluster time at which the lease expires unless it is renewed
+ * @param keys the keys that are deleted with the lease. Only the applying thread may use them
  */
 record Lease(long id, String principal, long deadlineMillis, NavigableSet<Expiry> keys) {
   Lease(long id, String principal, long deadlineMillis) {

@@ -3,7 +3,7 @@ package io.ratiskv.statemachine.core;
 import io.ratiskv.protocol.v1.Code;
 
 /**
- * Bytes could not be decoded. The message says which rule they break, and names the value and the
+ * Thrown if bytes cannot be decoded. The message names the violated rule, and the value and the
  * limit if there is one. It never shows the bytes themselves.
  */
 public final class MalformedException extends Exception {

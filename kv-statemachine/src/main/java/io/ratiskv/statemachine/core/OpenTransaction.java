@@ -23,7 +23,10 @@ final class OpenTransaction {
   private final TransactionResult.Builder result = TransactionResult.newBuilder();
   private final List<Lease> opened = new ArrayList<>();
 
-  /** Removed only at the commit, because a rollback attaches their keys to them again. */
+  /**
+   * The leases closed so far. They are removed only on commit, because a rollback reattaches their
+   * keys.
+   */
   private final Map<Long, Lease> closed = new LinkedHashMap<>();
 
   private @Nullable Bytes selected;
@@ -46,7 +49,7 @@ final class OpenTransaction {
         : Bytes.copyOf(requireNonNull(selected).toByteString().concat(operation.getSuffix()));
   }
 
-  /** Records the result of a GET, and returns the bytes of all values that were read. */
+  /** Records the result of a GET, and returns the total bytes read so far. */
   long read(@Nullable Value value) {
     ReadResult.Builder read = ReadResult.newBuilder();
     readBytes += value == null ? 0 : value.length();

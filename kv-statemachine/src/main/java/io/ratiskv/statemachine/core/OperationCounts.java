@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.IntStream;
 
 /**
- * Counts executed operations by kind. The counts are not replicated: they begin at 0 when the
+ * Counts executed operations by kind. The counts are not replicated: they start at 0 when the
  * server starts, and when it loads a snapshot from the leader. One thread counts; any thread may
  * read.
  */
@@ -28,27 +28,27 @@ public final class OperationCounts {
     }
   }
 
-  /** For each kind: those that took effect, and those that were refused. */
+  /** Two counters per kind: executed operations and rejected operations. */
   private final AtomicLongArray counts = new AtomicLongArray(2 * Kind.values().length);
 
   void count(Kind kind, boolean wasRefused) {
-    int place = place(kind, wasRefused);
-    counts.lazySet(place, counts.getPlain(place) + 1);
+    int index = index(kind, wasRefused);
+    counts.lazySet(index, counts.getPlain(index) + 1);
   }
 
-  @SuppressWarnings("EnumOrdinal") // the places are used nowhere else
-  private static int place(Kind kind, boolean wasRefused) {
+  @SuppressWarnings("EnumOrdinal") // The indices are not used outside this class.
+  private static int index(Kind kind, boolean wasRefused) {
     return 2 * kind.ordinal() + (wasRefused ? 1 : 0);
   }
 
-  /** Those that took effect, or found nothing to change. */
+  /** Returns the number of operations that took effect, or found nothing to change. */
   public long executed(Kind kind) {
-    return counts.get(place(kind, false));
+    return counts.get(index(kind, false));
   }
 
-  /** Those that could not be executed on the data that was there. */
+  /** Returns the number of operations that were rejected during execution. */
   public long refused(Kind kind) {
-    return counts.get(place(kind, true));
+    return counts.get(index(kind, true));
   }
 
   public long all() {

@@ -19,16 +19,16 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
 
 /**
- * Decodes {@link Operations}. Any bytes give either operations within the limits or a {@link
- * MalformedException}.
+ * Decodes {@link Operations}. Any input yields either operations within the limits or a
+ * {@link MalformedException}.
  *
- * <p>The generated parser would make objects of whatever the bytes contain, which can take fifty
- * times as much memory. So this reads field by field: it checks each length and count before it
- * allocates anything for it, and skips unknown fields. Of a field that is there twice the last one
- * counts, also of a transaction, whose parts the generated parser would join.
+ * <p>The generated parser would create objects for whatever the input contains, which can take
+ * fifty times its size in memory. This class therefore reads field by field: it checks each length
+ * and count before allocating, and skips unknown fields. If a field occurs twice, the last
+ * occurrence wins, even for a transaction, which the generated parser would merge.
  */
 public final class OperationDecoder {
-  /** The types of fields that are no varints. */
+  /** The wire types of the fields that are not varints. */
   private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
   private static final int FIXED = WireFormat.WIRETYPE_FIXED64;
@@ -36,13 +36,13 @@ public final class OperationDecoder {
   private final ByteString encoded;
   private final CodedInputStream in;
 
-  /** What needs a higher feature level is unknown. */
+  /** The feature level to decode for. Anything that needs a higher level is treated as unknown. */
   private final int level;
 
-  /** The feature level that the operations so far need. */
+  /** The feature level required by the operations decoded so far. */
   private int needed = FeatureLevel.BASIC;
 
-  /** The conditions and operations in transactions so far. */
+  /** The number of conditions and operations in the transactions decoded so far. */
   private int parts;
 
   /** The {@link SelectorCost} of the transactions so far. */
@@ -55,10 +55,11 @@ public final class OperationDecoder {
   }
 
   /**
-   * Checks operations as a replica will. For the service.
+   * Validates operations as a replica will, so that the service can reject them before they are
+   * logged.
    *
-   * @param featureLevel of the cluster
-   * @return their {@link WorkSteps}
+   * @param featureLevel the cluster's feature level
+   * @return the {@link WorkSteps} of the operations
    */
   public static int check(ByteString operations, int featureLevel) throws MalformedException {
     OperationDecoder decoder = new OperationDecoder(operations, FeatureLevel.NEWEST);
@@ -71,9 +72,9 @@ public final class OperationDecoder {
   }
 
   /**
-   * The positions, from 0, of the operations that access rules forbid.
+   * Returns the positions, from 0, of the operations that access rules forbid.
    *
-   * @throws MalformedException if {@link #check} would
+   * @throws MalformedException if {@link #check} would throw it
    */
   public static List<Integer> denied(ByteString operations, KeyAccess access)
       throws MalformedException {
@@ -81,7 +82,7 @@ public final class OperationDecoder {
     return IntStream.range(0, all.size()).filter(i -> !access.allows(all.get(i))).boxed().toList();
   }
 
-  /** Decodes operations for a feature level. Their keys and values refer to {@code encoded}. */
+  /** Decodes operations for a feature level. Their keys and values alias {@code encoded}. */
   public static List<Operation> decode(ByteString encoded, int level) throws MalformedException {
     return new OperationDecoder(encoded, level).batch();
   }
@@ -91,7 +92,7 @@ public final class OperationDecoder {
         Code.BATCH_TOO_LARGE, "length of a batch in bytes", encoded.size(), Limits.MAX_BATCH_BYTES);
     List<Operation> operations = new ArrayList<>();
     try {
-      // Without a limit, a byte string in several pieces would be read past its end.
+      // Without a limit, a concatenated ByteString would be read past its end.
       in.pushLimit(encoded.size());
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         if (tag == (Operations.OPERATION_FIELD_NUMBER << 3 | BYTES)) {
@@ -133,12 +134,12 @@ public final class OperationDecoder {
     return false;
   }
 
-  /** Checks a count of which there may be more to come. */
+  /** Checks a running count, which the error reports as a lower bound. */
   private static void checkCount(String what, int count, int limit) throws MalformedException {
     MalformedException.check(Code.TOO_MANY_OPERATIONS, what + ", at least", count, limit);
   }
 
-  /** Reads the next operation, which begins with its length. */
+  /** Reads the next length-prefixed operation. */
   private Operation operation(boolean inTransaction) throws MalformedException, IOException {
     int outer = in.pushLimit(in.readRawVarint32());
     Operation.Builder fields = Operation.newBuilder();
@@ -152,7 +153,7 @@ public final class OperationDecoder {
         case Operation.LEASE_FIELD_NUMBER << 3 | FIXED -> fields.setLease(in.readFixed64());
         case Operation.MILLIS_FIELD_NUMBER << 3 -> fields.setMillis(in.readUInt64());
         case Operation.TRANSACTION_FIELD_NUMBER << 3 | BYTES -> {
-          // Refused before it is read, so that reading is not recursive.
+          // Rejected before it is parsed, so that nesting cannot cause unbounded recursion.
           if (inTransaction) {
             throw new MalformedException("transactions cannot be nested");
           }
@@ -177,7 +178,10 @@ public final class OperationDecoder {
     return operation;
   }
 
-  /** Returns whether a field of feature level 4 counts. If not, skips it as older servers do. */
+  /**
+   * Returns whether fields of feature level 4 are supported. If not, skips this field as older
+   * servers do.
+   */
   private boolean isKnown(int tag) throws IOException {
     if (level < FeatureLevel.SELECTORS) {
       skip(tag);
@@ -217,7 +221,7 @@ public final class OperationDecoder {
     int key = operation.getKey().size();
     switch (needed > level ? Operation.Kind.UNRECOGNIZED : operation.getKind()) {
       case PUT, PUT_KEEPING_EXPIRY, APPEND, DELETE, INCREMENT -> checkKey(key);
-      case DELETE_RANGE -> {} // Its bounds may be empty.
+      case DELETE_RANGE -> {} // Range bounds may be empty.
       case GET, SELECT -> {
         checkKey(key);
         if (!inTransaction) {
@@ -269,7 +273,7 @@ public final class OperationDecoder {
     }
   }
 
-  /** Reads the next transaction, which begins with its length. */
+  /** Reads the next length-prefixed transaction. */
   private Transaction transaction() throws MalformedException, IOException {
     int outer = in.pushLimit(in.readRawVarint32());
     int before = parts;
@@ -299,7 +303,11 @@ public final class OperationDecoder {
     return transaction;
   }
 
-  /** Counts a part of a transaction before which there were {@code before} in the batch. */
+  /**
+   * Counts a condition or operation of a transaction, and checks the limits.
+   *
+   * @param before the count in the batch before this transaction
+   */
   private void countPart(int before) throws MalformedException {
     parts++;
     checkCount(
@@ -310,7 +318,7 @@ public final class OperationDecoder {
         Limits.MAX_TRANSACTION_PARTS);
   }
 
-  /** Reads the next condition, which begins with its length. */
+  /** Reads the next length-prefixed condition. */
   private Condition condition() throws MalformedException, IOException {
     int outer = in.pushLimit(in.readRawVarint32());
     Condition.Builder fields = Condition.newBuilder();

@@ -6,11 +6,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Settings of the whole cluster, which operators can change. They are part of the replicated state.
+ * Cluster-wide settings, which operators can change. They are part of the replicated state.
  *
- * @param sessionTtlMillis how long a session may be silent before the leader proposes to end it
+ * @param sessionTtlMillis how long a session may be idle before the leader proposes to expire it
  * @param retiredServers the ids of servers that left the cluster, in ascending order. No new server
- *     may use one of them: the old server may have voted in a term that the new one doesn't know of
+ *     may reuse such an id: the old server may have voted in a term that the new one doesn't know
+ *     of
  */
 public record Parameters(long sessionTtlMillis, List<String> retiredServers) {
   static final Parameters DEFAULT = new Parameters(Limits.DEFAULT_SESSION_TTL_MILLIS);
@@ -23,7 +24,7 @@ public record Parameters(long sessionTtlMillis, List<String> retiredServers) {
     this(sessionTtlMillis, List.of());
   }
 
-  /** These parameters with the changes of a command. */
+  /** Returns a copy with the command's changes applied. */
   Parameters with(SetParameters command) {
     return new Parameters(
         command.getSessionTtlMillis() == 0 ? sessionTtlMillis : command.getSessionTtlMillis(),

@@ -11,26 +11,26 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 
 /**
- * What became of the writes of a session, also after their replies were dropped. All took effect
- * except those that are listed here, so the list is short however many writes there are.
+ * The outcomes of a session's writes, retained after their replies are dropped. Only the writes
+ * that had no effect are listed, so the list stays short however many writes there are.
  *
- * <p>It is immutable. Adding to it makes a new one, which shares the array: each sees only its own
- * first {@code count} numbers.
+ * <p>Immutable. Adding creates a new instance that shares the array; each instance sees only its
+ * first {@code count} elements.
  */
 final class PastWrites {
-  /** Stands for all positions of a batch whose number a fence consumed. */
+  /** The position that marks a whole batch as fenced. */
   private static final int FENCED = Limits.MAX_BATCH_OPERATIONS;
 
-  /** A number of the list is a sequence number, and a position in this many bits. */
+  /** Each element packs a sequence number with an operation's position in this many low bits. */
   private static final int POSITION_BITS = 11;
 
   private static final int POSITIONS = 1 << POSITION_BITS;
   private static final int[] NONE = {};
 
-  /** Nothing is known about lower sequence numbers. */
+  /** The lowest sequence number whose outcome is known. */
   private final long first;
 
-  /** Ascending. */
+  /** The writes without effect, packed, in ascending order. */
   private final long[] failures;
 
   private final int count;
@@ -41,12 +41,12 @@ final class PastWrites {
     this.count = count;
   }
 
-  /** Remembers the writes from a sequence number on. */
+  /** Returns an empty record that covers the writes starting at a sequence number. */
   static PastWrites from(long sequence) {
     return new PastWrites(sequence, new long[0], 0);
   }
 
-  /** Adds a batch, or a fence in its place. */
+  /** Returns a copy that includes the outcome of a batch, or of the fence that replaced it. */
   PastWrites with(long sequence, BatchResult result) {
     int[] added = result.getFenced() ? new int[] {FENCED} : withoutEffect(result);
     if (added.length == 0) {
@@ -71,7 +71,7 @@ final class PastWrites {
     return new PastWrites(from, all, total);
   }
 
-  /** The positions of the operations that did nothing, ascending. */
+  /** Returns the positions of the operations that had no effect, in ascending order. */
   private static int[] withoutEffect(BatchResult result) {
     if (result.getRefusalsCount() == 0 && result.getTransactionsCount() == 0) {
       return NONE;
@@ -85,17 +85,19 @@ final class PastWrites {
     return IntStream.concat(refused, failed).sorted().toArray();
   }
 
-  /** Whether it is known what became of a batch, if the session has executed its number. */
+  /** Returns whether the outcome is known for a sequence number that the session has executed. */
   boolean knows(long sequence) {
     return sequence >= first;
   }
 
-  /** Whether a fence consumed the number. */
+  /** Returns whether a fence consumed the sequence number. */
   boolean isFenced(long sequence) {
     return Arrays.binarySearch(failures, 0, count, sequence << POSITION_BITS | FENCED) >= 0;
   }
 
-  /** An encoded {@link BatchResult} that says which operations of a batch took effect. */
+  /**
+   * Returns an encoded {@link BatchResult} that reports which operations of a batch took effect.
+   */
   ByteString result(long sequence) {
     BatchResult.Builder result = BatchResult.newBuilder().setShortened(true);
     int from = Arrays.binarySearch(failures, 0, count, sequence << POSITION_BITS);

@@ -5,30 +5,30 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An inner node of a {@link RadixTree}, with a child for each byte that can follow what its keys
- * share.
+ * An inner node of a {@link RadixTree}, with a child for each byte that follows the common prefix
+ * of its keys.
  *
- * <p>The children are in an array beside their bytes, in order and without spare room, because a
- * node gets new children far less often than it is read. Their places are counted from 1; place 0
- * is {@link #HERE}.
+ * <p>The children and their label bytes are in parallel sorted arrays without spare capacity,
+ * because a node is read far more often than it gains children. Child slots are numbered from 1;
+ * slot 0 is {@link #HERE}.
  */
 final class RadixNode extends Branch {
-  /** The place of the value whose key ends in this node. */
+  /** The slot of the value whose key ends in this node. */
   static final int HERE = 0;
 
   private static final int SIGN = 0x80;
   private static final Branch[] NO_CHILDREN = {};
 
-  /** The generation of the tree that may change this node. */
+  /** The tree generation that owns this node and may modify it in place. */
   final int generation;
 
   /** The value whose key ends here. */
   @Nullable Value here;
 
   /**
-   * The bytes that lead to the children, in ascending order. Their sign is changed, because Java's
-   * bytes have one, and keys are ordered by unsigned bytes. The array is replaced, never changed,
-   * because copies of the node share it.
+   * The bytes that lead to the children, in ascending order. The sign bit is flipped, because
+   * Java's bytes are signed and keys are ordered by unsigned bytes. The array is replaced, never
+   * changed, because copies of the node share it.
    */
   private byte[] labels = Bytes.NONE;
 
@@ -48,10 +48,12 @@ final class RadixNode extends Branch {
     return copy;
   }
 
-  /** The place of the child that a byte leads to; if there is none, minus the one it would get. */
+  /**
+   * Returns the slot of the child with this label; if there is none, the negated insertion slot.
+   */
   int find(byte label) {
     byte wanted = (byte) (label ^ SIGN);
-    // Often the labels have no gap, as the digits of a number: then no search is needed.
+    // Labels are often contiguous, such as decimal digits, so try a direct index first.
     int likely = labels.length == 0 ? -1 : wanted - labels[0];
     if (likely >= 0 && likely < labels.length && labels[likely] == wanted) {
       return likely + 1;
@@ -60,66 +62,69 @@ final class RadixNode extends Branch {
     return found < 0 ? found : found + 1;
   }
 
-  /** What is in a place; null if it is empty, or there is no such place. */
-  @Nullable Branch at(int place) {
-    if (place == HERE) {
+  /** Returns the branch in a slot; null if the slot is empty or does not exist. */
+  @Nullable Branch at(int slot) {
+    if (slot == HERE) {
       return here;
     }
-    return place > HERE && place <= children.length ? children[place - 1] : null;
+    return slot > HERE && slot <= children.length ? children[slot - 1] : null;
   }
 
-  /** Returns the byte that leads to the child in a place. */
-  byte label(int place) {
-    return (byte) (labels[place - 1] ^ SIGN);
+  /** Returns the byte that leads to the child in a slot. */
+  byte label(int slot) {
+    return (byte) (labels[slot - 1] ^ SIGN);
   }
 
-  /** The last place. */
+  /** Returns the last slot. */
   int last() {
     return children.length;
   }
 
-  void replace(int place, Branch child) {
-    children[place - 1] = child;
+  void replace(int slot, Branch child) {
+    children[slot - 1] = child;
   }
 
   /**
-   * Puts a value or node into this node.
+   * Inserts a value or a subtree into this node.
    *
-   * @param key that leads to it, of which {@code depth} bytes lead to this node. If it has more,
-   *     the next one must lead to no child yet
+   * @param key the path to {@code added}, whose first {@code depth} bytes lead to this node. If it
+   *     is longer, its next byte must not be the label of an existing child
    */
   void put(Branch added, byte[] key, int depth) {
     if (key.length == depth) {
       here = (Value) added.moved(Bytes.NONE, generation);
       return;
     }
-    int place = -1 - find(key[depth]);
-    int behind = labels.length - place;
+    int slot = -1 - find(key[depth]);
+    int following = labels.length - slot;
     byte[] moreLabels = Arrays.copyOf(labels, labels.length + 1);
-    System.arraycopy(labels, place, moreLabels, place + 1, behind);
-    moreLabels[place] = (byte) (key[depth] ^ SIGN);
+    System.arraycopy(labels, slot, moreLabels, slot + 1, following);
+    moreLabels[slot] = (byte) (key[depth] ^ SIGN);
     Branch[] moreChildren = Arrays.copyOf(children, children.length + 1);
-    System.arraycopy(children, place, moreChildren, place + 1, behind);
-    moreChildren[place] = added.moved(Bytes.slice(key, depth + 1, key.length), generation);
+    System.arraycopy(children, slot, moreChildren, slot + 1, following);
+    moreChildren[slot] = added.moved(Bytes.slice(key, depth + 1, key.length), generation);
     labels = moreLabels;
     children = moreChildren;
   }
 
-  void remove(int place) {
-    if (place == HERE) {
+  void remove(int slot) {
+    if (slot == HERE) {
       here = null;
       return;
     }
     byte[] fewerLabels = Arrays.copyOf(labels, labels.length - 1);
     Branch[] fewerChildren = Arrays.copyOf(children, fewerLabels.length);
-    int behind = labels.length - place;
-    System.arraycopy(labels, place, fewerLabels, place - 1, behind);
-    System.arraycopy(children, place, fewerChildren, place - 1, behind);
+    int following = labels.length - slot;
+    System.arraycopy(labels, slot, fewerLabels, slot - 1, following);
+    System.arraycopy(children, slot, fewerChildren, slot - 1, following);
     labels = fewerLabels;
     children = fewerChildren;
   }
 
-  /** What should take the place of this node: the only value or node in it, or itself. */
+  /**
+   * Returns the replacement for this node after a removal: its only value or child if just one is
+   * left, otherwise the node itself.
+   */
   Branch compacted() {
     if (children.length == 0 && here != null) {
       return here.moved(shared, generation);
@@ -130,17 +135,17 @@ final class RadixNode extends Branch {
   }
 
   /**
-   * The bytes that lead to what is in a place, with those that all keys below it share.
+   * Returns the path to the branch in a slot, including that branch's shared bytes.
    *
-   * @param path the bytes that lead to this node, in the same way
+   * @param path the path to this node, including its shared bytes
    */
-  byte[] key(byte[] path, int place) {
-    if (place == HERE) {
+  byte[] key(byte[] path, int slot) {
+    if (slot == HERE) {
       return path;
     }
-    byte[] end = children[place - 1].shared;
+    byte[] end = children[slot - 1].shared;
     byte[] key = Arrays.copyOf(path, path.length + 1 + end.length);
-    key[path.length] = label(place);
+    key[path.length] = label(slot);
     System.arraycopy(end, 0, key, path.length + 1, end.length);
     return key;
   }

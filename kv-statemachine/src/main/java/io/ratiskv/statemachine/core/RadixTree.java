@@ -4,15 +4,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values in the order of their keys' unsigned bytes: an adaptive radix tree (Leis, Kemper and
- * Neumann, ICDE 2013) that can be frozen without a copy.
+ * A map ordered by unsigned key bytes: an adaptive radix tree (Leis, Kemper and Neumann, ICDE 2013)
+ * that can be frozen without a copy.
  *
- * <p>Keys are not stored whole. The path from the root to a value spells its key, and the value has
- * the rest that no other key shares.
+ * <p>Keys are not stored whole. The path from the root to a value spells its key, and the value
+ * holds the suffix that no other key shares.
  *
  * <p>Each node belongs to the generation of the tree in which it was created. A write changes nodes
  * of the current generation in place, and copies older ones on its path. {@link #freeze} returns
- * the root and begins the next generation, so nothing below that root ever changes again.
+ * the root and starts the next generation, so nothing below that root ever changes again.
  *
  * <p>One thread reads and writes. Any thread may read a frozen tree that was safely published to
  * it. No method is recursive, so keys may have any length.
@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 final class RadixTree {
   private int generation;
 
-  /** Its keys share nothing. */
+  /** The root, whose shared prefix is always empty. */
   private RadixNode root = new RadixNode(0, Bytes.NONE);
 
-  /** What a byte leads to: a node, or the value of the only key that goes on this way. */
+  /** A child of a node: an inner node, or a value if only one key continues this way. */
   abstract static class Branch {
     /**
-     * The bytes that all keys below share, after the one that leads here; to a value, the end of
-     * its key. Must not be changed.
+     * The compressed path: the bytes after this branch's label that all keys below it share. For a
+     * value, the rest of its key. Must not be modified.
      */
     final byte[] shared;
 
@@ -35,12 +35,12 @@ final class RadixTree {
       this.shared = shared;
     }
 
-    /** The same for another place in the tree, which may be changed in a generation. */
+    /** Returns this branch with other shared bytes, modifiable in the given generation. */
     abstract Branch moved(byte[] newShared, int generation);
 
     /**
-     * How many of the shared bytes the key has from {@code depth} on; -1 if it has all of them and
-     * ends there.
+     * Returns how many of the shared bytes match the key from {@code depth}; -1 if all match and
+     * the key ends there.
      */
     final int mismatch(byte[] key, int depth) {
       return Arrays.mismatch(shared, 0, shared.length, key, depth, key.length);
@@ -69,33 +69,33 @@ final class RadixTree {
   /**
    * Puts a value.
    *
-   * @return the one that it replaces
+   * @return the previous value; null if there was none
    */
   @Nullable Value put(Bytes key, Value value) {
     byte[] bytes = key.array();
     RadixNode node = ownRoot();
     int depth = 0;
     while (depth < bytes.length) {
-      int place = node.find(bytes[depth]);
-      Branch child = node.at(place);
+      int slot = node.find(bytes[depth]);
+      Branch child = node.at(slot);
       if (child == null) {
         break;
       }
       depth++;
       int same = child.mismatch(bytes, depth);
       if (child instanceof Value old && same < 0) {
-        node.replace(place, value.moved(old.shared, generation));
+        node.replace(slot, value.moved(old.shared, generation));
         return old;
       }
       if (child instanceof RadixNode next && (same < 0 || same == next.shared.length)) {
-        node = own(node, place, next);
+        node = own(node, slot, next);
         depth += next.shared.length;
       } else {
-        // Both go on from a new node, at the byte where they part.
+        // Split the path: a new node holds both branches at the byte where they differ.
         RadixNode fork = new RadixNode(generation, Bytes.slice(child.shared, 0, same));
         fork.put(child, child.shared, same);
         fork.put(value, bytes, depth + same);
-        node.replace(place, fork);
+        node.replace(slot, fork);
         return null;
       }
     }
@@ -116,33 +116,33 @@ final class RadixTree {
     }
     byte[] bytes = key.array();
     RadixNode parent = null;
-    int parentPlace = 0;
+    int parentSlot = 0;
     RadixNode node = ownRoot();
-    int place = RadixNode.HERE;
+    int slot = RadixNode.HERE;
     for (int depth = 0; depth < bytes.length; depth += 1 + node.shared.length) {
-      place = node.find(bytes[depth]);
-      if (!(node.at(place) instanceof RadixNode next)) {
+      slot = node.find(bytes[depth]);
+      if (!(node.at(slot) instanceof RadixNode next)) {
         break;
       }
       parent = node;
-      parentPlace = place;
-      node = own(node, place, next);
-      place = RadixNode.HERE;
+      parentSlot = slot;
+      node = own(node, slot, next);
+      slot = RadixNode.HERE;
     }
-    node.remove(place);
+    node.remove(slot);
     if (parent != null) {
-      parent.replace(parentPlace, node.compacted());
+      parent.replace(parentSlot, node.compacted());
     }
     return value;
   }
 
-  /** The child in a place as a node of this generation, which may be changed. */
-  private RadixNode own(RadixNode parent, int place, RadixNode child) {
+  /** Returns the child as a modifiable node, copying it if it belongs to an older generation. */
+  private RadixNode own(RadixNode parent, int slot, RadixNode child) {
     if (child.generation == generation) {
       return child;
     }
     RadixNode copy = child.moved(child.shared, generation);
-    parent.replace(place, copy);
+    parent.replace(slot, copy);
     return copy;
   }
 
@@ -153,17 +153,17 @@ final class RadixTree {
     return root;
   }
 
-  /** Returns the root, for reading. It is void once the tree changes. */
+  /** Returns the root, for reading. It is invalid once the tree changes. */
   RadixNode root() {
     return root;
   }
 
-  /** Begins a walk over a range of keys. It is void once the tree changes. */
+  /** Starts iterating over a range of keys. The iterator is invalid once the tree changes. */
   RadixWalk walk(KeyRange range, boolean descending) {
     return new RadixWalk(root, range, descending);
   }
 
-  /** Returns the root of the present contents, which later writes don't change. */
+  /** Returns the root of the current contents, which later writes don't change. */
   RadixNode freeze() {
     if (root.generation == generation) {
       generation++;

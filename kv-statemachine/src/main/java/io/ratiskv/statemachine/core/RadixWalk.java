@@ -7,17 +7,17 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks over the keys of a range in a {@link RadixTree}, in ascending or descending order. The tree
- * must not change meanwhile, unless it is frozen.
+ * Iterates over the keys of a range in a {@link RadixTree}, in ascending or descending order. The
+ * tree must not change meanwhile, unless it is frozen.
  */
 public final class RadixWalk {
-  /** The nodes from the root to the present position. */
+  /** The nodes from the root to the current position. */
   private final Deque<Cursor> path = new ArrayDeque<>();
 
   private final KeyRange range;
   private final boolean descending;
 
-  /** Whether the walk has come to the range. */
+  /** Whether the iteration has reached the range. */
   private boolean begun;
 
   private Bytes key = Bytes.EMPTY;
@@ -39,39 +39,39 @@ public final class RadixWalk {
     /** The bytes that all keys below share. */
     private final byte[] prefix;
 
-    /** The place that {@link #next} returned last, or one before the first. */
-    private int place;
+    /** The slot that {@link #next} returned last; initially the slot before the first. */
+    private int slot;
 
-    /** Begins where the range does, if that is below this node. */
+    /** Positions the cursor at the start of the range, if that lies in this subtree. */
     Cursor(RadixNode node, byte[] prefix) {
       this.node = node;
       this.prefix = prefix;
       byte[] start = (descending ? range.end() : range.from()).array();
       if (Arrays.mismatch(prefix, start) == prefix.length) {
         int found = node.find(start[prefix.length]);
-        place = Math.abs(found) - 1;
+        slot = Math.abs(found) - 1;
         if (descending) {
-          place = found > 0 ? found + 1 : -found;
+          slot = found > 0 ? found + 1 : -found;
         }
       } else {
         // All keys below are on the same side of the start.
         boolean isBefore =
             start.length > 0 && Arrays.compareUnsigned(prefix, start) < 0 != descending;
-        place = isBefore == descending ? -1 : node.last() + 1;
+        slot = isBefore == descending ? -1 : node.last() + 1;
       }
     }
 
-    /** Goes on to the next node or value; null at the end. */
+    /** Advances to the next node or value and returns it; null at the end. */
     @Nullable Branch next() {
-      place += descending ? -1 : 1;
-      if (place == RadixNode.HERE && node.here == null && !descending) {
-        place++;
+      slot += descending ? -1 : 1;
+      if (slot == RadixNode.HERE && node.here == null && !descending) {
+        slot++;
       }
-      return node.at(place);
+      return node.at(slot);
     }
   }
 
-  /** Goes to the next key. Returns false if there is none. */
+  /** Advances to the next key. Returns false if there is none. */
   public boolean next() {
     while (!path.isEmpty()) {
       Cursor at = path.getLast();
@@ -80,7 +80,7 @@ public final class RadixWalk {
         path.removeLast();
         continue;
       }
-      byte[] bytes = at.node.key(at.prefix, at.place);
+      byte[] bytes = at.node.key(at.prefix, at.slot);
       if (next instanceof RadixNode node) {
         path.addLast(new Cursor(node, bytes));
         continue;
@@ -102,12 +102,12 @@ public final class RadixWalk {
     return false;
   }
 
-  /** The present key. */
+  /** Returns the current key. */
   public Bytes key() {
     return key;
   }
 
-  /** The value of the present key. */
+  /** Returns the value of the current key. */
   public Value value() {
     if (value == null) {
       throw new IllegalStateException("the walk is not at a key");

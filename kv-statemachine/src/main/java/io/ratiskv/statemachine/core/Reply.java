@@ -3,7 +3,7 @@ package io.ratiskv.statemachine.core;
 import io.ratiskv.protocol.v1.Code;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** The answer to one {@link io.ratiskv.protocol.v1.Command}. */
+/** The reply to one {@link io.ratiskv.protocol.v1.Command}. */
 public sealed interface Reply {
   record Opened(long session) implements Reply {}
 
@@ -15,7 +15,7 @@ public sealed interface Reply {
    */
   record Applied(long session, long sequence, boolean duplicate, ByteString result)
       implements Reply {
-    /** Without the result, which may have values. */
+    /** Omits the result, which may contain client data. */
     @Override
     public String toString() {
       return "Applied[" + session + ", " + sequence + ", " + result.size() + " bytes]";
@@ -25,19 +25,19 @@ public sealed interface Reply {
   /** The session is closed, or never existed. */
   record Closed(long session) implements Reply {}
 
-  /** The batch with this number was not applied and never will be. */
+  /** The batch with this sequence number was not applied and never will be. */
   record Fenced(long session, long sequence) implements Reply {}
 
   /**
-   * The reply to an expiry.
+   * The reply to a command that expires a session.
    *
    * @param removed false if the session was used meanwhile, or no longer exists
    */
   record Expired(long session, boolean removed) implements Reply {}
 
-  /** The new parameters. */
+  /** The cluster parameters were set; holds their new values. */
   record Configured(Parameters parameters) implements Reply {}
 
-  /** Nothing was changed. */
+  /** The command was rejected and changed nothing. */
   record Refused(Code code, long actual, long limit) implements Reply {}
 }

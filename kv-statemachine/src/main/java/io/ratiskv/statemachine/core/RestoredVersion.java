@@ -19,11 +19,14 @@ public record RestoredVersion(long version, boolean followsClock) {
 
   private static final long VERSIONS_PER_MILLI = 4_000;
 
-  /** In 2095. Up to 2^53, a version is exact as a double, as in JavaScript and Lua. */
+  /**
+   * The latest usable time, in 2095. Versions stay within 2^53, so they are exact as doubles in
+   * JavaScript and Lua.
+   */
   private static final long LAST_MILLIS =
       ORIGIN_MILLIS + ((1L << 53) - SnapshotSummary.EPOCH_VERSIONS) / VERSIONS_PER_MILLI;
 
-  /** A watch position holds a version of up to 18 digits. */
+  /** The largest version that can be continued: a watch position holds at most 18 digits. */
   private static final long MAX_DATA_VERSION = 100_000_000_000_000_000L;
 
   /**

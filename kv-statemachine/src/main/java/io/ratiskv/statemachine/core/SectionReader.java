@@ -7,10 +7,7 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 
-/**
- * Reads the sections of a snapshot, and checks the checksum of each before anything looks at its
- * content.
- */
+/** Reads the sections of a snapshot, verifying each checksum before the content is parsed. */
 final class SectionReader {
   private final String name;
   private final InputStream in;
@@ -24,7 +21,7 @@ final class SectionReader {
   private byte type;
   private byte[] content = Bytes.NONE;
 
-  /** The same, to be read in items. */
+  /** A stream over {@link #content}, for reading its items. */
   private CodedInputStream items = CodedInputStream.newInstance(content);
 
   /** Reads an item of a section. */
@@ -32,7 +29,7 @@ final class SectionReader {
     void read() throws IOException;
   }
 
-  /** Begins to read a snapshot, and checks its magic number. */
+  /** Starts reading a snapshot, and checks its magic number. */
   SectionReader(String name, InputStream in) throws IOException {
     this.name = name;
     this.in = in;
@@ -92,16 +89,16 @@ final class SectionReader {
     }
   }
 
-  /** The rest of the current section. */
+  /** Returns the unread items of the current section. */
   CodedInputStream items() {
     return items;
   }
 
   /** Reads a varint, which must be within bounds. */
-  long number(String what, long least, long most) throws IOException {
+  long number(String what, long min, long max) throws IOException {
     long number = items.readUInt64();
-    if (number < least || number > most) {
-      throw corrupt("a " + what + " from " + least + " to " + most, Long.toUnsignedString(number));
+    if (number < min || number > max) {
+      throw corrupt("a " + what + " from " + min + " to " + max, Long.toUnsignedString(number));
     }
     return number;
   }

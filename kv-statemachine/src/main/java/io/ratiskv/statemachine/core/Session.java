@@ -11,15 +11,15 @@ import org.jspecify.annotations.Nullable;
  * A client's session: the next sequence number, and the replies that a retry may still need. It is
  * immutable, so a snapshot can refer to it while the session continues.
  *
- * @param id counted from 1, in the order of opening
- * @param principal of the client that opened it
- * @param nonce that it was opened with
+ * @param id assigned from 1, in the order in which sessions are opened
+ * @param principal the principal of the client that opened the session
+ * @param nonce the nonce of the request that opened the session
  * @param next the sequence number that is executed next
- * @param replies to the sequence numbers just below {@code next}, lowest first; at most {@link
- *     Limits#SESSION_FENCE_WINDOW}
+ * @param replies the replies to the sequence numbers just below {@code next}, lowest first; at most
+ *     {@link Limits#SESSION_FENCE_WINDOW}
  * @param lastIndex the index of the last log entry that used the session
- * @param past what became of the writes, also of those without a reply; null below {@link
- *     io.ratiskv.protocol.FeatureLevel#PAST_WRITES}
+ * @param past the outcomes of the writes, including those whose replies were dropped; null below
+ *     {@link io.ratiskv.protocol.FeatureLevel#PAST_WRITES}
  */
 record Session(
     long id,
@@ -32,42 +32,43 @@ record Session(
   private static final BatchResult FENCED = BatchResult.newBuilder().setFenced(true).build();
 
   /**
-   * The reply to a batch that was applied. It is kept until the client says that it has received
-   * it.
+   * The reply to a batch that was applied. It is kept until the client acknowledges it.
    *
-   * @param fingerprint of the batch's encoded operations
+   * @param fingerprint a hash of the batch's encoded operations
    * @param result an encoded {@link BatchResult}
    */
   record StoredReply(long fingerprint, ByteString result) {
     private static final StoredReply OF_FENCE = new StoredReply(0, FENCED.toByteString());
 
-    /** Whether a fence consumed the sequence number. */
+    /** Returns whether a fence consumed the sequence number. */
     boolean isFenced() {
       return equals(OF_FENCE);
     }
   }
 
-  /** Begins to remember what becomes of writes, unless it does so. */
+  /** Returns this session with write outcomes tracked from now on, if they are not already. */
   Session remembering() {
     return past != null
         ? this
         : new Session(id, principal, nonce, next, replies, lastIndex, PastWrites.from(next));
   }
 
-  /** The lowest sequence number whose reply is kept; {@code next} if there is none. */
+  /** Returns the lowest sequence number whose reply is kept; {@code next} if there is none. */
   long firstKept() {
     return next - replies.size();
   }
 
   /**
-   * The reply to a sequence number from {@link #firstKept()} up to, but not including, {@link
-   * #next}.
+   * Returns the reply to a sequence number from {@link #firstKept()} up to, but not including,
+   * {@link #next}.
    */
   StoredReply reply(long sequence) {
     return replies.get((int) (sequence - firstKept()));
   }
 
-  /** Notes that an entry used the session, and drops the replies below {@code firstUnanswered}. */
+  /**
+   * Records that an entry used the session, and drops the replies below {@code firstUnanswered}.
+   */
   Session touch(long index, long firstUnanswered) {
     long dropped = Math.min(firstUnanswered, next) - firstKept();
     List<StoredReply> kept =
@@ -75,15 +76,15 @@ record Session(
     return new Session(id, principal, nonce, next, kept, index, past);
   }
 
-  /** Lets a fence consume the number {@code next}. */
+  /** Returns the session after a fence has consumed sequence number {@code next}. */
   Session fenced() {
     return executed(StoredReply.OF_FENCE, FENCED);
   }
 
   /**
-   * Adds the reply to {@code next}.
+   * Returns the session after executing sequence number {@code next}, with its reply stored.
    *
-   * @param result the same, decoded
+   * @param result the decoded form of the reply
    */
   Session executed(StoredReply reply, BatchResult result) {
     List<StoredReply> kept = new ArrayList<>(replies.size() + 1);

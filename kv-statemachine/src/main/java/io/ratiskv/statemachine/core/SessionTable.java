@@ -20,25 +20,25 @@ import org.jspecify.annotations.Nullable;
  * dissertation, section 6.3).
  *
  * <p>A session keeps the replies to several batches, because a client may have several in flight.
- * Session ids are counted. The index of the entry that opens a session would not do, because one
- * entry can open several.
+ * Session ids come from a counter. The index of the opening entry cannot serve as the id, because
+ * one entry can open several.
  *
- * <p>One thread writes. Any thread may look at {@link #all} and the counts.
+ * <p>One thread writes. Any thread may read {@link #all} and the counts.
  */
 final class SessionTable {
-  /** Its order is not the same on all replicas, so snapshots sort the sessions. */
+  /** The sessions by id. Iteration order differs between replicas, so snapshots sort them. */
   private final Map<Long, Session> sessions = new ConcurrentHashMap<>();
 
   private final Map<Opener, Long> openers = new HashMap<>();
   private final Map<String, Integer> perPrincipal = new HashMap<>();
 
-  /** Whether sessions remember what became of writes whose replies were dropped. */
+  /** Whether sessions track the outcomes of writes whose replies were dropped. */
   private boolean remembers;
 
   /** The id of the session opened last. Ids are never reused. */
   private long lastId;
 
-  /** Counted since the start, as the next; not replicated. */
+  /** This counter and the next are local to this object and not replicated. */
   private final AtomicLong duplicates = new AtomicLong();
 
   private final AtomicLong expired = new AtomicLong();
@@ -46,10 +46,10 @@ final class SessionTable {
   private record Opener(String principal, Bytes nonce) {}
 
   /**
-   * A batch by its numbers, or a fence for it.
+   * Identifies a batch, or the batch that a fence targets.
    *
-   * @param firstUnanswered the client has the replies to all lower sequence numbers
-   * @param fingerprint of the batch's operations; 0 if a fence doesn't know it
+   * @param firstUnanswered the client has received the replies to all lower sequence numbers
+   * @param fingerprint a hash of the batch's operations; 0 if a fence does not know it
    */
   private record Numbers(
       long session, long sequence, long firstUnanswered, long fingerprint, boolean isFence) {}
@@ -63,7 +63,10 @@ final class SessionTable {
     this.lastId = lastId;
   }
 
-  /** The cluster has reached {@link io.ratiskv.protocol.FeatureLevel#PAST_WRITES}. */
+  /**
+   * Starts tracking write outcomes. Called once the cluster has reached
+   * {@link io.ratiskv.protocol.FeatureLevel#PAST_WRITES}.
+   */
   void remember() {
     remembers = true;
     sessions.replaceAll((id, session) -> session.remembering());
@@ -90,7 +93,7 @@ final class SessionTable {
     return new Reply.Opened(lastId);
   }
 
-  /** Closes a session, as its client asked. */
+  /** Closes a session at its client's request. */
   Reply close(String principal, long id) {
     Session session = sessions.get(id);
     if (session != null) {
@@ -105,12 +108,12 @@ final class SessionTable {
   /**
    * Decides whether to execute a batch.
    *
-   * @param fingerprint shows if a sequence number is reused for other operations
+   * @param fingerprint detects a sequence number that is reused for different operations
    * @return null if the caller must execute the batch now and then call {@link #executed};
    *     otherwise the reply
    */
   @Nullable Reply admit(long index, String principal, Batch batch, long fingerprint) {
-    return answer(
+    return replyTo(
         index,
         principal,
         new Numbers(
@@ -126,54 +129,57 @@ final class SessionTable {
    * it never will be.
    */
   Reply fence(long index, String principal, Fence fence) {
-    Numbers asked =
+    Numbers request =
         new Numbers(
             fence.getSession(),
             fence.getSequence(),
             fence.getFirstUnanswered(),
             fence.getFingerprint(),
             true);
-    Reply answer = answer(index, principal, asked);
-    if (answer != null) {
-      return answer;
+    Reply reply = replyTo(index, principal, request);
+    if (reply != null) {
+      return reply;
     }
-    sessions.computeIfPresent(asked.session(), (id, session) -> session.fenced());
-    return new Reply.Fenced(asked.session(), asked.sequence());
+    sessions.computeIfPresent(request.session(), (id, session) -> session.fenced());
+    return new Reply.Fenced(request.session(), request.sequence());
   }
 
-  /** The answer to a batch or a fence; null if it is the next of its session, and there is room. */
-  private @Nullable Reply answer(long index, String principal, Numbers asked) {
-    Session known = sessions.get(asked.session());
+  /**
+   * Returns the reply to a batch or a fence; null if it has the session's next sequence number and
+   * fits in the window.
+   */
+  private @Nullable Reply replyTo(long index, String principal, Numbers request) {
+    Session known = sessions.get(request.session());
     if (known == null) {
       return new Reply.Refused(Code.SESSION_EXPIRED, 0, 0);
     }
     if (!known.principal().equals(principal)) {
       return new Reply.Refused(Code.DENIED, 0, 0);
     }
-    Session session = known.touch(index, asked.firstUnanswered());
+    Session session = known.touch(index, request.firstUnanswered());
     sessions.put(session.id(), session);
-    if (asked.sequence() < session.firstKept()) {
-      return past(session, asked);
+    if (request.sequence() < session.firstKept()) {
+      return past(session, request);
     }
-    if (asked.sequence() < session.next()) {
-      return stored(session, asked);
+    if (request.sequence() < session.next()) {
+      return stored(session, request);
     }
-    if (asked.sequence() > session.next()) {
-      return new Reply.Refused(Code.OUT_OF_ORDER, asked.sequence(), session.next());
+    if (request.sequence() > session.next()) {
+      return new Reply.Refused(Code.OUT_OF_ORDER, request.sequence(), session.next());
     }
     int waiting = session.replies().size();
-    int window = asked.isFence() ? Limits.SESSION_FENCE_WINDOW : Limits.SESSION_WINDOW;
+    int window = request.isFence() ? Limits.SESSION_FENCE_WINDOW : Limits.SESSION_WINDOW;
     return waiting < window ? null : new Reply.Refused(Code.WINDOW_EXCEEDED, waiting + 1, window);
   }
 
   /**
-   * What became of a batch whose reply was dropped. It can't be compared with a fingerprint any
-   * more; only the client that has received the reply would send one.
+   * Returns the outcome of a batch whose reply was dropped. Its fingerprint can no longer be
+   * compared, but only the client that already received the reply would send one.
    */
-  private static Reply past(Session session, Numbers asked) {
-    long sequence = asked.sequence();
+  private static Reply past(Session session, Numbers request) {
+    long sequence = request.sequence();
     PastWrites past = session.past();
-    if (!asked.isFence() || asked.fingerprint() != 0 || past == null || !past.knows(sequence)) {
+    if (!request.isFence() || request.fingerprint() != 0 || past == null || !past.knows(sequence)) {
       return new Reply.Refused(Code.STALE, sequence, session.firstKept());
     }
     return past.isFenced(sequence)
@@ -181,25 +187,25 @@ final class SessionTable {
         : new Reply.Applied(session.id(), sequence, true, past.result(sequence));
   }
 
-  private Reply stored(Session session, Numbers asked) {
-    long sequence = asked.sequence();
+  private Reply stored(Session session, Numbers request) {
+    long sequence = request.sequence();
     StoredReply reply = session.reply(sequence);
     if (reply.isFenced()) {
-      return asked.isFence()
+      return request.isFence()
           ? new Reply.Fenced(session.id(), sequence)
           : new Reply.Refused(Code.FENCED, sequence, session.next());
     }
-    boolean isAnyBatch = asked.isFence() && asked.fingerprint() == 0;
-    if (!isAnyBatch && reply.fingerprint() != asked.fingerprint()) {
+    boolean isAnyBatch = request.isFence() && request.fingerprint() == 0;
+    if (!isAnyBatch && reply.fingerprint() != request.fingerprint()) {
       return new Reply.Refused(Code.SEQUENCE_REUSED, sequence, session.next());
     }
-    if (!asked.isFence()) {
+    if (!request.isFence()) {
       duplicates.incrementAndGet();
     }
     return new Reply.Applied(session.id(), sequence, true, reply.result());
   }
 
-  /** Ends a session, unless it was used after the index up to which the leader had seen it. */
+  /** Expires a session, unless it was used after the last index that the leader saw for it. */
   Reply expire(ExpireSession command) {
     Session session = sessions.get(command.getSession());
     if (session == null || session.lastIndex() > command.getLastIndex()) {
@@ -210,7 +216,7 @@ final class SessionTable {
     return new Reply.Expired(session.id(), true);
   }
 
-  /** Stores the result of a batch that {@link #admit} let pass, and returns it encoded. */
+  /** Stores the result of a batch that {@link #admit} accepted, and returns it encoded. */
   ByteString executed(long id, long fingerprint, BatchResult result) {
     StoredReply reply = new StoredReply(fingerprint, result.toByteString());
     sessions.computeIfPresent(id, (same, session) -> session.executed(reply, result));
@@ -230,7 +236,7 @@ final class SessionTable {
     perPrincipal.computeIfPresent(session.principal(), (p, count) -> count == 1 ? null : count - 1);
   }
 
-  /** The open sessions by their ids. */
+  /** Returns the open sessions by id. */
   Map<Long, Session> all() {
     return sessions;
   }
@@ -239,12 +245,12 @@ final class SessionTable {
     return lastId;
   }
 
-  /** Sessions that expired. */
+  /** Returns the number of sessions that expired. */
   long expired() {
     return expired.get();
   }
 
-  /** Batches that got a stored reply because they had been executed before. */
+  /** Returns the number of duplicate batches, which got their stored reply. */
   long duplicates() {
     return duplicates.get();
   }

@@ -17,13 +17,16 @@ final class SnapshotFormat {
   /** At most one section, which holds all ids. It is missing if no server was retired. */
   static final byte RETIRED = 5;
 
-  /** One section. It is missing at the first feature level, which older servers can read. */
+  /**
+   * One section. It is omitted at the first feature level, so that older servers can read the
+   * snapshot.
+   */
   static final byte TIME = 6;
 
   static final byte LEASES = 7;
   static final byte EXPIRIES = 8;
 
-  /** The type and length at the beginning of a section. */
+  /** The size of a section's header: its type and length. */
   static final int FRAME_BYTES = 5;
 
   static final int CHECKSUM_BYTES = 4;

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Reads a snapshot in the {@link SnapshotFormat} and checks it completely: checksums, order,
  * counts, and that nothing is missing or follows the end.
  *
- * <p>Beside the state itself, it allocates no more than one section at a time. All methods throw a
- * {@link CorruptSnapshotException} if what they read is damaged.
+ * <p>Besides the state itself, it allocates no more than one section at a time. All methods throw a
+ * {@link CorruptSnapshotException} if the input is corrupt.
  */
 public final class SnapshotReader {
   private static final int BUFFER_BYTES = 1 << 16;
@@ -31,7 +31,7 @@ public final class SnapshotReader {
   private final SnapshotSummary summary;
   private final SessionTable sessions;
 
-  /** Null if the snapshot is only checked. */
+  /** The store being loaded; null if the snapshot is only verified. */
   private @Nullable Store store;
 
   /** How many keys each lease has so far. */
@@ -48,7 +48,7 @@ public final class SnapshotReader {
   private long keys;
   private long bytes;
 
-  // What was read last: each must be above the one before.
+  // The last item read of each kind, to verify ascending order.
   private long lastSession;
   private long lastLease;
   private Bytes lastKey = Bytes.EMPTY;
@@ -57,12 +57,12 @@ public final class SnapshotReader {
   /**
    * The state from a snapshot.
    *
-   * @param term of the last entry applied
-   * @param index of the last entry applied
+   * @param term the term of the last entry applied
+   * @param index the index of the last entry applied
    */
   public record Loaded(long term, long index, KvState state) {}
 
-  /** Reads the first sections. */
+  /** Reads the header and the retired servers. */
   private SnapshotReader(String name, InputStream from) throws IOException {
     in = new SectionReader(name, from);
     ByteBuffer header = SnapshotSummary.readHeader(in);
@@ -93,7 +93,7 @@ public final class SnapshotReader {
   /**
    * Reads to the end of {@code in}, and doesn't close it.
    *
-   * @param name of the file, for error messages
+   * @param name the file name, for error messages
    */
   static Loaded read(String name, InputStream in) throws IOException {
     SnapshotReader reader = new SnapshotReader(name, in);
@@ -105,7 +105,7 @@ public final class SnapshotReader {
   }
 
   /**
-   * Reads a file and checks all that {@link #read} does, but keeps only sessions and leases in
+   * Verifies a file as thoroughly as {@link #read}, but holds only its sessions and leases in
    * memory.
    */
   public static SnapshotSummary check(Path file) throws IOException {
@@ -118,12 +118,15 @@ public final class SnapshotReader {
     return reader.summary;
   }
 
-  /** The cluster's epoch when the snapshot was taken. Reads only the header. */
+  /** Returns the cluster's epoch when the snapshot was taken. Reads only the header. */
   public static long epoch(Path file) throws IOException {
     return header(file).epoch();
   }
 
-  /** What the data takes in memory, as {@link KvState#dataBytes} counts. Reads only the header. */
+  /**
+   * Estimates the heap usage of the keys and values like {@link KvState#dataBytes}, but without
+   * expiries. Reads only the header.
+   */
   public static long dataBytes(Path file) throws IOException {
     SnapshotSummary header = header(file);
     return header.bytes() + KvState.KEY_OVERHEAD_BYTES * header.keys();
@@ -234,9 +237,9 @@ public final class SnapshotReader {
     CodedInputStream items = in.items();
     String principal = new String(items.readByteArray(), StandardCharsets.UTF_8);
     Bytes nonce = Bytes.wrap(items.readByteArray());
-    long most = Math.min(Limits.SESSION_FENCE_WINDOW, next - 1);
+    long maxReplies = Math.min(Limits.SESSION_FENCE_WINDOW, next - 1);
     List<StoredReply> replies = new ArrayList<>();
-    for (long left = in.number("number of replies", 0, most); left > 0; left--) {
+    for (long left = in.number("number of replies", 0, maxReplies); left > 0; left--) {
       replies.add(new StoredReply(items.readFixed64(), items.readBytes()));
     }
     PastWrites past = featureLevel < FeatureLevel.PAST_WRITES ? null : PastWrites.read(in, next);
@@ -265,7 +268,7 @@ public final class SnapshotReader {
     }
   }
 
-  /** Says when a key of the section before expires. */
+  /** Reads the TTL or lease of a key in the preceding section. */
   private void expiry() throws IOException {
     int position = (int) in.number("position of a key", nextPosition, entries.size() - 1);
     nextPosition = position + 1;

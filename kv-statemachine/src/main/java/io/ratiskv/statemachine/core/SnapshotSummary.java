@@ -7,17 +7,18 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Describes the contents of a snapshot. Most of it is the first section.
+ * Describes the contents of a snapshot. All but the retired servers is stored in the header
+ * section.
  *
- * @param epoch of the cluster
- * @param term of the last entry applied
- * @param index of the last entry applied, including Raft's own entries
+ * @param epoch the cluster's epoch
+ * @param term the term of the last applied entry
+ * @param index the index of the last applied entry, including Raft's internal entries
  * @param digest the running digest, with the index of its last entry
- * @param version of the last operation
+ * @param version the version of the last operation
  * @param lastSession the id of the session opened last
- * @param sessions their number
- * @param keys their number
- * @param bytes of keys and values
+ * @param sessions the number of sessions
+ * @param keys the number of keys
+ * @param bytes the total size of the keys and values
  */
 public record SnapshotSummary(
     long epoch,
@@ -30,7 +31,7 @@ public record SnapshotSummary(
     long sessions,
     long keys,
     long bytes) {
-  /** The limits that the state keeps to. All replicas must have the same. */
+  /** The limits that the state obeys. They must be the same on all replicas. */
   private static final int[] LIMITS = {
     Limits.MAX_KEY_BYTES,
     Limits.MAX_VALUE_BYTES,
@@ -72,7 +73,7 @@ public record SnapshotSummary(
         epoch, parameters, term, index, digest, version, lastSession, sessions, newKeys, newBytes);
   }
 
-  /** The first section, which has all but the retired servers. */
+  /** Encodes the header section, which holds everything but the retired servers. */
   byte[] header() {
     ByteBuffer header = ByteBuffer.allocate(LENGTH).putInt(SnapshotFormat.VERSION);
     for (int limit : LIMITS) {
@@ -84,7 +85,7 @@ public record SnapshotSummary(
   }
 
   /**
-   * Makes it of the first section and the retired servers, which have a section of their own.
+   * Creates a summary from the header and the retired servers, which have a separate section.
    *
    * @param header as {@link #readHeader} returned it
    */
@@ -102,7 +103,7 @@ public record SnapshotSummary(
         header.getLong());
   }
 
-  /** Reads the next section as a header; returns its numbers behind the limits. */
+  /** Reads the next section as a header, and returns a buffer positioned after the limits. */
   static ByteBuffer readHeader(SectionReader in) throws IOException {
     byte type = in.next();
     ByteBuffer header = ByteBuffer.wrap(in.content());
@@ -119,13 +120,13 @@ public record SnapshotSummary(
       throw in.corrupt("a header of " + LENGTH + " bytes", header.capacity() + " bytes");
     }
     int[] limits = new int[LIMITS.length];
-    boolean areKept = true;
+    boolean areWithinLimits = true;
     for (int i = 0; i < limits.length; i++) {
       limits[i] = header.getInt();
-      // A state that kept to smaller limits keeps to ours.
-      areKept &= limits[i] <= LIMITS[i];
+      // A state written under smaller limits also satisfies the current ones.
+      areWithinLimits &= limits[i] <= LIMITS[i];
     }
-    if (!areKept) {
+    if (!areWithinLimits) {
       throw in.corrupt(
           "limits up to " + Arrays.toString(LIMITS), "the limits " + Arrays.toString(limits));
     }

@@ -5,9 +5,9 @@ import java.io.OutputStream;
 import java.util.List;
 
 /**
- * The state as it was at one log index. Any thread may write it to a file while entries go on being
- * applied. As long as the view is referenced, it keeps the values that were replaced since in
- * memory.
+ * The state as it was at one log index. Any thread may write it to a file while entries continue to
+ * be applied. As long as the view is referenced, it retains the values that have since been
+ * replaced.
  *
  * @param expiringKeys how many keys expire
  * @param leases in no particular order
@@ -32,11 +32,11 @@ public record SnapshotView(
   }
 
   /**
-   * The same keys and values for a new epoch of the cluster, after a restore from a backup. It has
-   * no sessions and no retired servers. Leases stay until their time is over. Session ids are still
-   * not reused. The digest changes, so that replicas of different epochs never appear equal.
+   * Returns the same keys and values for a new epoch of the cluster, after a restore from a backup.
+   * It has no sessions and no retired servers. Leases remain until they expire. Session ids are
+   * still not reused. The digest changes, so that replicas of different epochs never appear equal.
    *
-   * @param version after which the new epoch continues; see {@link RestoredVersion}
+   * @param version the version after which the new epoch continues; see {@link RestoredVersion}
    */
   public SnapshotView inEpoch(long epoch, long version) {
     SnapshotSummary next = summary.inEpoch(epoch, version);

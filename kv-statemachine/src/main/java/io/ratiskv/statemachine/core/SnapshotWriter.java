@@ -18,12 +18,12 @@ final class SnapshotWriter {
       new ByteArrayOutputStream(2 * SnapshotFormat.SECTION_BYTES);
   private final CodedOutputStream items = CodedOutputStream.newInstance(content);
 
-  /** The expiries of the keys in the present section of entries. */
+  /** The expiries of the keys in the current section of entries. */
   private final ByteArrayOutputStream expiryContent = new ByteArrayOutputStream();
 
   private final CodedOutputStream expiries = CodedOutputStream.newInstance(expiryContent);
 
-  /** How many entries the present section has. */
+  /** The number of entries in the current section. */
   private int entries;
 
   private long sections;

@@ -8,38 +8,41 @@ import org.jspecify.annotations.Nullable;
 /**
  * The keys and values, in memory, ordered by the keys' unsigned bytes.
  *
- * <p>One thread reads and writes. Any thread may ask for the counts, and read a frozen tree while
- * the store changes. Freezing copies nothing; a frozen tree only takes memory for what is written
- * while it is in use.
+ * <p>One thread reads and writes. Any thread may read the counts, and read a frozen tree while the
+ * store changes. Freezing copies nothing; a frozen tree only takes memory for what is written while
+ * it is in use.
  */
 final class Store {
   private final RadixTree values = new RadixTree();
   private final Expiries expiries = new Expiries();
   private final ChangeHistory history;
 
-  /** What the transaction under way has changed; null if there is none. */
+  /** The undo log of the open transaction; null if there is none. */
   private @Nullable List<Change> changes;
 
-  /** Of keys and values. Written only by the writing thread, as are the next two. */
+  /**
+   * The total size of the keys and values. Written only by the writing thread, as are the next two
+   * fields.
+   */
   private volatile long bytes;
 
   private volatile long keys;
   private volatile long replacedBytes;
 
-  /** The part of {@link #dataBytes} of keys that expire. Used only by the writing thread. */
+  /** The part of {@link #dataBytes} used by expiring keys. Used only by the writing thread. */
   private long expiringBytes;
 
-  /** The part of {@link #expiringBytes} of keys with a lease. */
+  /** The part of {@link #expiringBytes} used by leased keys. */
   private long leasedBytes;
 
   /**
    * A change of one key. Null stands for no value.
    *
-   * @param version 0 if only the expiry changes, which the history doesn't show
+   * @param version 0 if only the expiry changes, which is not added to the history
    */
   private record Change(Bytes key, @Nullable Value now, @Nullable Value old, long version) {}
 
-  /** Creates an empty store whose history begins after a version. */
+  /** Creates an empty store whose history starts after a version. */
   Store(long version) {
     this.history = new ChangeHistory(version);
   }
@@ -67,9 +70,9 @@ final class Store {
   }
 
   /**
-   * Says when a key is deleted by itself; null: it isn't. The version stays.
+   * Sets a key's expiry, or removes it if {@code expiry} is null. The version is unchanged.
    *
-   * @return whether the key is there
+   * @return whether the key exists
    */
   boolean expire(Bytes key, @Nullable Expiry expiry) {
     Value old = values.get(key);
@@ -80,7 +83,7 @@ final class Store {
     return old != null;
   }
 
-  /** Deletes a key; returns whether it was there. */
+  /** Deletes a key; returns whether it existed. */
   boolean delete(Bytes key, long version) {
     Value old = replace(key, null);
     if (old != null) {
@@ -98,10 +101,10 @@ final class Store {
   }
 
   /**
-   * Deletes what is due, in the order of the deadlines, until {@link Limits#MAX_EXPIRED_KEYS} keys
-   * are deleted. A lease is deleted whole, and counts as a key if it has none.
+   * Deletes expired keys and leases in deadline order, until {@link Limits#MAX_EXPIRED_KEYS} keys
+   * are deleted. A lease is always deleted with all its keys, and counts as one key if it has none.
    *
-   * @param leasesFirst whether all leases come before the keys
+   * @param leasesFirst whether expired leases precede all expired keys
    * @return how many keys were deleted
    */
   int deleteExpired(long version, boolean leasesFirst) {
@@ -126,12 +129,12 @@ final class Store {
     return deleted;
   }
 
-  /** Returns the root of the values. It is invalid once the store changes. */
+  /** Returns the root of the tree. It is invalid once the store changes. */
   RadixNode root() {
     return values.root();
   }
 
-  /** The first keys of a range, at most {@code limit}. */
+  /** Returns the first keys of a range, at most {@code limit}. */
   List<Bytes> keys(KeyRange range, int limit) {
     List<Bytes> found = new ArrayList<>();
     RadixWalk walk = values.walk(range, false);
@@ -142,10 +145,10 @@ final class Store {
   }
 
   /**
-   * Replaces the value of a key, as it is in a snapshot: no history has the change, and no
-   * transaction takes it back. Null stands for no value.
+   * Sets a key's value, or removes the key if {@code now} is null, and returns the old value.
+   * Bypasses the history and the undo log, as is needed for loading a snapshot.
    */
-  @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
   @Nullable Value replace(Bytes key, @Nullable Value now) {
     Value old = now == null ? values.remove(key) : values.put(key, now);
     if ((now == null) != (old == null)) {
@@ -182,12 +185,15 @@ final class Store {
     }
   }
 
-  /** Begins a transaction: its changes can be taken back. */
+  /** Starts a transaction, whose changes can be rolled back. */
   void begin() {
     changes = new ArrayList<>();
   }
 
-  /** Returns whether the open transaction has made few changes, and written only short values. */
+  /**
+   * Returns whether the open transaction has made at most {@code count} changes, and written no
+   * value longer than {@code valueBytes}.
+   */
   boolean changesAreWithin(int count, int valueBytes) {
     return changes != null
         && changes.size() <= count
@@ -195,27 +201,28 @@ final class Store {
   }
 
   void commit() {
-    List<Change> made = ended();
+    List<Change> made = endTransaction();
     made.forEach(each -> record(each.key(), each.now(), each.old(), each.version()));
   }
 
-  /** Takes back all changes since {@link #begin}. */
+  /** Reverts all changes since {@link #begin}. */
   void rollBack() {
-    List<Change> made = ended();
+    List<Change> made = endTransaction();
     for (int i = made.size() - 1; i >= 0; i--) {
       replace(made.get(i).key(), made.get(i).old());
     }
   }
 
   /** Ends the transaction; returns its changes. */
-  private List<Change> ended() {
+  private List<Change> endTransaction() {
     List<Change> made = changes == null ? List.of() : changes;
     changes = null;
     return made;
   }
 
   /**
-   * Returns the root of the present values, which never changes. Only the writing thread may ask.
+   * Returns the root of an immutable view of the current values. Only the writing thread may call
+   * this.
    */
   RadixNode freeze() {
     return values.freeze();
@@ -242,12 +249,12 @@ final class Store {
     return bytes + KvState.KEY_OVERHEAD_BYTES * keys + expiries.bytes();
   }
 
-  /** Returns the part of {@link #dataBytes} of keys that never expire. */
+  /** Returns the part of {@link #dataBytes} used by keys that never expire. */
   long permanentBytes() {
     return dataBytes() - expiringBytes;
   }
 
-  /** Returns the part of {@link #dataBytes} of keys with a lease. */
+  /** Returns the part of {@link #dataBytes} used by leased keys. */
   long leasedBytes() {
     return leasedBytes;
   }

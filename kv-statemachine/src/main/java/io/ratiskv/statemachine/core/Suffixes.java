@@ -20,7 +20,10 @@ final class Suffixes {
 
   private Suffixes() {}
 
-  /** Access rules see only the prefix, so it must be the one under which the key was selected. */
+  /**
+   * Checks that each operation with a suffix is a single-key operation that names the prefix of the
+   * preceding select. Access rules see only that prefix, so it must be the one that was searched.
+   */
   static void check(List<Operation> branch) throws MalformedException {
     ByteString prefix = ByteString.EMPTY;
     for (Operation operation : branch) {

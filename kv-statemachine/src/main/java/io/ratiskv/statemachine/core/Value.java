@@ -48,13 +48,13 @@ public class Value extends RadixTree.Branch {
    *
    * @param full all chunks before the last
    * @param lastUsed how many bytes of the last chunk belong to the value
-   * @param length of the whole value
+   * @param length the length of the whole value
    * @param isAppended whether the chunks are shared with the preceding value of the key
    */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
+  @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
   private record Chunks(byte[][] full, int lastUsed, int length, boolean isAppended) {}
 
-  /** A value that is deleted by itself. */
+  /** A value with a TTL or a lease. */
   private static final class Expiring extends Value {
     private final Expiry expiry;
 
@@ -87,7 +87,10 @@ public class Value extends RadixTree.Branch {
     return new Value(version, Bytes.NONE, last, new Chunks(full, last.length, all.length, false));
   }
 
-  /** Adds full chunks of {@code bytes} from {@code offset} on, leaving at least one byte over. */
+  /**
+   * Returns {@code chunks} plus the full chunks of {@code bytes} from {@code offset}, leaving at
+   * least one byte for the last chunk.
+   */
   private static byte[][] withFullChunks(byte[][] chunks, byte[] bytes, int offset) {
     int added = (bytes.length - offset - 1) / MAX_CHUNK_BYTES;
     byte[][] all = added == 0 ? chunks : Arrays.copyOf(chunks, chunks.length + added);
@@ -110,12 +113,12 @@ public class Value extends RadixTree.Branch {
     return keyEnd == shared ? this : create(version, keyEnd, last, chunks, expiry());
   }
 
-  /** The same value with another expiry; null: it stays until it is deleted. */
+  /** Returns the same value with another expiry; with none if {@code newExpiry} is null. */
   Value withExpiry(@Nullable Expiry newExpiry) {
     return create(version, shared, last, chunks, newExpiry);
   }
 
-  /** This value followed by {@code tail}, for the same place in the tree. It expires as before. */
+  /** Returns this value followed by {@code tail}, for the same key and with the same expiry. */
   Value append(Bytes tail, long newVersion) {
     Chunks old = chunks();
     byte[] from = tail.array();
@@ -144,17 +147,17 @@ public class Value extends RadixTree.Branch {
     return chunks == null ? new Chunks(NO_CHUNKS, last.length, last.length, false) : chunks;
   }
 
-  /** The version of the operation that wrote the value. */
+  /** Returns the version of the operation that wrote the value. */
   public long version() {
     return version;
   }
 
-  /** In bytes. */
+  /** Returns the length in bytes. */
   public int length() {
     return chunks == null ? last.length : chunks.length;
   }
 
-  /** Whether it shares its bytes with the values that it was appended to. */
+  /** Returns whether this value resulted from an append and shares bytes with its predecessor. */
   boolean isAppended() {
     return chunks != null && chunks.isAppended;
   }
@@ -175,12 +178,12 @@ public class Value extends RadixTree.Branch {
     return last.length + length() - chunks().lastUsed;
   }
 
-  /** When it is deleted by itself; null if it isn't. */
+  /** Returns the value's TTL or lease; null if it never expires. */
   @Nullable Expiry expiry() {
     return null;
   }
 
-  /** The number that the value shows as decimal text; empty if it shows none. */
+  /** Parses the value as a decimal integer; returns empty if it is not one. */
   OptionalLong number() {
     if (length() > MAX_NUMBER_LENGTH) {
       return OptionalLong.empty();
@@ -188,14 +191,14 @@ public class Value extends RadixTree.Branch {
     String text = new String(toByteArray(), ISO_8859_1);
     try {
       long number = Long.parseLong(text);
-      // Only what Long.toString makes: so "+1", "007" and digits of other scripts are no numbers.
+      // Accept only the form of Long.toString, so not "+1", "007" or non-ASCII digits.
       return Long.toString(number).equals(text) ? OptionalLong.of(number) : OptionalLong.empty();
     } catch (NumberFormatException e) {
       return OptionalLong.empty();
     }
   }
 
-  /** The bytes, which are not copied. */
+  /** Returns the bytes without copying them. */
   public ByteString toByteString() {
     Chunks all = chunks();
     ByteString joined = ByteString.EMPTY;
@@ -205,7 +208,7 @@ public class Value extends RadixTree.Branch {
     return joined.concat(UnsafeByteOperations.unsafeWrap(last, 0, all.lastUsed));
   }
 
-  /** A copy of the bytes. */
+  /** Returns a copy of the bytes. */
   public byte[] toByteArray() {
     return toByteString().toByteArray();
   }

@@ -8,7 +8,7 @@ import java.util.List;
 final class WithoutLeases implements SnapshotSource {
   private final SnapshotWriter.Walk unleased;
 
-  /** Everything but the entries. */
+  /** The snapshot's metadata, with an empty tree instead of the entries. */
   private final SnapshotView frame;
 
   private long keys;

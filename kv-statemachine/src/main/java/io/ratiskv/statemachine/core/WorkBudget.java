@@ -8,10 +8,10 @@ import io.ratiskv.protocol.Limits;
  * Work counts even if its operation is then rejected or rolled back.
  *
  * <p>From feature level 5 on, each operation has its own limits on keys, and batches and entries
- * have limits on work. Before, the operations of a batch share the limits on keys.
+ * have limits on work. At lower levels, the operations of a batch share the limits on keys.
  */
 final class WorkBudget {
-  /** The units of work for deleting a key, which cover taking the deletion back. */
+  /** The units of work for deleting a key, including a possible rollback. */
   private static final int DELETION_UNITS = 16;
 
   private static final int KEY_BYTES_PER_UNIT = 16;
@@ -20,10 +20,10 @@ final class WorkBudget {
   private long entryWork;
   private long batchWork;
 
-  /** By the range deletions of this entry, outside of transactions. */
+  /** The keys deleted by this entry's range deletions outside transactions. */
   private int deletedStepwise;
 
-  /** By range deletions in transactions, and by closing leases. */
+  /** The keys deleted by range deletions in transactions, and by closing leases. */
   private int deletedAtomically;
 
   private int examined;
