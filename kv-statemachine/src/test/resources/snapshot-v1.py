@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Writes snapshot-v1.bin, from the table in SnapshotFormat's Javadoc and from nothing else.
+"""Writes snapshot-v1.bin from the description in docs/formats.md, independently of the Java code.
 
-Not run by the build: the file is committed, and what is in it stays.
+The build does not run this script: the file is committed and must not change.
 """
 
 import pathlib

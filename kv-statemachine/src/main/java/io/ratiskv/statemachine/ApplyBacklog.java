@@ -34,7 +34,7 @@ public final class ApplyBacklog {
    *
    * @throws IllegalStateException if they are not accessible
    */
-  @SuppressWarnings("unchecked") // The declared type of Ratis's field.
+  @SuppressWarnings("unchecked") // The cast matches the declared type of the Ratis field.
   public void attach(RaftServer.Division server) {
     try {
       Object manager = field(server, "transactionManager").get(server);
@@ -78,7 +78,7 @@ public final class ApplyBacklog {
   }
 
   /** Waits until an entry is applied, or the timeout has elapsed. May return earlier. */
-  @SuppressWarnings("WaitNotInLoop") // The caller has the loop.
+  @SuppressWarnings("WaitNotInLoop") // The caller rechecks its condition in a loop.
   public synchronized void awaitProgress(long timeoutMillis) throws InterruptedException {
     TimeUnit.MILLISECONDS.timedWait(this, timeoutMillis);
   }

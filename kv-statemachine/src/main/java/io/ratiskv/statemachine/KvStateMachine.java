@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>One thread, the applying thread (Ratis's {@code StateMachineUpdater}), calls
  * {@code applyTransaction}, {@code takeSnapshot} and {@code reinitialize}. The submitting thread
- * calls {@code startTransaction} and {@code preAppendTransaction}; another Ratis thread calls
+ * calls {@code startTransaction} and {@code preAppendTransaction}; a separate Ratis thread calls
  * {@code pause}. Any thread may call the methods that this class adds.
  *
  * <p>Expected outcomes, including rejected commands, are returned as replies. An error that would

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class DurableFilesTest {
   @Test
-  void aTreeIsDeletedWithItsLinksButNotWithWhatTheyLeadTo(@TempDir Path root) throws IOException {
+  void deletingATreeRemovesSymbolicLinksButNotTheirTargets(@TempDir Path root) throws IOException {
     Path outside = Files.createDirectory(root.resolve("outside"));
     Path kept = Files.writeString(outside.resolve("kept"), "data");
     Path tree = root.resolve("tree");
@@ -19,7 +19,7 @@ class DurableFilesTest {
     Files.createSymbolicLink(tree.resolve("file"), kept);
 
     DurableFiles.deleteTree(tree);
-    // What is gone is no fault.
+    // Deleting a missing tree is not an error.
     DurableFiles.deleteTree(tree);
 
     assertThat(tree).doesNotExist();

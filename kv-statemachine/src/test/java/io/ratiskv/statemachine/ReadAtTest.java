@@ -17,7 +17,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** {@link KvStateMachine#readAt} from other threads than the applying one. */
+/** Tests {@link KvStateMachine#readAt} from threads other than the applying thread. */
 class ReadAtTest {
   private final KvStateMachine machine =
       new KvStateMachine(
@@ -76,7 +76,7 @@ class ReadAtTest {
     }
   }
 
-  /** An entry that opens a session. */
+  /** Applies an entry that opens a session. */
   private void apply(long index) {
     ByteString nonce = ByteString.copyFromUtf8(String.format("%016d", index));
     LogEntry entry =

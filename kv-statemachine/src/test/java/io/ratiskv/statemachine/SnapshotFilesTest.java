@@ -28,7 +28,7 @@ class SnapshotFilesTest {
   @BeforeEach
   void initialize() throws IOException {
     files = new SnapshotFiles();
-    files.init(new FolderStorage(root));
+    files.init(new DirectoryStorage(root));
   }
 
   @Test
@@ -53,7 +53,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void twoSnapshotsAreKeptAndTheLogFromTheOlderOneOn() throws IOException {
+  void twoSnapshotsAndTheLogSinceTheOlderOneAreKept() throws IOException {
     snapshotAt(10);
     assertThat(files.prune()).as("with one, the whole log is kept").isEqualTo(-1);
     snapshotAt(20);
@@ -79,7 +79,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void theOlderSnapshotIsNotLoadedIfTheLogBeginsAfterIt() throws IOException {
+  void theOlderSnapshotIsNotLoadedIfTheLogStartsAfterIt() throws IOException {
     snapshotAt(10);
     snapshotAt(20);
     log("log_inprogress_15");
@@ -114,7 +114,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void aSnapshotWhoseFileNameHasAnotherIndexIsRefused() throws IOException {
+  void aSnapshotWhoseFileNameHasAnotherIndexIsRejected() throws IOException {
     snapshotAt(10);
     Files.move(root.resolve("sm/snapshot.3_10"), root.resolve("sm/snapshot.3_11"));
 
@@ -143,7 +143,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void aCorruptInstalledSnapshotIsRefused() throws IOException {
+  void aCorruptInstalledSnapshotIsRejected() throws IOException {
     snapshotAt(10);
     flipAByteOf("snapshot.3_10");
 
@@ -152,7 +152,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void theOldSnapshotFolderReturnsAfterACrashDuringAnInstall() throws IOException {
+  void theOldSnapshotDirectoryIsRestoredAfterACrashDuringAnInstall() throws IOException {
     snapshotAt(10);
     log("log_inprogress_0");
     Files.move(root.resolve("sm"), root.resolve("sm.tmp20260101"));
@@ -164,7 +164,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void theOldSnapshotFolderIsDeletedAfterAnInstall() throws IOException {
+  void theOldSnapshotDirectoryIsDeletedAfterAnInstall() throws IOException {
     Files.createDirectories(root.resolve("sm.tmp20260101/inner"));
 
     initialize();

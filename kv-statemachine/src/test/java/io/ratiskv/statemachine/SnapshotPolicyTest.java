@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class SnapshotPolicyTest {
   @Test
-  void aSnapshotIsDueWhenEitherBoundIsReached() {
+  void aSnapshotIsDueWhenEitherThresholdIsReached() {
     SnapshotPolicy policy = new SnapshotPolicy(1000, 10);
 
     assertThat(policy.isDue(999, 9, 0)).isFalse();
@@ -16,7 +16,7 @@ class SnapshotPolicyTest {
   }
 
   @Test
-  void aSnapshotOfALargeStateWaitsForHalfItsSizeOfLog() {
+  void aLargeStateIsNotSnapshottedUntilTheLogReachesHalfItsSize() {
     SnapshotPolicy policy = new SnapshotPolicy(1000, 10);
 
     assertThat(policy.isDue(1499, 0, 3000)).isFalse();
@@ -25,7 +25,7 @@ class SnapshotPolicyTest {
   }
 
   @Test
-  void anIdleServerTakesASnapshotAfterAnEighthOfTheLastOnesSize() {
+  void anIdleServerTakesASnapshotOnceTheLogReachesAnEighthOfTheLastSnapshot() {
     SnapshotPolicy policy = SnapshotPolicy.DEFAULT;
 
     assertThat(policy.isDueWhenIdle((1 << 20) - 1, 0)).isFalse();
@@ -35,7 +35,7 @@ class SnapshotPolicyTest {
   }
 
   @Test
-  void aBoundOfMinusOneNeverMakesASnapshotDue() {
+  void aThresholdOfMinusOneDisablesSnapshots() {
     SnapshotPolicy policy = new SnapshotPolicy(SnapshotPolicy.NEVER, SnapshotPolicy.NEVER);
 
     assertThat(policy.isDue(Long.MAX_VALUE, Long.MAX_VALUE, 0)).isFalse();
@@ -43,7 +43,7 @@ class SnapshotPolicyTest {
   }
 
   @Test
-  void anInvalidSnapshotBoundIsNamedInTheError() {
+  void anInvalidSnapshotThresholdIsNamedInTheError() {
     assertThatThrownBy(() -> new SnapshotPolicy(0, 1))
         .hasMessageContaining("bytes")
         .hasMessageContaining("0");

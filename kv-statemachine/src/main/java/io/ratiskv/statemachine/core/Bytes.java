@@ -5,7 +5,7 @@ import java.util.Arrays;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
-/** Immutable bytes, compared as unsigned. */
+/** An immutable byte string, ordered by unsigned bytes. */
 public final class Bytes implements Comparable<Bytes> {
   static final byte[] NONE = new byte[0];
   static final Bytes EMPTY = new Bytes(NONE);

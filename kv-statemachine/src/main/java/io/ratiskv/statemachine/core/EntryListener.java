@@ -9,7 +9,7 @@ public interface EntryListener {
   /** Ignores the replies. Used for entries that another server submitted. */
   EntryListener NONE = new EntryListener() {};
 
-  /** Called before the first command. */
+  /** Called before the entry's first command is executed. */
   default void started(KvState state) {}
 
   /**

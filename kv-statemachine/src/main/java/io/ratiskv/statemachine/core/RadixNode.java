@@ -22,7 +22,7 @@ final class RadixNode extends Branch {
   /** The tree generation that owns this node and may modify it in place. */
   final int generation;
 
-  /** The value whose key ends here. */
+  /** The value of the key that ends at this node; null if there is none. */
   @Nullable Value here;
 
   /**

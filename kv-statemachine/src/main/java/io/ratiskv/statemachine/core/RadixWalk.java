@@ -36,7 +36,7 @@ public final class RadixWalk {
   private final class Cursor {
     private final RadixNode node;
 
-    /** The bytes that all keys below share. */
+    /** The prefix that all keys in this subtree share. */
     private final byte[] prefix;
 
     /** The slot that {@link #next} returned last; initially the slot before the first. */
@@ -54,7 +54,7 @@ public final class RadixWalk {
           slot = found > 0 ? found + 1 : -found;
         }
       } else {
-        // All keys below are on the same side of the start.
+        // The whole subtree is either before or after the start of the range.
         boolean isBefore =
             start.length > 0 && Arrays.compareUnsigned(prefix, start) < 0 != descending;
         slot = isBefore == descending ? -1 : node.last() + 1;
@@ -86,7 +86,7 @@ public final class RadixWalk {
         continue;
       }
       key = Bytes.wrap(bytes);
-      // The first keys may be just before the range.
+      // Skip the first keys if they lie just before the range.
       if (!begun) {
         begun = descending ? range.reaches(key) : key.compareTo(range.from()) >= 0;
       }

@@ -94,7 +94,7 @@ final class SectionReader {
     return items;
   }
 
-  /** Reads a varint, which must be within bounds. */
+  /** Reads a varint, and throws if it is not between {@code min} and {@code max}, inclusive. */
   long number(String what, long min, long max) throws IOException {
     long number = items.readUInt64();
     if (number < min || number > max) {

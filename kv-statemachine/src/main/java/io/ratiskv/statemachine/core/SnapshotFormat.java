@@ -31,7 +31,7 @@ final class SnapshotFormat {
 
   static final int CHECKSUM_BYTES = 4;
 
-  /** A section ends once its content has this length. */
+  /** The writer ends a section once its content reaches this many bytes. */
   static final int SECTION_BYTES = 64 << 10;
 
   /**

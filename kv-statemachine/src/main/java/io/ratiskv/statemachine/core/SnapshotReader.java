@@ -34,7 +34,7 @@ public final class SnapshotReader {
   /** The store being loaded; null if the snapshot is only verified. */
   private @Nullable Store store;
 
-  /** How many keys each lease has so far. */
+  /** The number of keys read so far for each lease, by lease id. */
   private final Map<Long, Integer> leases = new HashMap<>();
 
   /** The keys of the last section of entries. */

@@ -40,7 +40,7 @@ public class Value extends RadixTree.Branch {
   private final long version;
   private final byte[] last;
 
-  /** Null if {@link #last} is the whole value. */
+  /** The chunk layout; null if {@link #last} holds the whole value. */
   private final @Nullable Chunks chunks;
 
   /**

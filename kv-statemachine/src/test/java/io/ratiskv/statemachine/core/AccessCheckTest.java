@@ -20,7 +20,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
 class AccessCheckTest {
-  /** The letters of a key say what is allowed; the range from "w" to "x" may be written. */
+  /**
+   * Allows reading keys that contain "r", and writing keys that contain "w" and the range from "w"
+   * to "x".
+   */
   private static final KeyAccess ACCESS =
       new KeyAccess() {
         @Override
@@ -40,7 +43,7 @@ class AccessCheckTest {
       };
 
   @Test
-  void writesNeedTheRightToWriteTheirKey() throws Exception {
+  void writesNeedWritePermissionForTheirKey() throws Exception {
     assertDenied(List.of(), put("w", ""), append("w", ""), delete("w"), deleteRange("w", "x"));
     assertDenied(
         List.of(0, 1, 2, 3, 5),
@@ -53,14 +56,14 @@ class AccessCheckTest {
   }
 
   @Test
-  void anExpiryNeedsTheRightToWriteItsKeyAndALeaseNeedsNone() throws Exception {
+  void settingAnExpiryNeedsWritePermissionAndLeaseOperationsNeedNone() throws Exception {
     assertDenied(
         List.of(1, 2), Leases.expire("w", 1), Leases.expire("r", 1), Leases.attach("r", 1));
     assertDenied(List.of(), Leases.open(1, 1), Leases.renew(1, 1), Leases.close(1));
   }
 
   @Test
-  void anIncrementNeedsTheRightsToReadAndToWriteBecauseItsAnswerIsTheNumber() throws Exception {
+  void anIncrementNeedsReadAndWritePermissionBecauseItReturnsTheValue() throws Exception {
     assertDenied(List.of(1, 2), increment("rw", 1), increment("w", 1), increment("r", 1));
   }
 
@@ -77,7 +80,7 @@ class AccessCheckTest {
   }
 
   @Test
-  void malformedOperationsAreRefusedBeforeTheirAccessIsChecked() {
+  void malformedOperationsAreRejectedBeforeTheirAccessIsChecked() {
     assertThatThrownBy(() -> OperationDecoder.denied(operations(put("", "")), ACCESS))
         .isInstanceOf(MalformedException.class);
     assertThatThrownBy(() -> OperationDecoder.denied(ByteString.copyFromUtf8("?"), ACCESS))

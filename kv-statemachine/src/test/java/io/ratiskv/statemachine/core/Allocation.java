@@ -14,7 +14,7 @@ final class Allocation {
     void run() throws Exception;
   }
 
-  /** The bytes that {@code code} allocates. */
+  /** Returns the bytes that {@code code} allocates. */
   static long of(Code code) throws Exception {
     long before = THREADS.getCurrentThreadAllocatedBytes();
     code.run();

@@ -20,13 +20,13 @@ import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
-/** The operations outside of transactions. */
+/** Tests the operations outside transactions. */
 class BatchExecutorTest {
   private final Replica replica = Replica.empty();
   private final ClientSession client = new ClientSession(replica, ALICE);
 
   @Test
-  void aDeletionSaysWhetherTheKeyWasThere() {
+  void aDeleteReportsWhetherTheKeyExisted() {
     client.send(put("k", "value"));
 
     BatchResult result = client.send(delete("k"), delete("k"), delete("other"));
@@ -38,14 +38,14 @@ class BatchExecutorTest {
   }
 
   @Test
-  void aDeletedKeyBeginsAnew() {
+  void anAppendAfterADeleteStartsFromAnEmptyValue() {
     client.send(put("k", "old"), delete("k"));
     assertThat(client.number(append("k", "new!"))).isEqualTo(4);
     assertThat(replica.entries()).containsExactly("k = new! of 3");
   }
 
   @Test
-  void eachOperationHasTheVersionAfterThatOfTheOneBeforeEvenIfItChangesNothing() {
+  void eachOperationGetsTheNextVersionEvenIfItChangesNothing() {
     assertThat(client.send(put("a", "1"), delete("missing"), put("a", "2")).getVersion())
         .isEqualTo(1);
     assertThat(client.send(increment("a", 0)).getVersion()).isEqualTo(4);
@@ -66,7 +66,7 @@ class BatchExecutorTest {
   }
 
   @Test
-  void theRangeDeletionsOfAnEntryStopAtTheirCommonLimitAndSayWhichAreUnfinished() {
+  void rangeDeletionsStopAtTheEntrysSharedLimitAndAreReportedAsUnfinished() {
     ClientSession other = new ClientSession(replica, BOB);
     fill(Limits.MAX_DELETED_KEYS + 5);
 
@@ -89,14 +89,14 @@ class BatchExecutorTest {
   }
 
   @Test
-  void aRangeWithExactlyAsManyKeysAsTheLimitIsDeletedAtOnce() {
+  void aRangeWithExactlyAsManyKeysAsTheLimitIsDeletedInOneStep() {
     fill(Limits.MAX_DELETED_KEYS);
     BatchResult result = client.send(deleteRange("k", ""));
     assertThat(result.getNumbersList()).containsExactly((long) Limits.MAX_DELETED_KEYS);
     assertThat(result.getUnfinishedList()).isEmpty();
   }
 
-  /** Puts keys that begin with "k" and five digits. */
+  /** Puts keys named "k" followed by five digits. */
   private void fill(int keys) {
     for (int i = 0; i < keys; i += 1_000) {
       Operation[] puts = new Operation[Math.min(1_000, keys - i)];
@@ -108,7 +108,7 @@ class BatchExecutorTest {
   }
 
   @Test
-  void anIncrementAddsToDecimalTextAndBeginsWith0() {
+  void anIncrementAddsToDecimalTextAndTreatsAMissingKeyAsZero() {
     assertThat(client.number(increment("n", 5))).isEqualTo(5);
     assertThat(client.number(increment("n", -7))).isEqualTo(-2);
     assertThat(replica.value("n")).isEqualTo("-2");
@@ -119,7 +119,7 @@ class BatchExecutorTest {
   }
 
   @Test
-  void anIncrementOfAnythingButADecimalNumberIsRefusedAndShowsTheBeginning() {
+  void anIncrementOfANonIntegerIsRejectedWithTheStartOfTheValue() {
     List<String> others =
         List.of("", "x", " 1", "1 ", "+1", "-0", "007", "1.5", "١", "9223372036854775808");
     for (String text : others) {
@@ -141,7 +141,7 @@ class BatchExecutorTest {
   }
 
   @Test
-  void anIncrementThatWouldOverflowIsRefusedAndNamesBothNumbers() {
+  void anIncrementThatWouldOverflowIsRejectedAndNamesBothNumbers() {
     client.send(put("most", Long.toString(Long.MAX_VALUE - 1)));
     assertThat(client.number(increment("most", 1))).isEqualTo(Long.MAX_VALUE);
     assertThat(refusal(client.send(increment("most", 1)))).isEqualTo(overflow(Long.MAX_VALUE, 1));
@@ -159,7 +159,7 @@ class BatchExecutorTest {
         .build();
   }
 
-  /** The only refusal, of an operation that has the number 0. */
+  /** Returns the result's only refusal, and asserts that the operation's numeric result is 0. */
   private static OperationRefusal refusal(BatchResult result) {
     assertThat(result.getNumbersList()).containsExactly(0L);
     assertThat(result.getRefusalsList()).hasSize(1);

@@ -22,7 +22,9 @@ class ChangeHistoryTest {
   private final ClientSession client = new ClientSession(replica, ALICE);
   private final ChangeHistory history = replica.state().history();
 
-  /** The changes after a version, such as "2 key=value"; without a value after a deletion. */
+  /**
+   * Returns the changes after a version as text, such as "2 key=value", or "2 key" for a deletion.
+   */
   private static List<String> after(ChangeHistory history, long version) {
     List<String> found = new ArrayList<>();
     ChangeHistory.Slice slice = history.from(history.after(version));
@@ -64,7 +66,7 @@ class ChangeHistoryTest {
   }
 
   @Test
-  void theOldestChangesAreForgottenWhenTheHistoryIsFull() {
+  void theOldestChangesAreEvictedWhenTheHistoryIsFull() {
     String large = zeros(Limits.MAX_VALUE_BYTES).toStringUtf8();
     for (int i = 0; i < 20; i++) {
       client.send(put("k" + i, large));
@@ -78,7 +80,7 @@ class ChangeHistoryTest {
   }
 
   @Test
-  void anAppendCountsOnlyWhatItAddsUntilItsValueIsReplaced() {
+  void theHistoryCountsOnlyTheAddedBytesOfAnAppendUntilTheValueIsReplaced() {
     client.send(put("k", zeros(500_000).toStringUtf8()));
     long before = history.bytes();
     client.send(append("k", "x"));
@@ -88,7 +90,7 @@ class ChangeHistoryTest {
   }
 
   @Test
-  void aChangeHasTheValueBefore() {
+  void aChangeIncludesThePreviousValue() {
     client.send(put("k", "1"), append("k", "2"), put("k", "3"), delete("k"));
     assertThat(history.from(0).changes())
         .extracting(change -> change.previous() == null ? null : change.previous().version())
@@ -100,7 +102,7 @@ class ChangeHistoryTest {
   }
 
   @Test
-  void aSliceNeverEndsWithinATransaction() {
+  void aSliceOfTheHistoryNeverEndsInsideATransaction() {
     for (int i = 0; i < 999; i++) {
       client.send(put("k" + i, ""));
     }
@@ -112,7 +114,7 @@ class ChangeHistoryTest {
   }
 
   @Test
-  void theHistoryOfARestoredStateBeginsWithTheSnapshot() throws Exception {
+  void theHistoryOfARestoredStateStartsAtTheSnapshot() throws Exception {
     client.send(put("a", "1"), put("b", "2"));
     ChangeHistory restored = Replica.restored(replica.snapshot()).state().history();
     assertThat(restored.after(1)).isEqualTo(ChangeHistory.UNKNOWN);

@@ -5,7 +5,7 @@ import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.Operation;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
-/** A client with a session at a {@link Replica}, which sends one batch after the other. */
+/** A test client with a session on a {@link Replica}, which sends its batches one at a time. */
 final class ClientSession {
   private final Replica replica;
   private final String principal;
@@ -18,7 +18,7 @@ final class ClientSession {
     this.id = replica.openSession(principal, "nonce");
   }
 
-  /** The next batch, to be applied in an entry together with others. */
+  /** Returns the next batch without applying it, so that it can share an entry with others. */
   Command batch(Operation... operations) {
     sequence++;
     return Entries.batch(principal, id, sequence, sequence, operations);
@@ -29,7 +29,7 @@ final class ClientSession {
     return result(replica.applyOne(batch(operations)));
   }
 
-  /** Applies an entry with the next batch, which has one operation, and returns its number. */
+  /** Applies a batch of one operation, and returns its numeric result. */
   long number(Operation operation) {
     BatchResult result = send(operation);
     if (result.getRefusalsCount() > 0) {

@@ -12,28 +12,28 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
 import org.junit.jupiter.api.Test;
 
-/** Log entries set the cluster's time and its feature level. */
+/** Tests how log entries set the cluster time and the feature level. */
 class ClusterTimeTest {
   private final Replica replica = Replica.withExpiry();
   private final KvState state = replica.state();
 
   @Test
-  void anEntryOfTheTermInWhichItWasMadeSetsTheTime() {
+  void aClockReadingFromTheEntrysOwnTermSetsTheClusterTime() {
     assertThat(replica.tick(5_000).state().timeMillis()).isEqualTo(5_000);
   }
 
   @Test
-  void theTimeInAnEntryOfAnotherTermIsIgnored() {
+  void aClockReadingFromAnotherTermIsIgnored() {
     replica.apply(Entries.at(Replica.TERM - 1, 5_000));
     replica.apply(Entries.at(Replica.TERM + 1, 5_000));
     assertThat(state.timeMillis()).isZero();
   }
 
   @Test
-  void theTimeDoesNotJumpAfterAnEntryThatWasMadeInAnotherTerm() {
+  void theClusterTimeDoesNotJumpAfterAClockReadingFromAnotherTerm() {
     replica.tick(1_000);
     ClientSession client = new ClientSession(replica, ALICE);
-    // Made at 9,000, but nobody can know that.
+    // The entry is really created at time 9,000, but its reading is from an earlier term.
     replica.apply(
         Entries.at(Replica.TERM - 1, 7, client.batch(put("k", "v"), Leases.expire("k", 500))));
     assertThat(replica.tick(9_100).state().timeMillis()).isEqualTo(1_000);
@@ -42,7 +42,7 @@ class ClusterTimeTest {
   }
 
   @Test
-  void theReadingsOfANewLeaderCountInFullAgain() {
+  void aNewLeadersClockReadingsApplyWithoutThePreviousTermsOffset() {
     replica.tick(1_000).apply(Entries.at(Replica.TERM - 1, 7));
     replica.tick(9_000);
     KvState next = replica.state();
@@ -52,7 +52,7 @@ class ClusterTimeTest {
   }
 
   @Test
-  void theTimeNeverGoesBack() {
+  void theClusterTimeNeverMovesBackwards() {
     replica.tick(5_000).tick(4_999).apply(Entries.barrier());
     assertThat(state.timeMillis()).isEqualTo(5_000);
   }
@@ -67,7 +67,7 @@ class ClusterTimeTest {
   }
 
   @Test
-  void thereIsNoTimeAtTheFirstFeatureLevelBecauseOlderServersDoNotKnowIt() {
+  void theFirstFeatureLevelHasNoClusterTimeBecauseOlderServersLackIt() {
     Replica first = Replica.empty();
     byte[] entry = Entries.at(5_000);
     assertThat(entry[1]).as("the feature level").isEqualTo((byte) FeatureLevel.NEWEST);
@@ -89,7 +89,7 @@ class ClusterTimeTest {
   }
 
   @Test
-  void anOperationAboveTheFeatureLevelIsRefusedAsOlderServersRefuseIt() {
+  void anOperationAboveTheFeatureLevelIsRejectedAsOnOlderServers() {
     Replica first = Replica.empty();
     first.openSession(ALICE, "n");
     var batch = batch(ALICE, 1, 1, 1, put("k", "v"), Leases.expire("k", 5));
@@ -106,7 +106,7 @@ class ClusterTimeTest {
   }
 
   @Test
-  void theServiceIsToldWhichFeatureLevelABatchNeeds() throws Exception {
+  void validationReportsTheFeatureLevelThatABatchNeeds() throws Exception {
     var plain = Entries.operations(put("k", "v"));
     var nested = Entries.operations(Transactions.all(put("k", "v"), Leases.expire("k", 5)));
     OperationDecoder.check(plain, FeatureLevel.BASIC);

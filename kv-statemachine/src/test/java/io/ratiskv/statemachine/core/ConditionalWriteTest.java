@@ -26,13 +26,13 @@ import io.ratiskv.protocol.v1.Operation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What people build on versions: a compare-and-set, also one that is sent twice. */
+/** Tests compare-and-set and other conditional writes, including their retries. */
 class ConditionalWriteTest {
   private final Replica replica = Replica.of(KvState.empty(0, FeatureLevel.NEWEST), 0);
   private final ClientSession alice = new ClientSession(replica, ALICE);
   private final ClientSession bob = new ClientSession(replica, BOB);
 
-  /** If both had the same version, Alice would overwrite what she has never seen. */
+  /** If both writes had the same version, Alice would overwrite a value that she never saw. */
   @Test
   void aCompareAndSetFailsAfterAnotherClientWroteTheKeyInTheSameEntry() {
     List<Reply> replies =
@@ -49,16 +49,16 @@ class ConditionalWriteTest {
     assertThat(bob.number(when(versionIs("config", ofBob), put("config", "next")))).isEqualTo(1);
   }
 
-  /** If the last two had the same version, a compare-and-set could take one for the other. */
+  /** If two writes shared a version, a compare-and-set could mistake one for the other. */
   @Test
-  void eachWriteOfABatchAndTheOneAfterItHaveVersionsOfTheirOwn() {
+  void writesWithinAndAcrossBatchesGetDistinctVersions() {
     alice.send(put("a", "1"), put("b", "2"));
     alice.send(put("c", "3"));
     assertThat(replica.entries()).containsExactly("a = 1 of 1", "b = 2 of 2", "c = 3 of 3");
   }
 
   @Test
-  void stockIsTakenOnlyWhileThereIsSome() {
+  void aConditionalDecrementStopsAtZero() {
     alice.send(put("stock", "2"));
     Operation sale = when(atLeast("stock", 1), increment("stock", -1));
     assertThat(List.of(alice.number(sale), bob.number(sale), alice.number(sale)))
@@ -67,7 +67,7 @@ class ConditionalWriteTest {
   }
 
   @Test
-  void aNumberIsWithinItsBoundsAndAMissingKeyShows0() {
+  void numericConditionsAreInclusiveAndTreatAMissingKeyAsZero() {
     alice.send(put("n", "-7"), put("most", Long.toString(Long.MAX_VALUE)));
     assertThat(holds(atLeast("n", -7), atMost("n", -7), atMost("n", Long.MAX_VALUE))).isTrue();
     assertThat(holds(atLeast("n", -6))).isFalse();
@@ -78,7 +78,7 @@ class ConditionalWriteTest {
   }
 
   @Test
-  void whatAnIncrementWouldRefuseMeetsNoConditionOnNumbers() {
+  void aNonIntegerValueFailsEveryNumericCondition() {
     for (String value : List.of("", "x", "+1", "007", "1.5", " 1", "9223372036854775808")) {
       alice.send(put("k", value));
       assertThat(holds(atLeast("k", Long.MIN_VALUE))).as(value).isFalse();
@@ -90,9 +90,9 @@ class ConditionalWriteTest {
     return bob.number(transaction(List.of(conditions), List.of(), List.of())) == 1;
   }
 
-  /** Otherwise a retry would find its own write, and report that it failed. */
+  /** If it were executed again, a retry would see its own write and report a failed condition. */
   @Test
-  void aConditionalWriteThatIsSentAgainAnswersWhatItAnsweredTheFirstTime() throws Exception {
+  void aRetriedConditionalWriteReturnsItsOriginalResult() throws Exception {
     alice.send(put("k", "12"));
     List<Operation> writes =
         List.of(

@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The data limit and its reserve, which replicas enforce from feature level 5 on. */
+/** Tests the data limit and its reserve, which replicas enforce from feature level 5 on. */
 class DataQuotaTest {
   private static final long LIMIT = 100_000;
   private static final long RESERVE = 128 << 10;
@@ -62,7 +62,7 @@ class DataQuotaTest {
   }
 
   @Test
-  void keysDerivedFromALongSelectedKeyCountInFull() {
+  void keysDerivedFromALongSelectedKeyCountInFullTowardsTheDataLimit() {
     send(put("p" + "x".repeat(4_000), ""));
     Operation[] parts = new Operation[30];
     parts[0] = select("p", Selector.newBuilder());
@@ -74,7 +74,7 @@ class DataQuotaTest {
   }
 
   @Test
-  void whatShrinksOrKeepsTheSizeIsAllowedEvenFarBeyondALoweredLimit() {
+  void writesThatDoNotGrowTheDataAreAllowedEvenFarBeyondALoweredLimit() {
     limit = 0;
     send(put("a", "x".repeat(500_000)), put("b", "12"), put("ttl", "x"), expire("ttl", 1_000));
     limit = LIMIT;

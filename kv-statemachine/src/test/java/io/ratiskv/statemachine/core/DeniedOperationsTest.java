@@ -22,12 +22,15 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The leader decides which operations the rules forbid; the log entry says so to all replicas. */
+/**
+ * Tests denied operations: the leader evaluates the access rules, and the log entry carries its
+ * decision to all replicas.
+ */
 class DeniedOperationsTest {
   private static final Command BATCH =
       batch(ALICE, 1, 1, 1, put("a", "1"), put("forbidden", "secret"), append("b", "333"));
 
-  /** Of {@link #BATCH} with its second operation denied. */
+  /** The result of {@link #BATCH} with its second operation denied. */
   private static final BatchResult RESULT = result(1, 1, 0, 3).addRefusals(denied(1)).build();
 
   private Replica replica = Replica.empty();
@@ -46,7 +49,7 @@ class DeniedOperationsTest {
   }
 
   @Test
-  void theAnswerToADeniedOperationTellsNothingOfTheValue() {
+  void theReplyToADeniedOperationRevealsNothingAboutTheValue() {
     replica.apply(batch(ALICE, 1, 1, 1, put("forbidden", "secret")));
     assertThat(replica.applyOne(denying(batch(ALICE, 1, 2, 1, append("forbidden", "x")), 0)))
         .isEqualTo(applied(1, 2, result(2, 0).addRefusals(denied(0)).build()));
@@ -54,7 +57,7 @@ class DeniedOperationsTest {
   }
 
   @Test
-  void aRetryOfADeniedOperationAfterTheRulesChangedGetsTheStoredAnswer() {
+  void aRetryOfADeniedOperationAfterTheRulesChangedGetsTheStoredReply() {
     replica.apply(denying(BATCH, 1));
     assertThat(replica.applyOne(BATCH)).isEqualTo(duplicate(1, 1, RESULT));
     assertThat(replica.applyOne(denying(BATCH, 0, 2))).isEqualTo(duplicate(1, 1, RESULT));
@@ -63,7 +66,7 @@ class DeniedOperationsTest {
   }
 
   @Test
-  void aRetryOfADeniedOperationAfterASnapshotAndARestartGetsTheStoredAnswer() throws Exception {
+  void aRetryOfADeniedOperationAfterASnapshotAndARestartGetsTheStoredReply() throws Exception {
     replica.apply(denying(BATCH, 1));
     Replica restarted = Replica.restored(replica.snapshot());
     assertThat(restarted.applyOne(BATCH)).isEqualTo(duplicate(1, 1, RESULT));
@@ -71,13 +74,13 @@ class DeniedOperationsTest {
   }
 
   @Test
-  void anOperationThatWasAppliedKeepsItsAnswerWhenTheRulesForbidItLater() {
+  void anAppliedOperationKeepsItsReplyWhenTheRulesForbidItLater() {
     replica.apply(BATCH);
     assertThat(replica.applyOne(denying(BATCH, 1))).isEqualTo(duplicate(1, 1, 1, 1, 6, 3));
   }
 
   @Test
-  void anEntryThatDeniesWhatItsCommandDoesNotHaveIsRefusedWhole() {
+  void anEntryThatDeniesANonexistentOperationIsMalformed() {
     assertMalformed(denying(BATCH, 3));
     assertMalformed(denying(BATCH, 1 << 20));
     assertMalformed(denying(BATCH, -1));
@@ -90,9 +93,9 @@ class DeniedOperationsTest {
     assertThat(replica.apply(command)).containsExactly(refused(Code.MALFORMED, 0, 0));
   }
 
-  /** Unknown fields of a client's message go into the log, inside the batch. */
+  /** Unknown fields of a client's message reach the log, but only nested inside the batch. */
   @Test
-  void aClientCannotSayWhatIsDenied() {
+  void aClientCannotForgeTheListOfDeniedOperations() {
     UnknownFieldSet.Field zero = UnknownFieldSet.Field.newBuilder().addVarint(0).build();
     UnknownFieldSet fields =
         UnknownFieldSet.newBuilder().addField(Command.DENIED_FIELD_NUMBER, zero).build();

@@ -95,7 +95,7 @@ class DigestTest {
   @Test
   void theDigestDependsOnEveryFieldOfTheReplies() {
     ByteString result = ByteString.copyFromUtf8("result");
-    List<List<Reply>> answers =
+    List<List<Reply>> replyLists =
         List.of(
             List.of(),
             List.of(new Reply.Opened(1)),
@@ -114,7 +114,7 @@ class DigestTest {
             List.of(new Reply.Refused(Code.OUT_OF_ORDER, 1, 2)),
             List.of(new Reply.Refused(Code.STALE, 2, 2)),
             List.of(new Reply.Refused(Code.STALE, 1, 1)));
-    assertThat(answers.stream().map(DigestTest::digestWith)).doesNotHaveDuplicates();
+    assertThat(replyLists.stream().map(DigestTest::digestWith)).doesNotHaveDuplicates();
   }
 
   private static long digestWith(List<Reply> replies) {
@@ -127,7 +127,7 @@ class DigestTest {
 
   @Test
   void statesThatReplyDifferentlyHaveDifferentDigests() {
-    // Both begin with the same digest, but with different sessions.
+    // Both states start with the same digest, but with different sessions.
     SnapshotSummary start =
         new SnapshotSummary(
             0, Parameters.DEFAULT, 0, 5, new KvState.DigestAt(5, 99), 0, 0, 0, 0, 0);
@@ -144,13 +144,13 @@ class DigestTest {
   @Test
   void theDigestOfAHistoryIsTheSameInEveryVersion() {
     Replica replica = applied(HISTORY);
-    // If this changes, servers of different versions stop in a rolling upgrade, as if they
-    // differed.
+    // If this value changes, servers of different versions will report divergence and halt during a
+    // rolling upgrade.
     assertThat(String.format("%016x", replica.digest())).isEqualTo("b6ef55d22a5faa75");
   }
 
   @Test
-  void aMatchingDigestOfTheLeaderIsAccepted() {
+  void aMatchingLeaderDigestIsAccepted() {
     Replica replica = applied(HISTORY);
     long digest = replica.digest();
     replica.apply(barrier(HISTORY.size(), digest));
@@ -160,7 +160,7 @@ class DigestTest {
   }
 
   @Test
-  void aDifferentDigestOfTheLeaderStopsTheReplicaBeforeTheEntryIsApplied() {
+  void aDigestMismatchStopsTheReplicaBeforeTheEntryIsApplied() {
     Replica replica = applied(HISTORY);
     byte[] check = barrier(HISTORY.size(), replica.digest() + 1);
     byte[] write = entry(batch(ALICE, 1, 5, 1, put("k", "never")));
@@ -189,7 +189,7 @@ class DigestTest {
   }
 
   @Test
-  void aDigestOfTheLeaderAtAForgottenIndexIsIgnored() {
+  void aLeaderDigestAtAnIndexThatIsNotRetainedIsIgnored() {
     Replica replica = Replica.empty().skipTo(2_000);
     replica.apply(barrier(1, 12345));
     replica.apply(barrier(2_000 - 1_024, 12345));

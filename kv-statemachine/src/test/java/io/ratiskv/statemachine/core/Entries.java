@@ -31,7 +31,7 @@ final class Entries {
 
   private Entries() {}
 
-  /** An entry as servers of the first feature level make it. */
+  /** Encodes an entry at the first feature level. */
   static byte[] entry(io.ratiskv.protocol.v1.Command... commands) {
     return LogEntry.newBuilder()
         .setFeatureLevel(FeatureLevel.BASIC)
@@ -40,12 +40,12 @@ final class Entries {
         .toByteArray();
   }
 
-  /** An entry of the newest feature level, with the cluster's time, for a {@link Replica}. */
+  /** Encodes an entry at the newest feature level with a clock reading, for a {@link Replica}. */
   static byte[] at(long millis, io.ratiskv.protocol.v1.Command... commands) {
     return at(Replica.TERM, millis, commands);
   }
 
-  /** The same with the time that the leader of another term has measured. */
+  /** Encodes an entry whose clock reading was taken in the given term. */
   static byte[] at(long term, long millis, io.ratiskv.protocol.v1.Command... commands) {
     return LogEntry.newBuilder()
         .setFeatureLevel(FeatureLevel.NEWEST)
@@ -56,18 +56,18 @@ final class Entries {
         .toByteArray();
   }
 
-  /** The same entry from a leader with a data limit. */
+  /** Returns the entry with a data limit added. */
   static byte[] limited(long maxDataBytes, byte[] entry) {
     ByteString limit = LogEntry.newBuilder().setMaxDataBytes(maxDataBytes).build().toByteString();
     return ByteString.copyFrom(entry).concat(limit).toByteArray();
   }
 
-  /** An entry without commands. */
+  /** Encodes an entry without commands. */
   static byte[] barrier() {
     return entry();
   }
 
-  /** A barrier with the leader's digest after the entry at {@code index}. */
+  /** Encodes a barrier with the leader's digest after the entry at {@code index}. */
   static byte[] barrier(long index, long digest) {
     return LogEntry.newBuilder()
         .setFeatureLevel(FeatureLevel.BASIC)
@@ -83,7 +83,7 @@ final class Entries {
         .build();
   }
 
-  /** {@code text}, padded to the length of a nonce. */
+  /** Returns {@code text} padded to the length of a nonce. */
   static ByteString nonce(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     return ByteString.copyFrom(Arrays.copyOf(bytes, Limits.NONCE_BYTES));
@@ -118,7 +118,7 @@ final class Entries {
         .build();
   }
 
-  /** The batch as a leader logs it that forbids the operations at these positions. */
+  /** Returns the batch as a leader logs it after denying the operations at these positions. */
   static io.ratiskv.protocol.v1.Command denying(
       io.ratiskv.protocol.v1.Command batch, Integer... positions) {
     return batch.toBuilder().addAllDenied(List.of(positions)).build();
@@ -152,7 +152,7 @@ final class Entries {
     return ByteString.copyFrom(new byte[length]);
   }
 
-  /** The number as Protocol Buffers encode it. */
+  /** Encodes a protobuf varint. */
   static byte[] varint(int value) {
     byte[] bytes = new byte[CodedOutputStream.computeUInt32SizeNoTag(value)];
     try {
@@ -176,7 +176,7 @@ final class Entries {
         .build();
   }
 
-  /** A fence with the fingerprint of the batch and its first unanswered number. */
+  /** Returns a fence for a batch, with the batch's fingerprint and {@code firstUnanswered}. */
   static io.ratiskv.protocol.v1.Command fence(io.ratiskv.protocol.v1.Command of) {
     var batch = of.getBatch();
     return io.ratiskv.protocol.v1.Command.newBuilder()

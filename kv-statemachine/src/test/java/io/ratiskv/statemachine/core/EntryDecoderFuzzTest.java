@@ -30,7 +30,10 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/** Random and damaged bytes: each entry is decoded or refused, equally on all replicas. */
+/**
+ * Fuzzes the decoder with random and corrupt bytes: every entry must be decoded or rejected,
+ * identically on all replicas.
+ */
 class EntryDecoderFuzzTest {
   private static final List<byte[]> VALID =
       List.of(
@@ -65,7 +68,7 @@ class EntryDecoderFuzzTest {
           ALL_KINDS);
 
   @Test
-  void randomBytesAreDecodedOrRefused() {
+  void randomBytesAreDecodedOrRejected() {
     Seeds.each(
         100,
         random -> {
@@ -78,7 +81,7 @@ class EntryDecoderFuzzTest {
   }
 
   @Test
-  void randomBytesThatLookLikeAnEntryAreDecodedOrRefused() {
+  void randomBytesThatLookLikeAnEntryAreDecodedOrRejected() {
     Seeds.each(
         100,
         random -> {
@@ -91,7 +94,7 @@ class EntryDecoderFuzzTest {
   }
 
   @Test
-  void anEntryTruncatedAnywhereIsDecodedOrRefused() throws Exception {
+  void anEntryTruncatedAnywhereIsDecodedOrRejected() throws Exception {
     Twins twins = new Twins();
     for (byte[] entry : VALID) {
       for (int length = 0; length < entry.length; length++) {
@@ -103,7 +106,7 @@ class EntryDecoderFuzzTest {
 
   @Slow
   @Test
-  void anEntryWithOneChangedByteIsDecodedOrRefused() throws Exception {
+  void anEntryWithOneChangedByteIsDecodedOrRejected() throws Exception {
     Twins twins = new Twins();
     for (byte[] entry : VALID) {
       for (int at = 0; at < entry.length; at++) {
@@ -118,7 +121,7 @@ class EntryDecoderFuzzTest {
   }
 
   @Test
-  void joinedAndSplicedEntriesAreDecodedOrRefused() {
+  void joinedAndSplicedEntriesAreDecodedOrRejected() {
     Seeds.each(
         100,
         random -> {
@@ -136,7 +139,7 @@ class EntryDecoderFuzzTest {
         });
   }
 
-  /** Two replicas that apply the same bytes and must behave equally. */
+  /** Two replicas that apply the same bytes and must behave identically. */
   private static final class Twins {
     private final Replica one = Replica.empty();
     private final Replica other = Replica.empty();
@@ -159,7 +162,7 @@ class EntryDecoderFuzzTest {
       assertThat(outcome(other, entry.clone())).isEqualTo(outcome(one, entry));
     }
 
-    /** The replies, or the error that stops the replica. */
+    /** Applies an entry and returns the replies, or the error that stops the replica. */
     private static List<?> outcome(Replica replica, byte[] entry) {
       try {
         return replica.apply(entry);
@@ -174,7 +177,7 @@ class EntryDecoderFuzzTest {
     }
   }
 
-  /** Random nested fields, with field numbers that entries use, of any type. */
+  /** Generates random nested protobuf fields with realistic field numbers and any wire type. */
   private static byte[] wild(RandomGenerator random, int depth) {
     ByteArrayOutputStream fields = new ByteArrayOutputStream();
     for (int i = random.nextInt(4); i >= 0; i--) {

@@ -98,7 +98,7 @@ class EntryDecoderTest {
   }
 
   @Test
-  void anEntryWithoutAFeatureLevelIsRefused() {
+  void anEntryWithoutAFeatureLevelIsRejected() {
     assertMalformed(new byte[0]);
     assertMalformed(LogEntry.newBuilder().addCommands(open(ALICE, "n")).build().toByteArray());
     assertMalformed(LogEntry.newBuilder().setFeatureLevel(0).build().toByteArray());
@@ -107,17 +107,17 @@ class EntryDecoderTest {
   // Malformed commands
 
   @Test
-  void aCommandOfUnknownKindIsRefused() {
+  void aCommandOfUnknownKindIsRejected() {
     assertMalformed(entry(io.ratiskv.protocol.v1.Command.getDefaultInstance()));
     assertMalformed(entry(io.ratiskv.protocol.v1.Command.newBuilder().setPrincipal(ALICE).build()));
     assertMalformed(commands(field(5, "reserved")));
   }
 
   @Test
-  void aPrincipalThatIsNotUtf8IsRefused() {
+  void aPrincipalThatIsNotUtf8IsRejected() {
     byte[] open = field(2, OpenSession.newBuilder().setNonce(Entries.nonce("n")).build());
     assertMalformed(commands(concat(field(1, ByteString.copyFrom(new byte[] {'a', -1})), open)));
-    // A lone surrogate, in the encoding that Java would give it.
+    // An unpaired surrogate, in Java's modified UTF-8.
     assertMalformed(
         commands(concat(field(1, ByteString.copyFrom(new byte[] {-19, -96, -128})), open)));
   }
@@ -168,7 +168,7 @@ class EntryDecoderTest {
   }
 
   @Test
-  void aBatchWithoutOperationsIsRefused() {
+  void aBatchWithoutOperationsIsRejected() {
     assertMalformed(entry(batch(ALICE, 1, 1, 1)));
     assertMalformed(entry(batch(ALICE, 1, 1, 1, ByteString.EMPTY)));
   }
@@ -185,14 +185,14 @@ class EntryDecoderTest {
   }
 
   @Test
-  void anEntryOverTheLimitIsRefused() {
+  void anEntryOverTheLimitIsRejected() {
     byte[] over = new byte[Limits.MAX_ENTRY_BYTES + 1];
     assertThat(Replica.empty().apply(over))
         .containsExactly(refused(Code.MALFORMED, over.length, Limits.MAX_ENTRY_BYTES));
   }
 
   @Test
-  void deeplyNestedGroupsAreRefused() {
+  void deeplyNestedGroupsAreRejected() {
     byte[] groups = new byte[Limits.MAX_ENTRY_BYTES - 100];
     Arrays.fill(groups, (byte) (10 << 3 | 3));
     assertMalformed(concat(barrier(), groups));
@@ -205,7 +205,7 @@ class EntryDecoderTest {
   }
 
   @Test
-  void aLengthBeyondTheEndIsRefusedWithoutAllocatingIt() throws Exception {
+  void aLengthBeyondTheEndIsRejectedWithoutAllocatingIt() throws Exception {
     for (int length : new int[] {1 << 20, 1 << 24, Integer.MAX_VALUE, -1, Integer.MIN_VALUE}) {
       byte[] claim = varint(length);
       List<byte[]> liars =
@@ -271,7 +271,7 @@ class EntryDecoderTest {
     assertThat(Replica.empty().apply(entry)).containsExactly(refused(Code.MALFORMED, 0, 0));
   }
 
-  /** An entry with one command. */
+  /** Encodes an entry with one command. */
   private static byte[] commands(byte[] command) {
     return concat(barrier(), field(2, ByteString.copyFrom(command)));
   }

@@ -19,13 +19,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a snapshot says of leases and expiring keys. */
+/** Tests how snapshots store leases and expiring keys. */
 class ExpirySnapshotTest {
   private static final int TIME = 6;
   private static final int LEASES = 7;
   private static final int EXPIRIES = 8;
 
-  // The places of these sections in the small snapshot.
+  // The positions of these sections in the small snapshot.
   private static final int TIME_PLACE = 1;
   private static final int LEASES_PLACE = 2;
   private static final int EXPIRIES_PLACE = 5;
@@ -33,7 +33,10 @@ class ExpirySnapshotTest {
   private static final byte[] SEVEN = {7, 0, 0, 0, 0, 0, 0, 0};
   private static final byte[] NO_LEASE = new byte[8];
 
-  /** Has the keys a, which expires at 15; b, which doesn't; and c, with a lease until 30. */
+  /**
+   * Returns a replica with three keys: a expires at time 15, b never expires, and c has a lease
+   * that expires at 30.
+   */
   private static Replica small() {
     Replica replica = Replica.withExpiry().tick(10);
     ClientSession client = new ClientSession(replica, ALICE);
@@ -45,7 +48,7 @@ class ExpirySnapshotTest {
   private final Sections sections = Sections.of(small().snapshot());
 
   @Test
-  void leasesAndExpiriesAreInSectionsOfTheirOwn() {
+  void leasesAndExpiriesAreStoredInSeparateSections() {
     assertThat(sections.size()).isEqualTo(6);
     assertThat(sections.content(TIME_PLACE))
         .as("level, time, term, ahead, leases, keys")
@@ -57,14 +60,14 @@ class ExpirySnapshotTest {
   }
 
   @Test
-  void aClusterOfTheFirstFeatureLevelWritesNoneOfTheseSections() {
+  void aSnapshotAtTheFirstFeatureLevelHasNoTimeLeaseOrExpirySections() {
     Replica replica = Replica.empty();
     new ClientSession(replica, ALICE).send(put("a", ""));
     assertThat(Sections.of(replica.snapshot()).size()).as("header, sessions, entries").isEqualTo(3);
   }
 
   @Test
-  void aRestoredReplicaLetsTheSameExpireAtTheSameTime() throws Exception {
+  void aRestoredReplicaExpiresTheSameKeysAtTheSameTimes() throws Exception {
     Replica whole = small();
     Replica restored = Replica.restored(whole.snapshot());
     assertThat(restored.snapshot()).isEqualTo(whole.snapshot());
@@ -81,7 +84,7 @@ class ExpirySnapshotTest {
   }
 
   @Test
-  void aSnapshotShowsLeasesAndExpiriesWhenItWasTaken() {
+  void aSnapshotShowsLeasesAndExpiriesAsOfWhenItWasTaken() {
     Replica replica = small();
     byte[] now = replica.snapshot();
     SnapshotView view = replica.state().view(Replica.TERM, replica.index());
@@ -119,7 +122,7 @@ class ExpirySnapshotTest {
   }
 
   @Test
-  void aTimeSectionWithOtherThanOneTimeIsRefused() {
+  void aSnapshotWithAMalformedTimeSectionIsRejected() {
     String levels = "feature level from 2 to " + FeatureLevel.NEWEST;
     refuse(levels, time(1, 10, 3, 0, 1, 2));
     refuse(levels, time(FeatureLevel.NEWEST + 1, 10, 3, 0, 1, 2));
@@ -142,7 +145,7 @@ class ExpirySnapshotTest {
   }
 
   @Test
-  void aSnapshotWithMalformedLeasesIsRefused() {
+  void aSnapshotWithMalformedLeasesIsRejected() {
     byte[] seven = concat(SEVEN, new byte[] {0, 30});
     refuse("a lease above 7", leases(seven, seven));
     refuse("a lease above 0", leases(concat(NO_LEASE, new byte[] {0, 30})));
@@ -156,7 +159,7 @@ class ExpirySnapshotTest {
   }
 
   @Test
-  void aSnapshotWithMalformedExpiriesIsRefused() {
+  void aSnapshotWithMalformedExpiriesIsRejected() {
     byte[] first = concat(new byte[] {0, 15}, NO_LEASE);
     refuse("from 1 to 2", expiries(first, first));
     refuse("from 1 to 2", expiries(first, concat(new byte[] {3, 15}, NO_LEASE)));
@@ -171,7 +174,7 @@ class ExpirySnapshotTest {
     return Sections.of(small().snapshot()).replace(EXPIRIES_PLACE, EXPIRIES, concat(items));
   }
 
-  /** Reading and checking must find the same fault. */
+  /** Asserts that both loading and verifying the snapshot fail with this message. */
   private static void refuse(String message, Sections damaged) {
     byte[] bytes = damaged.bytes();
     assertThatThrownBy(() -> SnapshotReader.read("s", new ByteArrayInputStream(bytes)))
@@ -183,17 +186,17 @@ class ExpirySnapshotTest {
   }
 
   @Test
-  void aRestoreThatEndsTheLeasesKeepsAllOtherKeysWithTheirTtls(@TempDir Path folder)
+  void aRestoreThatDropsTheLeasesKeepsAllOtherKeysWithTheirTtls(@TempDir Path directory)
       throws Exception {
     Replica replica = small();
     ClientSession client = new ClientSession(replica, "bob");
     client.send(Leases.open(8, 20));
-    // Several sections, with leased keys at every position.
+    // Fill several sections, with leased keys at every position.
     for (int i = 0; i < 30; i++) {
       String key = "large " + i;
       client.send(put(key, "x".repeat(40_000)), i % 3 == 0 ? attach(key, 8) : expire(key, 5));
     }
-    Path file = Files.write(folder.resolve("backup"), replica.snapshot());
+    Path file = Files.write(directory.resolve("backup"), replica.snapshot());
     ByteArrayOutputStream streamed = new ByteArrayOutputStream();
     ByteArrayOutputStream forked = new ByteArrayOutputStream();
 
@@ -211,9 +214,9 @@ class ExpirySnapshotTest {
   }
 
   @Test
-  void aStreamedRestoreWritesTheSameBytesAsOneFromMemory(@TempDir Path folder) throws Exception {
+  void aStreamedRestoreWritesTheSameBytesAsOneFromMemory(@TempDir Path directory) throws Exception {
     Replica replica = small();
-    Path file = Files.write(folder.resolve("backup"), replica.snapshot());
+    Path file = Files.write(directory.resolve("backup"), replica.snapshot());
     ByteArrayOutputStream streamed = new ByteArrayOutputStream();
 
     Backup backup = Backup.verify(file);

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A session expires only if no log entry used it after the index that the leader saw. No clock is
- * involved.
+ * Tests session expiry: a session expires only if no log entry used it after the index that the
+ * leader saw. No clock is involved.
  */
 class ExpiryTest {
   private static final String ALICE = "alice";
@@ -30,7 +30,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aSilentSessionExpires() {
+  void anIdleSessionExpires() {
     assertThat(replica.applyOne(expire(1, 1))).isEqualTo(expired(1, true));
 
     assertThat(replica.state().sessions()).isZero();
@@ -91,7 +91,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aSessionTtlOutsideItsLimitsIsRefused() {
+  void aSessionTtlOutsideItsLimitsIsRejected() {
     assertThat(replica.applyOne(setSessionTtl(999))).isEqualTo(refused(Code.MALFORMED, 999, 1_000));
     assertThat(replica.applyOne(setSessionTtl(Limits.MAX_SESSION_TTL_MILLIS + 1)))
         .isEqualTo(

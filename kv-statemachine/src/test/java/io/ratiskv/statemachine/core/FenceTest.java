@@ -16,7 +16,10 @@ import io.ratiskv.protocol.v1.Code;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A fence settles a batch whose outcome is unknown: it was applied, or it never will be. */
+/**
+ * Tests fences, which resolve an unknown outcome: either the batch was applied, or it never will
+ * be.
+ */
 class FenceTest {
   private static final String ALICE = "alice";
   private static final String BOB = "bob";
@@ -67,7 +70,7 @@ class FenceTest {
   }
 
   @Test
-  void aFenceBeyondTheNextNumberConsumesNothing() {
+  void aFenceBeyondTheNextSequenceNumberIsRejectedAndChangesNothing() {
     assertThat(replica.applyOne(fence(ALICE, 1, 2))).isEqualTo(refused(Code.OUT_OF_ORDER, 2, 1));
     assertThat(replica.applyOne(batch(ALICE, 1, 1, 1, append("k", "x"))))
         .isEqualTo(applied(1, 1, 1, 1));
@@ -82,7 +85,7 @@ class FenceTest {
   }
 
   @Test
-  void fencesHaveAWindowOfTheirOwn() throws Exception {
+  void fencesHaveASeparateWindowLimit() throws Exception {
     for (int i = 1; i <= Limits.SESSION_FENCE_WINDOW; i++) {
       assertThat(replica.applyOne(fence(ALICE, 1, i))).isEqualTo(fenced(1, i));
     }
@@ -101,7 +104,7 @@ class FenceTest {
     }
 
     // The client received all eight replies and sent eight more batches, which were lost. Then it
-    // ended, and another process fences these batches.
+    // crashed, and another process fences these batches.
     for (int i = 9; i <= 2 * Limits.SESSION_WINDOW; i++) {
       assertThat(replica.applyOne(fence(ALICE, 1, i))).isEqualTo(fenced(1, i));
     }

@@ -8,7 +8,7 @@ final class Frozen {
     void visit(Bytes key, Value value) throws E;
   }
 
-  /** Visits all values in the order of their keys. */
+  /** Visits all values in key order. */
   static <E extends Exception> void forEach(RadixNode root, Visitor<E> visitor) throws E {
     for (RadixWalk walk = new RadixWalk(root, KeyRange.ALL, false); walk.next(); ) {
       visitor.visit(walk.key(), walk.value());

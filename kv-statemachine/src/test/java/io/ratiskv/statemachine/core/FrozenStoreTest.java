@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class FrozenStoreTest {
-  private static final int WRITES_BESIDE = 6_000;
+  private static final int CONCURRENT_WRITES = 6_000;
   private static final int STEP = 20;
 
   private final Store store = new Store(0);
@@ -56,7 +56,7 @@ class FrozenStoreTest {
   }
 
   @Test
-  void aViewShowsTheVersionsOfWhenItWasTaken() {
+  void aViewShowsTheVersionsAsOfWhenItWasTaken() {
     store.put(Bytes.utf8("a"), Value.of(Bytes.utf8("1"), 7));
     List<Long> versions = new ArrayList<>();
     RadixNode view = store.freeze();
@@ -66,7 +66,7 @@ class FrozenStoreTest {
   }
 
   @Test
-  void aRefusedAppendChangesNeitherTheStoreNorAnOpenView() {
+  void aRejectedAppendChangesNeitherTheStoreNorAnOpenView() {
     store.put(Bytes.utf8("a"), Value.of(Bytes.wrap(new byte[1 << 20]), 1));
     RadixNode view = store.freeze();
     append("a", "x");
@@ -95,7 +95,7 @@ class FrozenStoreTest {
   }
 
   @Test
-  void severalViewsShowTheStatesOfTheirOwnTimes() {
+  void eachOfSeveralViewsShowsTheStateAsOfItsCreation() {
     List<RadixNode> views = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       put("k" + i % 7, "" + i);
@@ -112,7 +112,7 @@ class FrozenStoreTest {
    * A view and its expected contents.
    *
    * @param written gets a permit for each concurrent write
-   * @param walked gets a permit from the walking thread
+   * @param walked gets a permit from the reading thread once it has iterated over the view
    */
   private record Taken(
       RadixNode view, Map<String, String> expected, Semaphore written, Semaphore walked) {}
@@ -130,7 +130,7 @@ class FrozenStoreTest {
           writer.get(1, TimeUnit.SECONDS);
           throw new AssertionError("the writer hands nothing over");
         }
-        assertThat(walkBesideWrites(next.view(), next.written())).isEqualTo(next.expected());
+        assertThat(walkDuringWrites(next.view(), next.written())).isEqualTo(next.expected());
         next.walked().release();
       }
       writer.get(30, TimeUnit.SECONDS);
@@ -139,7 +139,7 @@ class FrozenStoreTest {
     }
   }
 
-  /** Writes without a pause, between the views and during each walk. */
+  /** Writes continuously, both between taking views and while each view is being read. */
   private Void write(int views, SynchronousQueue<Taken> taken) throws InterruptedException {
     SplittableRandom random = new SplittableRandom(1);
     Map<String, String> model = new TreeMap<>();
@@ -150,7 +150,7 @@ class FrozenStoreTest {
       Semaphore written = new Semaphore(0);
       Semaphore walked = new Semaphore(0);
       taken.put(new Taken(store.freeze(), new TreeMap<>(model), written, walked));
-      for (int j = 0; j < WRITES_BESIDE; j++) {
+      for (int j = 0; j < CONCURRENT_WRITES; j++) {
         writeOne(random, model);
         written.release();
       }
@@ -161,7 +161,7 @@ class FrozenStoreTest {
 
   @Test
   void aWalkShowsTheOldValueOfAKeyThatIsBeingWritten() throws Exception {
-    // The race takes some nanoseconds, the time of one write. So this tries for a second.
+    // The race window is one write, a few nanoseconds, so keep trying for a second.
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
     AtomicReference<@Nullable RadixNode> offered = new AtomicReference<>();
     ExecutorService writing = Executors.newSingleThreadExecutor();
@@ -184,7 +184,9 @@ class FrozenStoreTest {
     }
   }
 
-  /** Writes all keys again and again, while another thread walks over a view of the last round. */
+  /**
+   * Overwrites all keys in rounds, while another thread iterates over the previous round's view.
+   */
   private int writeAtTheWalker(long deadline, AtomicReference<@Nullable RadixNode> offered) {
     Bytes value = Bytes.utf8("v");
     for (int i = 0; i < 20; i++) {
@@ -217,15 +219,15 @@ class FrozenStoreTest {
     }
   }
 
-  /** Walks over a view, and waits at every tenth key until the writer has written again. */
-  private static Map<String, String> walkBesideWrites(RadixNode view, Semaphore written)
+  /** Iterates over a view, and waits at every tenth key until the writer has written again. */
+  private static Map<String, String> walkDuringWrites(RadixNode view, Semaphore written)
       throws InterruptedException {
     Map<String, String> seen = new TreeMap<>();
     Frozen.forEach(
         view,
         (key, value) -> {
           seen.put(text(key), value.toByteString().toStringUtf8());
-          if (seen.size() % 10 == 0 && seen.size() / 10 * STEP <= WRITES_BESIDE) {
+          if (seen.size() % 10 == 0 && seen.size() / 10 * STEP <= CONCURRENT_WRITES) {
             written.acquire(STEP);
           }
         });

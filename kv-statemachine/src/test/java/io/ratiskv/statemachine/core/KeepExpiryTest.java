@@ -20,7 +20,9 @@ import io.ratiskv.protocol.v1.Operation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A put that keeps the expiry, and how the history tells an expiry from a deletion. */
+/**
+ * Tests puts that keep the TTL or lease, and how the history distinguishes expiry from deletion.
+ */
 class KeepExpiryTest {
   private final Replica replica = Replica.of(KvState.empty(0, FeatureLevel.KEEP_EXPIRY), 0);
   private final ClientSession client = new ClientSession(replica, ALICE);
@@ -59,7 +61,7 @@ class KeepExpiryTest {
   }
 
   @Test
-  void onlyATtlOrALeaseThatRanOutIsAnExpiry() {
+  void theHistoryMarksADeletionAsExpiredOnlyIfATtlOrLeaseElapsed() {
     client.send(open(7, 100), open(8, 100), put("a", ""), put("b", ""), put("c", ""), put("d", ""));
     client.send(expire("a", 100), expire("b", 100), attach("c", 7), attach("d", 8));
     ChangeHistory history = replica.state().history();

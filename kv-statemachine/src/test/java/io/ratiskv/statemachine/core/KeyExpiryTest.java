@@ -47,7 +47,7 @@ class KeyExpiryTest {
   }
 
   @Test
-  void theKeysThatOneEntryDeletesHaveOneNewVersionInTheHistory() {
+  void keysThatExpireInOneEntryShareOneVersionInTheHistory() {
     client.send(put("a", "1"), expire("a", 20), put("b", "2"), expire("b", 10), put("c", "3"));
     replica.tick(1_009);
     assertThat(state.version()).as("nothing was due").isEqualTo(5);
@@ -56,11 +56,11 @@ class KeyExpiryTest {
     ChangeHistory history = state.history();
     assertThat(history.from(history.after(5)).changes())
         .extracting(change -> change.version() + StoreTest.hex(change.key()))
-        .containsExactly("662", "661"); // version 6, then the letter
+        .containsExactly("662", "661"); // version 6, then the key in hex
   }
 
   @Test
-  void oneEntryDeletesOnlySoManyExpiredKeysAndTheNextOnesGoOn() {
+  void oneEntryDeletesALimitedNumberOfExpiredKeysAndLaterEntriesContinue() {
     putKeysThatExpireTogether(client, 5);
     assertThat(state.expiringKeys()).isEqualTo(2_560);
     assertThat(replica.tick(2_000).state().keys()).isEqualTo(1_560);
@@ -69,7 +69,7 @@ class KeyExpiryTest {
   }
 
   @Test
-  void aLeaseEndsBeforeVeryManyKeysThatExpiredEarlier() {
+  void anExpiredLeaseIsDeletedAheadOfABacklogOfExpiredKeys() {
     client.send(Leases.open(7, 300), put("lock", ""), attach("lock", 7));
     putKeysThatExpireTogether(client, 2);
     assertThat(replica.tick(2_000).value("lock")).isEqualTo("absent");
@@ -77,7 +77,7 @@ class KeyExpiryTest {
   }
 
   @Test
-  void untilAllServersKnowThatLeasesComeFirstTheDeadlinesDecide() {
+  void expiryFollowsDeadlineOrderUntilAllServersSupportLeasesFirst() {
     Store store = new Store(0);
     store.expiries().put(new Lease(7, ALICE, 300));
     store.put(Bytes.utf8("k"), Value.of(Bytes.utf8("v"), 1));
@@ -87,7 +87,7 @@ class KeyExpiryTest {
     assertThat(store.expiries().firstDue(true).lease()).isEqualTo(7);
   }
 
-  /** 512 keys a batch. */
+  /** Puts 512 keys per batch, all with the same deadline. */
   private static void putKeysThatExpireTogether(ClientSession client, int batches) {
     List<Operation> puts = new ArrayList<>();
     for (int i = 0; i < Limits.MAX_BATCH_OPERATIONS / 2; i++) {
@@ -105,7 +105,7 @@ class KeyExpiryTest {
   }
 
   @Test
-  void aPutOrADeletionEndsAnExpiryAndOtherWritesKeepIt() {
+  void aPutOrADeleteClearsATtlAndOtherWritesKeepIt() {
     for (String key : List.of("put", "deleted", "appended", "incremented", "kept")) {
       client.send(put(key, "1"), expire(key, 10));
     }
@@ -119,7 +119,7 @@ class KeyExpiryTest {
   }
 
   @Test
-  void anExpiryChangesNeitherTheVersionOfAKeyNorTheHistory() {
+  void settingATtlChangesNeitherTheKeysVersionNorTheHistory() {
     client.send(put("k", "v"));
     long changes = state.history().end();
     assertThat(client.number(expire("k", 10))).isEqualTo(1);
@@ -156,7 +156,7 @@ class KeyExpiryTest {
   }
 
   @Test
-  void theIndexAfterManyRandomOperationsEqualsOneMadeFromTheValues() {
+  void theExpiryIndexAfterRandomOperationsEqualsOneRebuiltFromTheValues() {
     Seeds.each(
         5,
         random -> {
@@ -197,7 +197,7 @@ class KeyExpiryTest {
     return index;
   }
 
-  /** Lets all expire, one after the other. */
+  /** Expires everything, and asserts that both indexes yield the same order. */
   private static void assertSameOrder(Store store, Expiries rebuilt) {
     Expiries index = store.expiries();
     assertThat(index.leases()).isEqualTo(rebuilt.leases());

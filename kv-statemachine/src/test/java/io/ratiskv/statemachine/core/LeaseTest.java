@@ -31,7 +31,7 @@ class LeaseTest {
   private final ClientSession bob = new ClientSession(replica, BOB);
 
   @Test
-  void allKeysOfALeaseAreDeletedTogetherWhenItEnds() {
+  void allKeysOfALeaseAreDeletedTogetherWhenItExpires() {
     alice.send(open(LEASE, 100), put("a", ""), attach("a", LEASE), put("b", ""), put("c", ""));
     alice.send(attach("c", LEASE));
     assertThat(replica.tick(1_099).state().keys()).isEqualTo(3);
@@ -46,7 +46,7 @@ class LeaseTest {
   }
 
   @Test
-  void theLeaseConditionFailsOnlyForALeasedKey() {
+  void theNotLeasedConditionFailsOnlyForALeasedKey() {
     Condition notLeased =
         Transactions.versionIs("a", 0).toBuilder().setKind(Condition.Kind.NOT_LEASED).build();
     Operation guarded =
@@ -60,7 +60,7 @@ class LeaseTest {
   }
 
   @Test
-  void renewingOrOpeningALeaseAgainMovesItsEnd() {
+  void renewingOrReopeningALeaseExtendsItsDeadline() {
     alice.send(open(LEASE, 100), put("a", ""), attach("a", LEASE));
     replica.tick(1_050);
     assertThat(alice.number(renew(LEASE, 100))).isZero();
@@ -102,7 +102,7 @@ class LeaseTest {
   }
 
   @Test
-  void aFullLeaseRefusesFurtherKeysButNotItsOwn() {
+  void aFullLeaseRejectsNewKeysButAcceptsThoseAlreadyAttached() {
     fill(alice, 1);
     OperationRefusal refusal = refusal(alice, all(put("new", ""), attach("new", 1)));
     assertThat(refusal.getCode()).isEqualTo(Code.LEASE_FULL);
@@ -112,7 +112,7 @@ class LeaseTest {
     assertThat(alice.number(attach("1-0", 1))).isEqualTo(1);
   }
 
-  /** Opens a lease and gives it all keys that it may have. */
+  /** Opens a lease and attaches the maximum number of keys. */
   private static void fill(ClientSession client, long lease) {
     client.send(open(lease, 100));
     for (int from = 0; from < Limits.MAX_LEASE_KEYS; from += 500) {
@@ -126,7 +126,7 @@ class LeaseTest {
   }
 
   @Test
-  void theKeysOfALeaseAreNeverDividedBetweenEntries() {
+  void allKeysOfALeaseExpireInTheSameEntry() {
     alice.send(open(3, 1), put("first", ""), attach("first", 3));
     fill(alice, 1);
     fill(alice, 2);
@@ -135,7 +135,7 @@ class LeaseTest {
   }
 
   @Test
-  void leasesWithoutKeysExpireInPortionsToo() {
+  void leasesWithoutKeysCountTowardsTheExpiryLimitOfAnEntry() {
     for (int i = 0; i < 2; i++) {
       List<Operation> operations = new ArrayList<>();
       for (int lease = 1; lease <= 1_000; lease++) {

@@ -8,12 +8,12 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 final class Leases {
   private Leases() {}
 
-  /** Lets a key expire after a time; 0: it stays. */
+  /** Returns an operation that sets a key's TTL; 0 removes it. */
   static Operation expire(String key, long millis) {
     return of(Kind.EXPIRE, 0, millis).toBuilder().setKey(ByteString.copyFromUtf8(key)).build();
   }
 
-  /** Lets a key be deleted with a lease. */
+  /** Returns an operation that attaches a key to a lease. */
   static Operation attach(String key, long lease) {
     return of(Kind.EXPIRE, lease, 0).toBuilder().setKey(ByteString.copyFromUtf8(key)).build();
   }

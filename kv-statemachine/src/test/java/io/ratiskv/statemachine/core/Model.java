@@ -12,23 +12,23 @@ import org.apache.ratis.thirdparty.com.google.protobuf.TextFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A second, simplest possible implementation of the replicated state. It shares no code with the
- * one under test, and its replies are texts.
+ * A minimal reference implementation of the replicated state. It shares no code with the
+ * implementation under test, and its replies are strings.
  */
 final class Model {
   private static final int WINDOW = 8;
 
-  /** A batch and its reply, for retries. It has no writes if a fence consumed its number. */
+  /** A batch and its stored reply, for retries. The writes are null if the batch was fenced. */
   private record Done(@Nullable List<Operation> writes, String result) {}
 
   private static final class Session {
     final String principal;
     final String nonce;
     long next = 1;
-    long heard;
+    long lastIndex;
     final TreeMap<Long, Done> unanswered = new TreeMap<>();
 
-    /** What a fence is told of each number. */
+    /** The reply that a fence gets, by sequence number. */
     final TreeMap<Long, String> past = new TreeMap<>();
 
     Session(String principal, String nonce) {
@@ -44,13 +44,13 @@ final class Model {
   String open(long index, String principal, String nonce) {
     for (Map.Entry<Long, Session> known : sessions.entrySet()) {
       if (known.getValue().principal.equals(principal) && known.getValue().nonce.equals(nonce)) {
-        known.getValue().heard = index;
+        known.getValue().lastIndex = index;
         return "opened " + known.getKey();
       }
     }
     opened++;
     Session session = new Session(principal, nonce);
-    session.heard = index;
+    session.lastIndex = index;
     sessions.put(opened, session);
     return "opened " + opened;
   }
@@ -79,7 +79,7 @@ final class Model {
     if (!session.principal.equals(principal)) {
       return "refused DENIED 0 0";
     }
-    session.heard = index;
+    session.lastIndex = index;
     session.unanswered.headMap(first).clear();
     Done before = session.unanswered.get(sequence);
     if (before != null && before.writes == null) {
@@ -117,7 +117,7 @@ final class Model {
     if (!session.principal.equals(principal)) {
       return "refused DENIED 0 0";
     }
-    session.heard = index;
+    session.lastIndex = index;
     session.unanswered.headMap(first).clear();
     Done before = session.unanswered.get(sequence);
     if (before == null && sequence == session.next && session.unanswered.size() < 2 * WINDOW) {
@@ -140,22 +140,22 @@ final class Model {
         : "refused WINDOW_EXCEEDED " + (2 * WINDOW + 1) + " " + 2 * WINDOW;
   }
 
-  String expire(long id, long heard) {
+  String expire(long id, long lastIndex) {
     Session session = sessions.get(id);
-    boolean ends = session != null && session.heard <= heard;
+    boolean ends = session != null && session.lastIndex <= lastIndex;
     if (ends) {
       sessions.remove(id);
     }
     return "expired " + id + " " + ends;
   }
 
-  /** The index of the last entry that used a session; 0 if there is no such session. */
-  long heard(long id) {
+  /** Returns the index of the last entry that used a session; 0 if there is no such session. */
+  long lastIndex(long id) {
     Session session = sessions.get(id);
-    return session == null ? 0 : session.heard;
+    return session == null ? 0 : session.lastIndex;
   }
 
-  /** A result as text. */
+  /** Formats a result as text. */
   static String words(BatchResult result) {
     return TextFormat.printer().shortDebugString(result);
   }
@@ -164,12 +164,12 @@ final class Model {
     return store;
   }
 
-  /** The value of a key, with its version. */
+  /** Returns the value of a key, with its version. */
   ModelStore.Versioned get(String key) {
     return store.get(ByteString.copyFromUtf8(key));
   }
 
-  /** The next sequence number of a session; 1 if there is no such session. */
+  /** Returns the next sequence number of a session; 1 if there is no such session. */
   long next(long id) {
     Session session = sessions.get(id);
     return session == null ? 1 : session.next;
@@ -179,7 +179,7 @@ final class Model {
     return sessions.size();
   }
 
-  /** The keys with their values and versions, in order. */
+  /** Returns the keys with their values and versions, in order. */
   List<String> entries() {
     List<String> entries = new ArrayList<>();
     store
@@ -195,7 +195,7 @@ final class Model {
     return key + " = " + brief(value) + " of " + version;
   }
 
-  /** A short form of a text that differs for different texts. */
+  /** Abbreviates a long string to its length, hash and first characters. */
   private static String brief(String text) {
     return text.length() <= 1_000
         ? text

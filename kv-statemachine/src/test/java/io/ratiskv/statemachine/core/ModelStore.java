@@ -24,8 +24,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A second, simplest possible implementation of the operations on keys and values. It shares no
- * code with the one under test, copies all keys for each operation, and has no limit for range
+ * A minimal reference implementation of the operations on keys and values. It shares no code with
+ * the implementation under test, copies all keys for each operation, and has no limit for range
  * deletions.
  */
 final class ModelStore {
@@ -39,8 +39,8 @@ final class ModelStore {
   /**
    * A value with the version of the operation that wrote it.
    *
-   * @param expiry the operation that said when it expires; null: it doesn't
-   * @param deadline when it expires, unless that is with a lease
+   * @param expiry the operation that set its TTL or lease; null if it never expires
+   * @param deadline the expiry time, unless the key has a lease
    */
   record Versioned(ByteString value, long version, @Nullable Operation expiry, long deadline) {}
 
@@ -49,7 +49,7 @@ final class ModelStore {
 
   private static final Versioned MISSING = new Versioned(ByteString.EMPTY, 0, null, 0);
 
-  /** An operation can't be executed. */
+  /** Thrown to reject an operation. */
   private static final class Refused extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -87,10 +87,11 @@ final class ModelStore {
   private final List<Integer> changes = new ArrayList<>();
 
   /**
-   * Begins an entry: sets the time by a leader's reading, and deletes what has expired. Time that
-   * passes around an entry with a reading of another term is lost.
+   * Starts an entry: advances the cluster time from the leader's clock reading, and deletes expired
+   * keys and leases. Time that elapses around an entry with a reading from another term is not
+   * counted.
    *
-   * @return for each deleted key, the operation that said so: of the key, or of its lease
+   * @return for each deleted key, the operation that set its TTL or last renewed its lease
    */
   List<Operation> advance(long term, long readingTerm, long reading) {
     if (term > entryTerm) {
@@ -127,7 +128,7 @@ final class ModelStore {
     return causes;
   }
 
-  /** Executes a batch of a client, without the operations at the denied positions. */
+  /** Executes a client's batch, rejecting the operations at the denied positions. */
   BatchResult execute(List<Operation> operations, Collection<Integer> denied, String of) {
     principal = of;
     BatchResult.Builder result = BatchResult.newBuilder().setVersion(version + 1);
@@ -157,7 +158,7 @@ final class ModelStore {
     return result.build();
   }
 
-  /** Whether the data limit allows the step from these values to the present ones. */
+  /** Returns whether the data limit allows the change from {@code before} to the current values. */
   private boolean fits(Map<ByteString, Versioned> before) {
     Predicate<Versioned> permanent = each -> each.expiry == null;
     Predicate<Versioned> leased = each -> each.expiry != null && each.expiry.getLease() != 0;
@@ -313,7 +314,7 @@ final class ModelStore {
     return before - values.size();
   }
 
-  /** Puts a value, which expires as the old one does. */
+  /** Puts a value, keeping the TTL or lease of the old value. */
   private long put(ByteString key, ByteString value, Versioned old) {
     if (value.size() > MAX_VALUE) {
       throw new Refused(Code.VALUE_TOO_LARGE, value.size(), MAX_VALUE);
@@ -351,7 +352,7 @@ final class ModelStore {
     return number.bitLength() < Long.SIZE;
   }
 
-  /** The value of a key; empty, with version 0, if there is no such key. */
+  /** Returns the value of a key; empty, with version 0, if there is no such key. */
   Versioned get(ByteString key) {
     return values.getOrDefault(key, MISSING);
   }
@@ -364,12 +365,12 @@ final class ModelStore {
     return values.values().stream().filter(each -> each.expiry != null).count();
   }
 
-  /** All keys with their values, in order. */
+  /** Returns all keys with their values, in order. */
   Map<ByteString, Versioned> values() {
     return values;
   }
 
-  /** What remains of a result after its client has received it. */
+  /** Returns the part of a result that the session retains after the client has acknowledged it. */
   static BatchResult shortened(BatchResult result) {
     BatchResult.Builder left = BatchResult.newBuilder().setShortened(true);
     for (int i = 0; i < result.getNumbersCount(); i++) {

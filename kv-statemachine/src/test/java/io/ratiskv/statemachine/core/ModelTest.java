@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Applies random commands to the state and to the {@link Model}, and compares their replies. The
- * commands come from four clients that resend and reorder batches, reuse numbers and guess
- * sessions.
+ * commands come from four clients that resend and reorder batches, reuse sequence numbers and guess
+ * session ids.
  */
 class ModelTest {
   private static final int SEQUENCES = 1_000;
@@ -48,8 +48,8 @@ class ModelTest {
   }
 
   /**
-   * One sequence of commands, for the model, a replica that is restored sometimes, and one that
-   * never is.
+   * One random command sequence, applied to the model and to two replicas, of which one is
+   * sometimes restored from a snapshot.
    */
   private static final class Sequence {
     private final RandomGenerator random;
@@ -116,7 +116,7 @@ class ModelTest {
       assertThat(words(restored.apply(entry))).isEqualTo(expected);
     }
 
-    /** An entry with a malformed command changes nothing, so the model doesn't get it. */
+    /** Adds a malformed command. Such an entry changes nothing, so the model does not apply it. */
     private void unreadable() {
       Client client = any();
       commands.add(Entries.batch(client.principal, client.session, 1, 1, put("a", "no")));
@@ -124,7 +124,7 @@ class ModelTest {
       expected.add("refused MALFORMED 0 0");
     }
 
-    /** Whether the entry has room for a batch of maximum length. */
+    /** Returns whether a batch of maximum size still fits in the entry. */
     private boolean oneMoreFits() {
       int bytes = commands.stream().mapToInt(command -> command.getSerializedSize()).sum();
       return bytes < Limits.MAX_ENTRY_BYTES - Limits.MAX_BATCH_BYTES - 1_000;
@@ -171,11 +171,11 @@ class ModelTest {
       expected.add(model.fence(index, principal, client.session, sequence, first));
     }
 
-    /** The leader that proposes the expiry may have missed the last use of the session. */
+    /** Adds a session expiry, sometimes from a leader that missed the session's last use. */
     private void expire(Client client) {
-      long heard = model.heard(client.session) - random.nextInt(2);
-      commands.add(Entries.expire(client.session, heard));
-      expected.add(model.expire(client.session, heard));
+      long lastIndex = model.lastIndex(client.session) - random.nextInt(2);
+      commands.add(Entries.expire(client.session, lastIndex));
+      expected.add(model.expire(client.session, lastIndex));
     }
 
     private void batch(long index, Client client) {
@@ -199,7 +199,7 @@ class ModelTest {
       expected.add(model.batch(index, principal, session, sequence, first, writes, denied));
     }
 
-    /** Mostly the next sequence number; sometimes a used one, or one that is too high. */
+    /** Usually returns the next sequence number; sometimes a used one, or one that is too high. */
     private long sequence(long next) {
       return switch (random.nextInt(10)) {
         case 0, 1, 2 -> Math.max(1, next - 1 - random.nextInt(4));
@@ -222,7 +222,9 @@ class ModelTest {
       }
     }
 
-    /** A view must give the state when it was taken, whatever was applied since. */
+    /**
+     * Writes the pending view, which must show the state as of its creation despite later entries.
+     */
     private void writeLate() {
       if (late != null) {
         assertThat(Arrays.equals(Replica.write(late), due)).as("a late snapshot").isTrue();

@@ -30,14 +30,14 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.junit.jupiter.api.Test;
 
-/** The service and the replicas must accept the same operations, within the limits. */
+/** Tests that the service and the replicas accept the same operations, within the limits. */
 class OperationDecoderTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
   @Test
   void aKeyHas1To4096Bytes() {
-    assertTaken(operations(put("k", "v")));
-    assertTaken(operations(operation(Kind.PUT, zeros(4096), KEY)));
+    assertAccepted(operations(put("k", "v")));
+    assertAccepted(operations(operation(Kind.PUT, zeros(4096), KEY)));
     assertRefused(operations(operation(Kind.PUT, zeros(0), KEY)), Code.KEY_EMPTY, 0, 1);
     assertRefused(
         operations(operation(Kind.PUT, zeros(4097), KEY)), Code.KEY_TOO_LARGE, 4097, 4096);
@@ -48,10 +48,10 @@ class OperationDecoderTest {
   @Test
   void aValueHasUpTo1MebibyteAndMayBeEmpty() {
     int limit = Limits.MAX_VALUE_BYTES;
-    assertTaken(operations(operation(Kind.PUT, KEY, zeros(0))));
-    assertTaken(operations(operation(Kind.APPEND, KEY, zeros(0))));
-    assertTaken(operations(operation(Kind.PUT, KEY, zeros(limit))));
-    assertTaken(operations(operation(Kind.APPEND, KEY, zeros(limit))));
+    assertAccepted(operations(operation(Kind.PUT, KEY, zeros(0))));
+    assertAccepted(operations(operation(Kind.APPEND, KEY, zeros(0))));
+    assertAccepted(operations(operation(Kind.PUT, KEY, zeros(limit))));
+    assertAccepted(operations(operation(Kind.APPEND, KEY, zeros(limit))));
     assertRefused(
         operations(operation(Kind.PUT, KEY, zeros(limit + 1))),
         Code.VALUE_TOO_LARGE,
@@ -66,14 +66,14 @@ class OperationDecoderTest {
 
   @Test
   void theLargestValueWithTheLargestKeyFitsInABatch() {
-    assertTaken(operations(operation(Kind.APPEND, zeros(4096), zeros(Limits.MAX_VALUE_BYTES))));
+    assertAccepted(operations(operation(Kind.APPEND, zeros(4096), zeros(Limits.MAX_VALUE_BYTES))));
   }
 
   @Test
   void aBatchHas1To1024Operations() {
     assertRefused(ByteString.EMPTY, Code.MALFORMED, 0, 0);
-    assertTaken(times(1));
-    assertTaken(times(1024));
+    assertAccepted(times(1));
+    assertAccepted(times(1024));
     assertRefused(times(1025), Code.TOO_MANY_OPERATIONS, 1025, 1024);
     assertRefused(times(102_400), Code.TOO_MANY_OPERATIONS, 1025, 1024);
   }
@@ -86,9 +86,9 @@ class OperationDecoderTest {
   }
 
   @Test
-  void aBatchHasUpToSlightlyMoreThan1Mebibyte() {
+  void aBatchIsLimitedToSlightlyMoreThan1Mebibyte() {
     int limit = Limits.MAX_BATCH_BYTES;
-    assertTaken(ofLength(limit));
+    assertAccepted(ofLength(limit));
     assertRefused(ofLength(limit + 1), Code.BATCH_TOO_LARGE, limit + 1, limit);
     ByteString far = ByteString.copyFrom(Collections.nCopies(100, ofLength(limit)));
     assertRefused(far, Code.BATCH_TOO_LARGE, 100L * limit, limit);
@@ -110,7 +110,7 @@ class OperationDecoderTest {
   }
 
   @Test
-  void anOperationOfUnknownKindIsRefused() {
+  void anOperationOfUnknownKindIsRejected() {
     assertRefused(operations(operation(Kind.KIND_UNSPECIFIED, KEY, KEY)), Code.MALFORMED, 0, 0);
     assertRefused(
         operations(
@@ -130,7 +130,7 @@ class OperationDecoderTest {
   }
 
   @Test
-  void aLengthBeyondTheEndIsRefusedWithoutAllocatingIt() throws Exception {
+  void aLengthBeyondTheEndIsRejectedWithoutAllocatingIt() throws Exception {
     for (int length : new int[] {1, 1 << 20, 100 << 20, Integer.MAX_VALUE, -1}) {
       byte[] claim = new byte[16];
       CodedOutputStream out = CodedOutputStream.newInstance(claim);
@@ -146,7 +146,7 @@ class OperationDecoderTest {
   }
 
   @Test
-  void theServiceAcceptsExactlyTheOperationsThatTheLogAccepts() {
+  void theServiceAcceptsExactlyTheOperationsThatReplicasAccept() {
     List<ByteString> valid =
         List.of(
             operations(put("key", "value"), Entries.append("k", ""), put("ключ", "v".repeat(200))),
@@ -164,22 +164,22 @@ class OperationDecoderTest {
             for (int j = random.nextInt(3); j >= 0; j--) {
               bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
             }
-            assertDoorAgrees(Arrays.copyOf(bytes, 1 + random.nextInt(bytes.length)));
-            assertDoorAgrees(bytes);
+            assertServiceAgrees(Arrays.copyOf(bytes, 1 + random.nextInt(bytes.length)));
+            assertServiceAgrees(bytes);
           }
         });
   }
 
-  private static void assertDoorAgrees(byte[] bytes) throws IOException {
+  private static void assertServiceAgrees(byte[] bytes) throws IOException {
     String log = decoded(ByteString.copyFrom(bytes));
-    assertThat(door(ByteString.copyFrom(bytes))).isEqualTo(log);
+    assertThat(checked(ByteString.copyFrom(bytes))).isEqualTo(log);
     // gRPC may deliver the bytes in pieces, or as a part of a larger buffer.
     int middle = bytes.length / 2;
     ByteString.Output pieces = ByteString.newOutput(3);
     pieces.write(bytes, 0, middle);
     pieces.write(bytes, middle, bytes.length - middle);
-    assertThat(door(pieces.toByteString())).isEqualTo(log);
-    assertThat(door(ByteString.readFrom(new ByteArrayInputStream(bytes), 5))).isEqualTo(log);
+    assertThat(checked(pieces.toByteString())).isEqualTo(log);
+    assertThat(checked(ByteString.readFrom(new ByteArrayInputStream(bytes), 5))).isEqualTo(log);
   }
 
   private static String decoded(ByteString bytes) {
@@ -191,7 +191,7 @@ class OperationDecoderTest {
     }
   }
 
-  private static String door(ByteString bytes) {
+  private static String checked(ByteString bytes) {
     try {
       OperationDecoder.check(bytes, FeatureLevel.NEWEST);
       return "taken";
@@ -205,12 +205,12 @@ class OperationDecoderTest {
   }
 
   private static String refusal(ByteString operations) {
-    assertThat(door(operations)).isEqualTo(decoded(operations));
-    return door(operations);
+    assertThat(checked(operations)).isEqualTo(decoded(operations));
+    return checked(operations);
   }
 
   @Test
-  void theStateDoesNotKeepTheEntryInMemory() {
+  void theStateDoesNotAliasTheBytesOfALogEntry() {
     Replica replica = Replica.empty();
     replica.openSession(Entries.ALICE, "n");
     byte[] entry =
@@ -231,7 +231,7 @@ class OperationDecoderTest {
         .hasMessage("length of a key in bytes: 6000, limit 4096");
   }
 
-  static void assertTaken(ByteString operations) {
+  static void assertAccepted(ByteString operations) {
     assertThat(refusal(operations)).isEqualTo("taken");
   }
 

@@ -19,19 +19,19 @@ import java.util.Arrays;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
-/** What a session remembers of batches whose replies were dropped. */
+/** Tests the outcomes that a session retains for batches whose replies were dropped. */
 class PastWritesTest {
   private static final Operation APPLIED = append("k", "x");
   private static final Operation FAILING = when(versionIs("k", 1_000_000), put("k", "no"));
 
-  /** The place of this section in a snapshot with a TIME section. */
+  /** The position of the SESSIONS section in a snapshot with a TIME section. */
   private static final int SESSIONS_PLACE = 2;
 
   private Replica replica = Replica.withExpiry();
   private final long session = replica.openSession(ALICE, "n");
   private long next = 1;
 
-  /** Sends a batch of a client that has all answers. */
+  /** Sends a batch that acknowledges all earlier replies. */
   private Reply send(Operation... operations) {
     next++;
     return replica.applyOne(Entries.batch(ALICE, session, next - 1, next - 1, operations));
@@ -67,7 +67,7 @@ class PastWritesTest {
   }
 
   @Test
-  void theListOfWritesWithoutEffectIsBoundedAndNothingOlderIsKnown() throws Exception {
+  void theListOfWritesWithoutEffectIsBoundedAndOlderOutcomesBecomeUnknown() throws Exception {
     send(APPLIED);
     for (int i = 0; i < Limits.SESSION_PAST_FAILURES; i++) {
       send(FAILING);
@@ -95,9 +95,9 @@ class PastWritesTest {
     assertThat(Replica.restored(replica.snapshot()).snapshot()).isEqualTo(replica.snapshot());
   }
 
-  /** Older servers know nothing of this, and must reply the same. */
+  /** Older servers do not track outcomes, and all replicas must reply identically. */
   @Test
-  void aSessionRemembersFromTheMomentWhenAllServersDo() throws Exception {
+  void aSessionTracksOutcomesOnlyOnceAllServersSupportIt() throws Exception {
     replica = Replica.empty();
     replica.openSession(ALICE, "n");
     send(APPLIED);
@@ -120,7 +120,7 @@ class PastWritesTest {
   }
 
   @Test
-  void aFenceWithAFingerprintIsStaleBecauseItCanNotBeCompared() {
+  void aFenceWithAFingerprintIsStaleOnceTheReplyWasDropped() {
     var batch = Entries.batch(ALICE, session, 1, 1, APPLIED);
     replica.applyOne(batch);
     next = 2;
@@ -129,7 +129,7 @@ class PastWritesTest {
   }
 
   @Test
-  void aSnapshotWithMalformedPastWritesIsRefused() {
+  void aSnapshotWithMalformedPastWritesIsRejected() {
     send(APPLIED);
     byte[] sessions = Sections.of(replica.snapshot()).content(SESSIONS_PLACE);
     assertThat(sessions).as("known from 1 on, no failures").endsWith(1, 0);

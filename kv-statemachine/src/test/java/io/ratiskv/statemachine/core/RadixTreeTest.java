@@ -60,7 +60,7 @@ class RadixTreeTest {
 
   /** Each key is the prefix of the next, which makes the tree as deep as possible. */
   @Test
-  void theTreeTakesTheLongestKeysWithoutRecursion() {
+  void theTreeHandlesTheLongestKeysWithoutRecursion() {
     for (int length = 1; length <= 4096; length++) {
       put("x".repeat(length), length);
     }
@@ -73,10 +73,10 @@ class RadixTreeTest {
     put("a", 1);
     put("abc", 2);
     RadixNode frozen = tree.freeze();
-    put("a", 3); // replaces
-    put("ab", 4); // splits
-    put("abcd", 5); // forks
-    put("b", 6); // adds
+    put("a", 3); // replaces a value
+    put("ab", 4); // splits a compressed path
+    put("abcd", 5); // turns a leaf into a node
+    put("b", 6); // adds a child
     assertThat(walk(frozen)).containsExactly("a", "abc");
     assertThat(versions(frozen)).containsExactly(1L, 2L);
     assertThat(walk(tree.freeze())).containsExactly("a", "ab", "abc", "abcd", "b");
@@ -115,7 +115,7 @@ class RadixTreeTest {
   }
 
   @Test
-  void theNodesOfRemovedKeysAreGivenBack() {
+  void theNodesOfRemovedKeysAreFreed() {
     List<String> keys = new ArrayList<>();
     for (int i = 0; i < 256; i++) {
       keys.add("node/" + (char) i + "/" + i);
@@ -129,7 +129,7 @@ class RadixTreeTest {
     assertThat(walk(tree.freeze())).isEmpty();
   }
 
-  /** Each node below the root has at least two values or nodes. */
+  /** Asserts that each node below the root holds at least two values or child nodes. */
   private static void assertCompact(RadixNode frozen) {
     Deque<RadixNode> nodes = new ArrayDeque<>(List.of(frozen));
     while (!nodes.isEmpty()) {
@@ -147,12 +147,12 @@ class RadixTreeTest {
 
   @Test
   void theTreeAndItsFrozenStatesAgreeWithASortedMap() {
-    Seeds.each(200, RadixTreeTest::runBesideAModel);
+    Seeds.each(200, RadixTreeTest::runAgainstAModel);
   }
 
   private record State(RadixNode frozen, TreeMap<Bytes, Long> expected) {}
 
-  private static void runBesideAModel(RandomGenerator random) {
+  private static void runAgainstAModel(RandomGenerator random) {
     RadixTree tree = new RadixTree();
     TreeMap<Bytes, Long> model = new TreeMap<>();
     List<State> states = new ArrayList<>();
@@ -193,7 +193,7 @@ class RadixTreeTest {
   static Bytes key(RandomGenerator random, int alphabet, int longest) {
     byte[] key = new byte[random.nextInt(longest + 1)];
     for (int i = 0; i < key.length; i++) {
-      // Runs of one byte make long common prefixes.
+      // Repeating one byte produces long common prefixes.
       key[i] = random.nextInt(3) == 0 ? (byte) random.nextInt(alphabet) : (byte) 0xfe;
     }
     return Bytes.wrap(key);

@@ -29,7 +29,7 @@ class RadixWalkTest {
   }
 
   @Test
-  void aWalkHasAValueOnlyAtAKey() {
+  void aTreeWalkHasNoValueBeforeTheFirstKeyOrAfterTheLast() {
     RadixTree tree = new RadixTree();
     tree.put(Bytes.utf8("k"), Value.of(VALUE, 7));
     RadixWalk walk = tree.walk(KeyRange.ALL, false);
@@ -69,7 +69,7 @@ class RadixWalkTest {
         });
   }
 
-  /** A key of the tree, or one near it, or none. */
+  /** Returns a random range bound: an existing key, a key close to one, or an arbitrary key. */
   private static Bytes bound(RandomGenerator random, NavigableMap<Bytes, Long> model) {
     Bytes any = RadixTreeTest.key(random, 256, 6);
     Bytes near = model.ceilingKey(any);

@@ -19,7 +19,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Random operations on few keys and leases. Some runs also have a value of nearly full length. */
+/**
+ * Generates random operations on a few keys and leases. Some runs also use a value close to the
+ * maximum length.
+ */
 final class RandomOperations {
   private static final String NEARLY_FULL = "x".repeat((1 << 20) - 200);
 
@@ -33,7 +36,7 @@ final class RandomOperations {
     this.big = oneIn(20);
   }
 
-  /** The operations of a batch. One that reads values is alone. */
+  /** Returns the operations of a batch. A transaction that reads values is alone in its batch. */
   List<Operation> batch() {
     if (oneIn(8)) {
       return List.of(transaction(true));
@@ -85,7 +88,7 @@ final class RandomOperations {
     return Transactions.transaction(when, then, otherwise);
   }
 
-  /** It holds more often than not. */
+  /** Returns a random condition that usually holds. */
   private Condition condition(String key) {
     ModelStore.Versioned now = model.get(key);
     boolean small = now.value().size() < 1_000;
@@ -112,7 +115,7 @@ final class RandomOperations {
   }
 
   private long lease() {
-    return random.nextInt(3) - 3L; // as unsigned numbers, the greatest
+    return random.nextInt(3) - 3L; // the largest ids when compared as unsigned
   }
 
   private boolean oneIn(int many) {

@@ -11,7 +11,7 @@ import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import org.junit.jupiter.api.Test;
 
-/** Operations that the leader has refused, as the entry says. */
+/** Tests operations that the log entry marks as rejected by the leader. */
 class RefusedOperationTest {
   private static final OperationRefusal TOO_LARGE =
       OperationRefusal.newBuilder()
@@ -31,7 +31,7 @@ class RefusedOperationTest {
   }
 
   @Test
-  void aRefusedOperationIsSkippedAndAnsweredWithTheReason() {
+  void anOperationRejectedByTheLeaderIsSkippedAndItsReasonReturned() {
     Replica replica = Replica.withExpiry();
     replica.openSession(ALICE, "n");
     BatchResult result = ClientSession.result(replica.applyOne(batch(TOO_LARGE)));
@@ -39,9 +39,9 @@ class RefusedOperationTest {
     assertThat(replica.entries()).containsExactly("a = x of 1", "c = x of 3");
   }
 
-  /** Older servers don't know the field. */
+  /** Older servers do not know the field that lists the rejected operations. */
   @Test
-  void atTheFirstFeatureLevelNothingIsSkipped() {
+  void theLeadersRejectionsAreIgnoredAtTheFirstFeatureLevel() {
     Replica replica = Replica.empty();
     replica.openSession(ALICE, "n");
     BatchResult result = ClientSession.result(replica.applyOne(batch(TOO_LARGE)));
@@ -50,7 +50,7 @@ class RefusedOperationTest {
   }
 
   @Test
-  void aRefusalOfNoOperationOrForAnUnknownReasonMakesTheEntryMalformed() {
+  void aRefusalWithAnInvalidPositionOrUnknownCodeMakesTheEntryMalformed() {
     Replica replica = Replica.withExpiry();
     replica.openSession(ALICE, "n");
     OperationRefusal beyond = TOO_LARGE.toBuilder().setPosition(3).build();

@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A state to which a test applies the entries of a log, from index 1 on. */
+/** A state to which a test applies the entries of a log, starting at index 1. */
 final class Replica {
   static final long TERM = 3;
 
@@ -25,7 +25,7 @@ final class Replica {
     return new Replica(KvState.empty(), 0);
   }
 
-  /** An empty one of a cluster that knows leases and expiring keys. */
+  /** Creates an empty replica at the feature level that supports leases and TTLs. */
   static Replica withExpiry() {
     return new Replica(KvState.empty(0, FeatureLevel.EXPIRY), 0);
   }
@@ -73,7 +73,7 @@ final class Replica {
     return apply(command).get(0);
   }
 
-  /** Applies an empty entry with the cluster's time. */
+  /** Applies an empty entry that advances the cluster time. */
   Replica tick(long millis) {
     apply(Entries.at(millis));
     return this;
@@ -110,19 +110,21 @@ final class Replica {
     return out.toByteArray();
   }
 
-  /** The value of {@code key} as text; "absent" if there is none. */
+  /** Returns the value of {@code key} as text; "absent" if there is none. */
   String value(String key) {
     Value found = state.get(Bytes.utf8(key));
     return found == null ? "absent" : found.toByteString().toStringUtf8();
   }
 
-  /** The length of the value of {@code key}; -1 if there is none. */
+  /** Returns the length of the value of {@code key}; -1 if there is none. */
   int length(String key) {
     Value found = state.get(Bytes.utf8(key));
     return found == null ? -1 : found.length();
   }
 
-  /** All keys with their values and versions, in order, in the words of the {@link Model}. */
+  /**
+   * Returns all keys with their values and versions, in order, in the format of the {@link Model}.
+   */
   List<String> entries() {
     List<String> entries = new ArrayList<>();
     Frozen.forEach(

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RestoredVersionTest {
   private static final long NOW = Instant.parse("2027-03-01T12:00:00Z").toEpochMilli();
 
-  /** What a cluster may execute in a second. */
+  /** An upper bound on the operations that a cluster executes per second. */
   private static final long OPERATIONS = 3_999_999;
 
   private static long after(long version, int seconds) throws IOException {
@@ -27,7 +27,7 @@ class RestoredVersionTest {
   }
 
   @Test
-  void soDoTheRestoresOfABackupOfARestoredClusterAndOfAnOlderBackup() throws IOException {
+  void everyRestoreStartsAboveEarlierRestoresWhicheverBackupItUses() throws IOException {
     long backup = after(17, 0) + 5;
     long first = after(backup, 1);
     long second = after(backup, 2);
@@ -52,7 +52,7 @@ class RestoredVersionTest {
   }
 
   @Test
-  void aClockThatIsBehindTheDataIsNotFollowed() throws IOException {
+  void aRestoreIgnoresAClockThatIsBehindTheDatasVersion() throws IOException {
     long backup = after(17, 60);
     assertThat(RestoredVersion.after(backup, NOW))
         .isEqualTo(new RestoredVersion(backup + (1L << 40), false));

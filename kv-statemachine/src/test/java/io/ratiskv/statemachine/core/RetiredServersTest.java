@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The ids of servers that left the cluster, which no new server may use. */
+/** Tests the retired ids of servers that left the cluster, which no new server may reuse. */
 class RetiredServersTest {
   private final Replica replica = Replica.empty();
 
@@ -45,7 +45,7 @@ class RetiredServersTest {
   }
 
   @Test
-  void aRetiredServerIdIsShortAndOfVisibleCharacters() {
+  void aRetiredServerIdMustBeShortAndContainOnlyVisibleCharacters() {
     assertThat(replica.apply(Entries.retire("n".repeat(Limits.MAX_SERVER_ID_BYTES + 1))))
         .containsExactly(Entries.refused(Code.MALFORMED, 65, 64));
     replica.apply(Entries.retire("n 1"));

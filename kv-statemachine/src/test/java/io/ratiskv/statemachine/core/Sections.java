@@ -7,9 +7,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** The sections of a snapshot, to build a changed snapshot with valid checksums and counts. */
+/** The sections of a snapshot, for building a modified snapshot with valid checksums and counts. */
 final class Sections {
-  /** The position of a section in a small snapshot. */
+  /** The position of the header section. */
   static final int HEADER = 0;
 
   private static final int MAGIC_BYTES = 8;
@@ -62,7 +62,7 @@ final class Sections {
     return sections.size();
   }
 
-  /** Changes a number of the header, which has {@code bytes} bytes from {@code offset} on. */
+  /** Overwrites the header field of {@code bytes} bytes at {@code offset}. */
   Sections header(int offset, int bytes, long value) {
     ByteBuffer header = ByteBuffer.wrap(content(HEADER));
     if (bytes == Integer.BYTES) {
@@ -77,7 +77,7 @@ final class Sections {
     return bytes(sections.size());
   }
 
-  /** Makes the END section say that there are {@code count} sections. */
+  /** Encodes the snapshot with {@code count} as the number of sections in its END section. */
   byte[] bytes(long count) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.writeBytes(new byte[] {'R', 'A', 'T', 'I', 'S', 'K', 'V', 0});

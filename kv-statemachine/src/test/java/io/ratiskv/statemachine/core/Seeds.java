@@ -5,8 +5,8 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /**
- * Random trials that can be repeated. Each has a seed, which a failure names; {@code -Dseed=…} runs
- * only this trial.
+ * Runs reproducible random trials. A failure reports the trial's seed; {@code -Dseed=…} runs only
+ * this trial.
  */
 final class Seeds {
   private Seeds() {}

@@ -35,7 +35,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Feature level 4: selectors, and leases in transactions. */
+/** Tests feature level 4: selectors, and leases in transactions. */
 class SelectorTest {
   private static final long LEASE = 7;
 
@@ -45,7 +45,7 @@ class SelectorTest {
   private record Stored(long version, boolean isLeased) {}
 
   @Test
-  void randomSelectorsFindWhatASortedListFinds() {
+  void randomSelectorsAgreeWithASortedMapModel() {
     long seed = Long.getLong("seed", 1);
     Random random = new Random(seed);
     Map<String, Stored> model = new TreeMap<>();
@@ -95,7 +95,7 @@ class SelectorTest {
   }
 
   @Test
-  void aPrefixOrPatternCanEndInsideTheBytesThatKeysShare() {
+  void aPrefixOrPatternCanEndInsideACompressedTreePath() {
     client.send(put("abcdef1", ""), put("abcdef1mark", ""), put("abcdef2", ""), put("xyz", ""));
     assertThat(selected("abc", "", "")).isEqualTo("abcdef1");
     assertThat(selected("abc", "d?f2", "")).isEqualTo("abcdef2");

@@ -24,7 +24,9 @@ import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
-/** The sequence numbers of a session's batches, by which a write takes effect exactly once. */
+/**
+ * Tests the sequence numbers of a session's batches, which make a write take effect exactly once.
+ */
 class SequenceNumberTest {
   private static final int WINDOW = Limits.SESSION_WINDOW;
   private static final long NOBODY = 999;
@@ -93,7 +95,7 @@ class SequenceNumberTest {
   }
 
   @Test
-  void aReusedSequenceNumberWithAnotherPayloadIsRefused() {
+  void aReusedSequenceNumberWithAnotherPayloadIsRejected() {
     send(1, 1, append("k", "a"));
     assertThat(send(1, 1, append("k", "b"))).isEqualTo(refused(Code.SEQUENCE_REUSED, 1, 2));
     assertThat(send(1, 1, put("k", "a"))).isEqualTo(refused(Code.SEQUENCE_REUSED, 1, 2));
@@ -112,29 +114,29 @@ class SequenceNumberTest {
   }
 
   @Test
-  void aBatchBelowTheKeptRepliesIsStale() {
+  void aBatchWhoseReplyWasAlreadyDroppedIsStale() {
     send(1, 1, append("k", "a"));
     send(2, 2, append("k", "b"));
     assertThat(send(1, 1, append("k", "a"))).isEqualTo(refused(Code.STALE, 1, 2));
-    // It is stale with another payload too.
+    // A stale sequence number is rejected even with a different payload.
     assertThat(send(1, 1, append("k", "z"))).isEqualTo(refused(Code.STALE, 1, 2));
     assertThat(replica.value("k")).isEqualTo("ab");
   }
 
   @Test
-  void aBatchAheadOfTheNextIsOutOfOrderAndNotRecorded() {
+  void aBatchThatSkipsASequenceNumberIsOutOfOrderAndNotRecorded() {
     assertThat(send(2, 1, append("k", "b"))).isEqualTo(refused(Code.OUT_OF_ORDER, 2, 1));
     assertThat(replica.value("k")).isEqualTo("absent");
     assertThat(replica.state().lastSequence(session)).isZero();
     assertThat(send(1, 1, append("k", "a"))).isEqualTo(applied(session, 1, 1, 1));
-    // When it is sent again in order, it is executed, even with another payload.
+    // When the batch is resent in order, it is executed, even with another payload.
     assertThat(send(2, 1, append("k", "c"))).isEqualTo(applied(session, 2, 2, 2));
     assertThat(replica.value("k")).isEqualTo("ac");
     assertThat(replica.state().duplicates()).isZero();
   }
 
   @Test
-  void aBatchIsRefusedIfTheWindowOfUnansweredOnesIsFull() {
+  void aBatchIsRejectedIfTheWindowOfUnacknowledgedRepliesIsFull() {
     for (int i = 1; i <= WINDOW; i++) {
       send(i, 1, append("k", "x"));
     }
@@ -142,9 +144,8 @@ class SequenceNumberTest {
         .isEqualTo(refused(Code.WINDOW_EXCEEDED, WINDOW + 1, WINDOW));
     assertThat(replica.value("k")).isEqualTo("x".repeat(WINDOW));
     assertThat(replica.state().lastSequence(session)).isEqualTo(WINDOW);
-    // Retries in the window still get their replies. The refused batch is executed once the
-    // client
-    // has received one of them.
+    // Retries in the window still get their replies. The rejected batch is executed once the client
+    // has acknowledged one of them.
     assertThat(send(1, 1, append("k", "x"))).isEqualTo(duplicate(session, 1, 1, 1));
     assertThat(send(WINDOW + 1, 2, append("k", "y")))
         .isEqualTo(applied(session, WINDOW + 1, WINDOW + 1, WINDOW + 1));
@@ -153,7 +154,7 @@ class SequenceNumberTest {
   }
 
   @Test
-  void onlyRepliesBelowTheFirstUnansweredAreDropped() {
+  void onlyAcknowledgedRepliesAreDropped() {
     for (int i = 1; i <= 6; i++) {
       send(i, 1, append("k", "x"));
     }
@@ -165,7 +166,7 @@ class SequenceNumberTest {
   }
 
   @Test
-  void aDuplicateBatchDropsReceivedRepliesButNotItsOwn() {
+  void aDuplicateBatchDropsAcknowledgedRepliesButNotItsOwn() {
     for (int i = 1; i <= 3; i++) {
       send(i, 1, append("k", "x"));
     }
@@ -175,7 +176,7 @@ class SequenceNumberTest {
   }
 
   @Test
-  void aLowerFirstUnansweredDoesNotRestoreDroppedReplies() {
+  void anOlderAcknowledgementDoesNotRestoreDroppedReplies() {
     send(1, 1, append("k", "x"));
     send(2, 1, append("k", "x"));
     send(3, 3, append("k", "x"));
@@ -184,7 +185,7 @@ class SequenceNumberTest {
   }
 
   @Test
-  void aFirstUnansweredAboveTheNextDropsAllRepliesAndKeepsTheOrder() {
+  void anAcknowledgementBeyondTheNextSequenceNumberDropsAllRepliesButSkipsNoBatch() {
     send(1, 1, append("k", "x"));
     assertThat(send(9, 9, append("k", "x"))).isEqualTo(refused(Code.OUT_OF_ORDER, 9, 2));
     assertThat(send(1, 1, append("k", "x"))).isEqualTo(refused(Code.STALE, 1, 2));
@@ -192,7 +193,7 @@ class SequenceNumberTest {
   }
 
   @Test
-  void aRetryOfARefusedAppendGetsTheSameReplyAfterItsCauseIsGone() {
+  void aRetryOfARejectedAppendGetsTheSameReplyAfterItsCauseIsGone() {
     int half = Limits.MAX_VALUE_BYTES / 2 + 1;
     ByteString big =
         Entries.operations(operation(Kind.APPEND, ByteString.copyFromUtf8("k"), zeros(half)));
@@ -202,7 +203,7 @@ class SequenceNumberTest {
     assertThat(replica.applyOne(batch(ALICE, session, 2, 1, big)))
         .isEqualTo(applied(session, 2, full));
     assertThat(replica.length("k")).isEqualTo(half);
-    // Now the value has room for the append.
+    // After this put, the append would fit.
     send(3, 1, put("k", "short"));
     assertThat(replica.applyOne(batch(ALICE, session, 2, 1, big)))
         .isEqualTo(duplicate(session, 2, full));
@@ -210,7 +211,7 @@ class SequenceNumberTest {
   }
 
   @Test
-  void aRefusedAppendDoesNotAffectTheOtherOperationsOfItsBatch() {
+  void aRejectedAppendDoesNotAffectTheOtherOperationsOfItsBatch() {
     ByteString full =
         Entries.operations(
             operation(Kind.PUT, ByteString.copyFromUtf8("k"), zeros(Limits.MAX_VALUE_BYTES)));
@@ -251,14 +252,14 @@ class SequenceNumberTest {
   }
 
   @Test
-  void sequenceNumberZeroIsRefused() {
+  void sequenceNumberZeroIsRejected() {
     assertMalformed(0, 0);
     assertMalformed(1, 0);
     assertMalformed(0, 1);
   }
 
   @Test
-  void aFirstUnansweredAboveItsBatchIsRefused() {
+  void aBatchThatAcknowledgesItsOwnOrALaterReplyIsRejected() {
     assertMalformed(1, 2);
     assertMalformed(7, Long.MAX_VALUE);
   }

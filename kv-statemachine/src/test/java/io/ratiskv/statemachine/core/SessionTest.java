@@ -21,7 +21,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** How sessions are opened and closed, and how many there may be. */
+/** Tests opening and closing sessions, and the limits on their number. */
 class SessionTest {
   private static final long NOBODY = 999;
 
@@ -128,7 +128,7 @@ class SessionTest {
     }
 
     @Test
-    void aRefusedOpenSucceedsWhenItIsRetriedAfterAClose() {
+    void aRejectedOpenSucceedsWhenItIsRetriedAfterAClose() {
       SessionTable table = new SessionTable(0);
       for (int i = 0; i < Limits.MAX_SESSIONS_PER_PRINCIPAL; i++) {
         table.open(i + 1, ALICE, Bytes.utf8("n" + i));
@@ -143,7 +143,7 @@ class SessionTest {
   @Nested
   class Closing {
     @Test
-    void aClosedSessionTakesNoMoreBatches() {
+    void aClosedSessionAcceptsNoMoreBatches() {
       long session = replica.openSession(ALICE, "n");
       replica.applyOne(batch(ALICE, session, 1, 1, append("k", "x")));
       assertThat(replica.applyOne(close(ALICE, session))).isEqualTo(closed(session));

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Whatever gets into a message or a log file, by its toString, has no value of a client's. */
+/** Tests that no {@code toString} exposes a client's value to messages or log files. */
 class ShownValuesTest {
   private static final String SECRET = "4711";
 
   @Test
-  void noTextOfAReplyOrTheStateShowsAValue() {
+  void toStringOfRepliesAndStateNeverShowsAValue() {
     Replica replica = Replica.withExpiry();
     ClientSession client = new ClientSession(replica, ALICE);
     client.send(put("k", SECRET));

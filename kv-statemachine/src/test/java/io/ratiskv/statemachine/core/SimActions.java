@@ -21,7 +21,9 @@ final class SimActions {
     return this;
   }
 
-  /** Adds an action with a random weight, so that runs differ in kind. */
+  /**
+   * Adds an action whose weight is random for each run, so that runs have different fault mixes.
+   */
   SimActions sometimes(int weight, Runnable action) {
     return often(weight * run.below(4), action);
   }

@@ -11,10 +11,10 @@ final class SimBatch {
 
   private int sends;
 
-  /** Whether it was sent and not refused since. */
-  private boolean underWay;
+  /** Whether the batch is in flight: sent, and not rejected since. */
+  private boolean inFlight;
 
-  /** Whether its client wants to fence it. */
+  /** Whether the client wants to fence the batch. */
   private boolean fenced;
 
   private boolean everFenced;
@@ -27,15 +27,15 @@ final class SimBatch {
 
   void sent() {
     sends++;
-    underWay = true;
+    inFlight = true;
   }
 
   void stopped() {
-    underWay = false;
+    inFlight = false;
   }
 
-  boolean isUnderWay() {
-    return underWay;
+  boolean isInFlight() {
+    return inFlight;
   }
 
   boolean wasSent() {

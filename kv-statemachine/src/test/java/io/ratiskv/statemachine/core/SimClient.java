@@ -7,23 +7,24 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * A client that follows the rules of the real one: it numbers its batches, sends each with the same
- * bytes and number until it is answered, and gives all of them up when it loses its session.
+ * A client that follows the rules of the real one: it numbers its batches, resends each with the
+ * same bytes and sequence number until it gets a reply, and abandons all of them when it loses its
+ * session.
  */
 final class SimClient {
-  private static final int MOST_WRITES = 3;
+  private static final int MAX_WRITES = 3;
   private static final int LONG_IDLE_STEPS = 40;
 
   enum Kind {
     HONEST,
-    /** Acknowledges the replies late. */
+    /** A client that acknowledges replies late. */
     FORGETFUL,
     /** One of two processes that use the same session. */
     TWIN
   }
 
   /** A client's name, principal and kind. */
-  record Who(int id, String principal, Kind kind) {}
+  record Identity(int id, String principal, Kind kind) {}
 
   private final SimRun run;
   private final int id;
@@ -42,15 +43,15 @@ final class SimClient {
 
   SimClient(
       SimRun run,
-      Who who,
+      Identity identity,
       SimSession session,
       SimNetwork network,
       SimCluster cluster,
       SimHistory history) {
     this.run = run;
-    this.id = who.id();
-    this.principal = who.principal();
-    this.kind = who.kind();
+    this.id = identity.id();
+    this.principal = identity.principal();
+    this.kind = identity.kind();
     this.session = session;
     this.network = network;
     this.cluster = cluster;
@@ -58,7 +59,7 @@ final class SimClient {
     this.settling = new SimSettling(run, this, history);
   }
 
-  /** Does something at random, or nothing. */
+  /** Performs a random action, or none. */
   void act() {
     if (run.step() < idleUntil) {
       return;
@@ -83,7 +84,7 @@ final class SimClient {
     }
   }
 
-  /** Sends unanswered batches again until they are settled. */
+  /** Resends the pending batches; called repeatedly until their outcomes are known. */
   void finish() {
     if (!session.unanswered().isEmpty()) {
       reconnect();
@@ -117,11 +118,14 @@ final class SimClient {
     }
   }
 
-  /** The batches after a refused one were refused too, or will be. */
+  /**
+   * Resends from the first batch that is not in flight, because all batches after a rejected one
+   * are rejected too.
+   */
   private void resend() {
     boolean gap = false;
     for (SimBatch batch : session.unanswered()) {
-      gap |= !batch.isUnderWay();
+      gap |= !batch.isInFlight();
       if (gap) {
         send(batch);
       }
@@ -141,7 +145,7 @@ final class SimClient {
       return List.of(history.makeReading(id, sessions));
     }
     List<SimWrite> writes = new ArrayList<>();
-    for (int i = 1 + run.below(MOST_WRITES); i > 0; i--) {
+    for (int i = 1 + run.below(MAX_WRITES); i > 0; i--) {
       writes.add(history.make(id, sessions));
     }
     return writes;
@@ -185,7 +189,7 @@ final class SimClient {
     }
   }
 
-  /** Closes the session. Its batches in flight are never sent again. */
+  /** Closes the session. Its batches in flight are never resent. */
   void abandon() {
     send(Entries.close(principal, session.id()));
     loseSession();
@@ -203,27 +207,27 @@ final class SimClient {
     network.send(SimMessage.request(id, server, command));
   }
 
-  /** A message arrived. */
-  void receive(SimMessage answer) {
-    switch (answer.command().getKindCase()) {
-      case OPEN -> opened(answer);
-      case BATCH -> settle(answer, answer.command().getBatch().getSession());
-      case FENCE -> settle(answer, answer.command().getFence().getSession());
+  /** Handles a response from a server. */
+  void receive(SimMessage response) {
+    switch (response.command().getKindCase()) {
+      case OPEN -> opened(response);
+      case BATCH -> settle(response, response.command().getBatch().getSession());
+      case FENCE -> settle(response, response.command().getFence().getSession());
       default -> {}
     }
   }
 
-  private void opened(SimMessage answer) {
-    if (!answer.command().getOpen().getNonce().equals(Entries.nonce(session.nonce()))) {
+  private void opened(SimMessage response) {
+    if (!response.command().getOpen().getNonce().equals(Entries.nonce(session.nonce()))) {
       return;
     }
-    if (!(answer.reply() instanceof Reply.Opened opened)) {
+    if (!(response.reply() instanceof Reply.Opened opened)) {
       session.disconnected();
       server = cluster.guessLeader();
       return;
     }
     if (opened.session() < session.id()) {
-      return; // late, and of one that is gone: ids grow
+      return; // a late reply for an earlier session, since ids only increase
     }
     if (session.id() != 0 && session.id() != opened.session()) {
       run.count(Event.SESSION_REOPENED_AS_ANOTHER);
@@ -236,21 +240,21 @@ final class SimClient {
     session.opened(opened.session());
   }
 
-  private void settle(SimMessage answer, long ofSession) {
-    boolean fence = answer.command().hasFence();
+  private void settle(SimMessage response, long ofSession) {
+    boolean fence = response.command().hasFence();
     long sequence =
         fence
-            ? answer.command().getFence().getSequence()
-            : answer.command().getBatch().getSequence();
+            ? response.command().getFence().getSequence()
+            : response.command().getBatch().getSequence();
     SimBatch batch = session.find(ofSession, sequence);
     if (batch == null) {
       run.count(Event.REPLY_TO_WHAT_IS_SETTLED);
       return;
     }
-    settling.settle(batch, answer);
+    settling.settle(batch, response);
   }
 
-  /** The batch is settled. */
+  /** Removes a batch whose outcome is known from the pending batches. */
   void answered(SimBatch batch) {
     for (Iterator<SimBatch> all = session.unanswered().iterator(); all.hasNext(); ) {
       if (all.next() == batch) {
@@ -259,7 +263,7 @@ final class SimClient {
     }
   }
 
-  /** Perhaps looks for another leader. */
+  /** Guesses the leader again, which may select another server. */
   void retarget() {
     server = cluster.guessLeader();
   }
@@ -272,9 +276,7 @@ final class SimClient {
     return kind;
   }
 
-  /**
-   * Whether {@code of} is this client's session, and it has a stream to the server {@code asked}.
-   */
+  /** Returns whether this client owns the session and has a stream to the server. */
   boolean streams(long of, int asked) {
     return of == session.id() && connected && server == asked;
   }
@@ -283,7 +285,7 @@ final class SimClient {
     return principal;
   }
 
-  /** The last number of its session up to which it has all answers; 0 if there is none. */
+  /** Returns the sequence number up to which this client has all replies; 0 if there is none. */
   long lastAnswered() {
     return session.firstUnanswered() - 1;
   }
@@ -292,7 +294,7 @@ final class SimClient {
     return session.id();
   }
 
-  /** Whether the log says that its session has expired. */
+  /** Returns whether this client's session has expired in the committed log. */
   boolean hasExpired() {
     return cluster.log().model().hasExpired(session.id());
   }

@@ -4,7 +4,7 @@ import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.statemachine.core.SimCoverage.Event;
 
 /**
- * A leader's reading of the cluster's time. Some clocks stop for good, as if the machine had been
+ * A leader's clock for the cluster time. Some clocks stop permanently, as if the machine had been
  * suspended.
  */
 final class SimClock {
@@ -16,7 +16,7 @@ final class SimClock {
   private final long since;
   private final long stops;
 
-  /** A clock that begins with the time that the leader's state has. */
+  /** Creates a clock that starts at the cluster time of the leader's state. */
   SimClock(SimRun run, long term, long base) {
     this.run = run;
     this.term = term;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Three servers with one log, and their faults. */
 final class SimCluster {
   static final int SERVERS = 3;
-  private static final int MOST_APPLIED = 8;
+  private static final int MAX_APPLIED = 8;
   private static final int[] TTL_MILLIS = {0, 1_000, 1_000, 1_500, 2_000, 5_000};
 
   private final SimRun run;
@@ -28,23 +28,23 @@ final class SimCluster {
     }
   }
 
-  /** A request reached its server. */
+  /** Delivers a request to its server. */
   void receive(SimMessage request) {
     if (!replicas.get(request.server()).isUp()) {
       return;
     }
-    if (leads(request.server())) {
+    if (isLeader(request.server())) {
       leader.receive(request);
     } else {
       network.send(request.refused(Code.NOT_LEADER));
     }
   }
 
-  private boolean leads(int server) {
+  private boolean isLeader(int server) {
     return leader != null && leader.replica().id() == server;
   }
 
-  /** The leader that a client finds. */
+  /** Returns the server that a client takes for the leader, which is sometimes wrong. */
   int guessLeader() {
     boolean knows = leader != null && (run.isHealed() || !run.oneIn(6));
     return knows ? leader.replica().id() : run.below(SERVERS);
@@ -72,7 +72,7 @@ final class SimCluster {
     term++;
     run.say(() -> next + " leads in term " + term);
     leader = new SimLeader(run, next, term, network, log);
-    log.appendRafts(term);
+    log.appendInternal(term);
   }
 
   void electIfNone() {
@@ -81,9 +81,9 @@ final class SimCluster {
     }
   }
 
-  void gather() {
+  void appendEntry() {
     if (leader != null) {
-      leader.gather();
+      leader.appendEntry();
     }
   }
 
@@ -94,10 +94,10 @@ final class SimCluster {
     }
   }
 
-  /** A random server, most often the leader, applies some entries. */
+  /** Applies some entries on a random server, most often the leader. */
   void apply() {
     SimReplica replica = leader != null && run.oneIn(2) ? leader.replica() : any();
-    for (int i = 1 + run.below(MOST_APPLIED); i > 0; i--) {
+    for (int i = 1 + run.below(MAX_APPLIED); i > 0; i--) {
       if (replica.isUp() && replica.applied() < log.commit()) {
         replica.applyNext();
       }
@@ -108,7 +108,7 @@ final class SimCluster {
     SimReplica replica = any();
     if (replica.isUp()) {
       replica.crash();
-      if (leads(replica.id())) {
+      if (isLeader(replica.id())) {
         leader = null;
       }
     }
@@ -141,7 +141,7 @@ final class SimCluster {
 
   void install() {
     SimReplica to = any();
-    if (to.isUp() && !leads(to.id())) {
+    if (to.isUp() && !isLeader(to.id())) {
       to.install(any());
     }
   }
@@ -166,7 +166,7 @@ final class SimCluster {
   void settle() {
     restart();
     electIfNone();
-    gather();
+    appendEntry();
     commit();
     for (SimReplica replica : replicas) {
       while (replica.applied() < log.commit()) {
@@ -175,14 +175,14 @@ final class SimCluster {
     }
   }
 
-  /** Whether no request waits and all servers have applied all entries. */
+  /** Returns whether no request is queued and all servers have applied all entries. */
   boolean isSettled() {
     return leader != null
         && !leader.isBusy()
         && replicas.stream().allMatch(replica -> replica.applied() == log.last());
   }
 
-  /** The server that leads, or {@link SimMessage#NOBODY}. */
+  /** Returns the leader's id, or {@link SimMessage#NOBODY}. */
   int leader() {
     return leader == null ? SimMessage.NOBODY : leader.replica().id();
   }

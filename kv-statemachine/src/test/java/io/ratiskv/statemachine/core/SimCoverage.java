@@ -88,7 +88,7 @@ final class SimCoverage {
     counts.get(event).incrementAndGet();
   }
 
-  /** The situations that never occurred. */
+  /** Returns the situations that never occurred. */
   List<Event> missing() {
     return counts.keySet().stream().filter(event -> counts.get(event).get() == 0).toList();
   }

@@ -19,7 +19,7 @@ final class SimEffects {
   private final SimLog log;
   private final SimModel model;
 
-  /** By session: whether a batch, and not an open, used it last. */
+  /** For each session, whether its last use was a batch rather than an open request. */
   private final Map<Long, Boolean> lastWasBatch = new HashMap<>();
 
   /** How many keys there were after the last batch. */
@@ -34,9 +34,9 @@ final class SimEffects {
     this.model = model;
   }
 
-  void count(SimEntry entry, List<SimAnswer> answers) {
-    for (int i = 0; i < answers.size(); i++) {
-      count(entry, entry.commands.get(i), answers.get(i));
+  void count(SimEntry entry, List<SimResponse> responses) {
+    for (int i = 0; i < responses.size(); i++) {
+      count(entry, entry.commands.get(i), responses.get(i));
     }
     countKinds(entry);
   }
@@ -58,30 +58,30 @@ final class SimEffects {
     countIf(entry.bytes != null && entry.commands.isEmpty(), Event.BARRIER);
   }
 
-  private void count(SimEntry entry, Command command, SimAnswer answer) {
-    switch (answer.kind()) {
+  private void count(SimEntry entry, Command command, SimResponse response) {
+    switch (response.kind()) {
       case OPENED -> {
-        lastWasBatch.put(answer.first(), false);
-        countIf(!opened.add(answer.first()), Event.SESSION_REOPENED);
+        lastWasBatch.put(response.first(), false);
+        countIf(!opened.add(response.first()), Event.SESSION_REOPENED);
       }
       case APPLIED -> {
-        lastWasBatch.put(answer.first(), true);
+        lastWasBatch.put(response.first(), true);
         run.count(Event.BATCH_APPLIED);
         countIf(command.getDeniedCount() > 0, Event.OPERATION_DENIED);
-        countIf(model.kept(answer.first()) == Limits.SESSION_WINDOW, Event.WINDOW_FULL);
-        countTransactions(result(answer));
-        countIf(refusals(result(answer), Code.LEASE_ENDED) > 0, Event.LEASE_REFUSED);
+        countIf(model.kept(response.first()) == Limits.SESSION_WINDOW, Event.WINDOW_FULL);
+        countTransactions(result(response));
+        countIf(refusals(result(response), Code.LEASE_ENDED) > 0, Event.LEASE_REFUSED);
       }
       case DUPLICATE -> {
-        lastWasBatch.put(answer.first(), true);
-        countDuplicate(entry, command, answer);
+        lastWasBatch.put(response.first(), true);
+        countDuplicate(entry, command, response);
       }
       case FENCED -> fenced(command);
       case CLOSED -> run.count(Event.SESSION_CLOSED);
       case EXPIRED -> run.count(Event.SESSION_EXPIRED);
-      case NOT_EXPIRED -> countSurvivor(answer.first());
+      case NOT_EXPIRED -> countSurvivor(response.first());
       case CONFIGURED -> run.count(Event.PARAMETERS_CHANGED);
-      case REFUSED -> countRefusal(command, answer.code());
+      case REFUSED -> countRefusal(command, response.code());
     }
   }
 
@@ -102,12 +102,12 @@ final class SimEffects {
     run.count(fences.add(number) ? Event.FENCE_BEFORE_BATCH : Event.FENCE_TWICE);
   }
 
-  private void countDuplicate(SimEntry entry, Command command, SimAnswer answer) {
+  private void countDuplicate(SimEntry entry, Command command, SimResponse response) {
     if (command.hasFence()) {
-      run.count(result(answer).getShortened() ? Event.FENCE_AFTER_REPLY : Event.FENCE_AFTER_BATCH);
+      run.count(result(response).getShortened() ? Event.FENCE_AFTER_REPLY : Event.FENCE_AFTER_BATCH);
       return;
     }
-    BatchResult result = result(answer);
+    BatchResult result = result(response);
     long executed = model.executedAt(result.getVersion());
     run.count(Event.DUPLICATE);
     countIf(result.getTransactionsCount() > 0, Event.DUPLICATE_OF_TRANSACTION);
@@ -118,14 +118,14 @@ final class SimEffects {
     countIf(log.entry(executed).term < entry.term, Event.DUPLICATE_TO_LATER_TERM);
   }
 
-  /** The version of the first operation of the batch. */
-  static long version(SimAnswer answer) {
-    return result(answer).getVersion();
+  /** Returns the version of the first operation of the batch. */
+  static long version(SimResponse response) {
+    return result(response).getVersion();
   }
 
-  private static BatchResult result(SimAnswer answer) {
+  private static BatchResult result(SimResponse response) {
     try {
-      return BatchResult.parseFrom(answer.result());
+      return BatchResult.parseFrom(response.result());
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError("a result that can't be read", e);
     }

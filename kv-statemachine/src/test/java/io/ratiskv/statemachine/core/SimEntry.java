@@ -9,7 +9,7 @@ final class SimEntry {
   final long index;
   final long term;
 
-  /** Null for one of Raft's own entries, which the state machine never sees. */
+  /** The encoded entry; null for an internal Raft entry, which the state machine never sees. */
   final byte @Nullable [] bytes;
 
   final List<SimMessage> requests;
@@ -20,10 +20,10 @@ final class SimEntry {
 
   final long reading;
 
-  /** The simulated time when it was made. */
+  /** The simulated time at which the entry was created. */
   final long madeMillis;
 
-  /** The leader that answers the requests; null if none does. */
+  /** The leader that replies to the requests; null if none does. */
   final @Nullable SimLeader origin;
 
   private @Nullable Effect effect;
@@ -31,7 +31,7 @@ final class SimEntry {
   private long digest;
 
   /** The model's replies, and its state after the entry. */
-  record Effect(List<SimAnswer> answers, int sessions, int keys, long bytes) {}
+  record Effect(List<SimResponse> responses, int sessions, int keys, long bytes) {}
 
   SimEntry(
       long index,
@@ -64,7 +64,7 @@ final class SimEntry {
     return effect;
   }
 
-  /** Whether the digest equals that of the replica that applied the entry first. */
+  /** Returns whether the digest equals that of the replica that applied the entry first. */
   boolean hasDigest(long other) {
     if (!digested) {
       digested = true;

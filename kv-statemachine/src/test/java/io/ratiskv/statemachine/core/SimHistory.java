@@ -12,18 +12,18 @@ import java.util.Map;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * All writes of the clients, and the answers to them.
+ * All writes of the clients, and the replies to them.
  *
- * <p>Keys that begin with {@link #APPENDED} get only appends, so each token stays where it was
- * written. {@link #COUNTER} only counts up. Those that begin with {@link #FLEETING} expire. The
+ * <p>Keys that start with {@link #APPENDED} get only appends, so each token stays where it was
+ * written. {@link #COUNTER} is only incremented. Keys that start with {@link #EXPIRING} expire. The
  * others get writes of all kinds.
  */
 final class SimHistory {
   static final String APPENDED = "appended-";
   static final String COUNTER = "counter";
-  static final String FLEETING = "fleeting-";
+  static final String EXPIRING = "fleeting-";
 
-  /** Stands for no key: of operations that write no value. */
+  /** The placeholder key of operations that write no value. */
   static final String NONE = "none";
 
   static final char END_OF_TOKEN = ';';
@@ -35,8 +35,8 @@ final class SimHistory {
     APPENDED + "2",
     "mixed-0",
     "mixed-1",
-    FLEETING + "0",
-    FLEETING + "1",
+    EXPIRING + "0",
+    EXPIRING + "1",
     COUNTER
   };
   private static final int LEASES = 2;
@@ -46,10 +46,10 @@ final class SimHistory {
   private final SimRun run;
   private final List<SimWrite> writes = new ArrayList<>();
 
-  /** The minimum length of each value, according to the answers so far. */
+  /** The minimum length of each value, according to the replies so far. */
   private final Map<String, Integer> known = new HashMap<>();
 
-  /** The newest version of each key, according to the answers so far. */
+  /** The newest version of each key, according to the replies so far. */
   private final Map<String, Long> versions = new HashMap<>();
 
   private int nonces;
@@ -71,8 +71,8 @@ final class SimHistory {
               .build();
       return add(client, session, increment, key, token, 0);
     }
-    if (key.startsWith(FLEETING)) {
-      return fleeting(client, session, key, token);
+    if (key.startsWith(EXPIRING)) {
+      return expiring(client, session, key, token);
     }
     if (!key.startsWith(APPENDED)) {
       return add(client, session, mixed(key, token), key, token, 0);
@@ -101,7 +101,7 @@ final class SimHistory {
     return "t" + writes.size() + filler + END_OF_TOKEN;
   }
 
-  private SimWrite fleeting(int client, int session, String key, String token) {
+  private SimWrite expiring(int client, int session, String key, String token) {
     long millis = 1L + run.below(LONGEST_MILLIS);
     long lease = 1L + run.below(LEASES);
     Operation operation =
@@ -123,12 +123,12 @@ final class SimHistory {
     return add(client, session, put, key, token, 0);
   }
 
-  /** Notes the present time in an operation, in a field that its kind doesn't use. */
+  /** Records the current time in an operation, in a field that its kind does not use. */
   private Operation.Builder made(Operation operation) {
     return operation.toBuilder().setDelta(run.millis());
   }
 
-  /** The simulated time when an operation on an expiring key or a lease was made. */
+  /** Returns the simulated time at which an operation on an expiring key or a lease was created. */
   static long madeMillis(Operation operation) {
     return operation.getDelta();
   }

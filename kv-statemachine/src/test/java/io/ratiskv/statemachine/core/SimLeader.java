@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * One server's leadership: the requests that wait for an entry, and the entries that it appended.
  */
 final class SimLeader {
-  private static final int MOST_WAITING = 40;
+  private static final int MAX_WAITING = 40;
 
   private final SimRun run;
   private final SimReplica replica;
@@ -21,18 +21,18 @@ final class SimLeader {
   private final SimNetwork network;
   private final SimLog log;
 
-  /** It is ready once it has applied all entries that were in the log when it was elected. */
+  /** The last log index at the election. The leader is ready once it has applied that entry. */
   private final long firstIndex;
 
   private final List<SimMessage> waiting = new ArrayList<>();
   private final SimWatch watch;
 
-  /** Whether it no longer answers the requests of the entries that it appended. */
+  /** Whether this leader has stopped replying to the requests in the entries that it appended. */
   private boolean givenUp;
 
   private boolean deposed;
 
-  /** Runs once this server has applied an entry of its term. */
+  /** The leader's clock, started once it has applied an entry of its own term. */
   private @Nullable SimClock clock;
 
   SimLeader(SimRun run, SimReplica replica, long term, SimNetwork network, SimLog log) {
@@ -58,19 +58,24 @@ final class SimLeader {
     return !waiting.isEmpty();
   }
 
-  /** A request came in. */
+  /**
+   * Queues a request for the next entry, or rejects it if the leader is not ready or is overloaded.
+   */
   void receive(SimMessage request) {
     if (replica.applied() < firstIndex && !run.isHealed() && run.oneIn(2)) {
       run.count(Event.LEADER_NOT_READY);
       network.send(request.refused(Code.UNAVAILABLE));
-    } else if (waiting.size() >= MOST_WAITING) {
+    } else if (waiting.size() >= MAX_WAITING) {
       network.send(request.refused(Code.OVERLOADED));
     } else {
       waiting.add(run.oneIn(10) ? denying(request) : request);
     }
   }
 
-  /** Decides by this leader's present access rules; another leader may decide otherwise. */
+  /**
+   * Denies the first operation of a batch, as this leader's access rules might. Another leader may
+   * decide differently.
+   */
   private SimMessage denying(SimMessage request) {
     return request.command().hasBatch()
         ? SimMessage.request(
@@ -79,7 +84,7 @@ final class SimLeader {
   }
 
   /** Appends an entry with some of the waiting requests, or a barrier. */
-  void gather() {
+  void appendEntry() {
     int most = run.isHealed() ? waiting.size() : run.below(waiting.size() + 1);
     if (most == 0 && !run.oneIn(8)) {
       return;
@@ -90,7 +95,8 @@ final class SimLeader {
   }
 
   /**
-   * Writes the cluster's time into an entry, or one that this server measured when it led before.
+   * Writes a clock reading into an entry; sometimes a stale one from this server's earlier term as
+   * leader.
    */
   void stamp(LogEntry.Builder entry) {
     SimClock earlier = replica.clock();
@@ -107,7 +113,7 @@ final class SimLeader {
     }
   }
 
-  /** Proposes to end the sessions that were silent for longer than their TTL. */
+  /** Proposes to expire the sessions that were idle for longer than their TTL. */
   void watch(SimWatch.Streams streams) {
     for (ExpireSession expire : watch.look(streams)) {
       waiting.add(own(Entries.expire(expire.getSession(), expire.getLastIndex())));
@@ -122,7 +128,7 @@ final class SimLeader {
     return SimMessage.request(SimMessage.NOBODY, replica.id(), command);
   }
 
-  /** This server has applied an entry that it appended as the leader. */
+  /** Sends the replies to an entry that this server appended as leader and has now applied. */
   void applied(SimEntry entry, List<Reply> replies) {
     if (givenUp || replica.incarnation() != incarnation) {
       return;
@@ -136,8 +142,8 @@ final class SimLeader {
   }
 
   /**
-   * Another server leads now. The waiting requests are refused. For its appended entries this
-   * server either still answers if they are committed, or reports an unknown outcome at once.
+   * Steps down and rejects the queued requests. For the entries that it already appended, this
+   * server either still replies once they are committed, or immediately reports an unknown outcome.
    */
   void depose(List<SimEntry> lost) {
     deposed = true;

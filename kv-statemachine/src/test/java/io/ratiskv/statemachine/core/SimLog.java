@@ -52,8 +52,8 @@ final class SimLog {
             run.millis()));
   }
 
-  /** Appends one of Raft's own entries. */
-  void appendRafts(long term) {
+  /** Appends an internal Raft entry. */
+  void appendInternal(long term) {
     add(new SimEntry(last() + 1, term, null, List.of(), null, 0, 0, run.millis()));
   }
 
@@ -79,17 +79,17 @@ final class SimLog {
       commit++;
       SimEntry entry = entry(commit);
       model.advance(entry).forEach(cause -> checkExpiry(entry, cause));
-      List<SimAnswer> answers = model.apply(commit, entry.commands);
+      List<SimResponse> responses = model.apply(commit, entry.commands);
       entry.committed(
-          new SimEntry.Effect(answers, model.sessions(), model.values().size(), model.bytes()));
-      effects.count(entry, answers);
+          new SimEntry.Effect(responses, model.sessions(), model.values().size(), model.bytes()));
+      effects.count(entry, responses);
     }
     run.say(() -> "committed up to " + commit);
   }
 
   /**
-   * A key has expired, by what an operation said of it or of its lease. That must not be early by
-   * the simulated time since the client made the operation.
+   * Checks that a key did not expire early: its TTL, or that of its lease, must have elapsed in
+   * simulated time since the client created the operation.
    */
   private void checkExpiry(SimEntry entry, Operation cause) {
     run.count(cause.getLease() == 0 ? Event.KEY_EXPIRED : Event.LEASE_EXPIRED);
@@ -99,7 +99,7 @@ final class SimLog {
         () -> "expired early, after " + elapsed + " ms, by entry " + entry.index + ": " + cause);
   }
 
-  /** Loses the entries above {@code index}, which is the commit index or higher. */
+  /** Discards the entries above {@code index}, which must be the commit index or higher. */
   List<SimEntry> truncate(long index) {
     List<SimEntry> tail = entries.subList((int) index, entries.size());
     List<SimEntry> lost = List.copyOf(tail);
@@ -127,11 +127,11 @@ final class SimLog {
   }
 
   /** Compares the effects of an entry on a replica with the model and with the other replicas. */
-  void check(SimEntry entry, List<SimAnswer> answers, KvState state) {
+  void check(SimEntry entry, List<SimResponse> responses, KvState state) {
     SimEntry.Effect effect = entry.effect();
     run.require(
-        answers.equals(effect.answers()),
-        () -> "entry " + entry.index + ": replied " + answers + ", model " + effect.answers());
+        responses.equals(effect.responses()),
+        () -> "entry " + entry.index + ": replied " + responses + ", model " + effect.responses());
     run.require(
         state.sessions() == effect.sessions()
             && state.keys() == effect.keys()
@@ -155,7 +155,7 @@ final class SimLog {
     }
   }
 
-  /** All snapshots, by their index. */
+  /** Returns all snapshots by log index. */
   Map<Long, byte[]> snapshots() {
     return snapshots;
   }

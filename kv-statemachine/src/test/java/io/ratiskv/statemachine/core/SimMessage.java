@@ -12,12 +12,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.TextFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's request to a server, or the answer to it.
+ * A client's request to a server, or the response to it.
  *
- * @param client that asks; {@link #NOBODY} if the leader itself does, or a client that doesn't wait
- * @param server that is asked
- * @param reply of the state machine; null if the command was not applied
- * @param refusal of the server; null if it didn't refuse
+ * @param client the sender of the request; {@link #NOBODY} for the leader itself, or for a client
+ *     that ignores the response
+ * @param server the recipient of the request
+ * @param reply the state machine's reply; null if the command was not applied
+ * @param refusal the server's error code; null if it did not reject the request
  */
 record SimMessage(
     int client, int server, Command command, @Nullable Reply reply, @Nullable Code refusal) {
@@ -45,7 +46,7 @@ record SimMessage(
     return isRequest() ? request : request + " -> " + (reply == null ? refusal : words(reply));
   }
 
-  /** The text of a command for the trace. */
+  /** Formats a command for the trace. */
   static String words(Command command) {
     return switch (command.getKindCase()) {
       case OPEN -> "open " + command.getOpen().getNonce().toStringUtf8().trim();

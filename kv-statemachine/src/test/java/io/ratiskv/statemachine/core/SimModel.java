@@ -9,7 +9,7 @@ import io.ratiskv.protocol.v1.ExpireSession;
 import io.ratiskv.protocol.v1.Fence;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operations;
-import io.ratiskv.statemachine.core.SimAnswer.Kind;
+import io.ratiskv.statemachine.core.SimResponse.Kind;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class SimModel {
   private static final int WINDOW = 8;
 
-  /** A consumed sequence number. A fence leaves no payload. */
+  /** A consumed sequence number with its batch and result. The payload is null if it was fenced. */
   private record Slot(@Nullable ByteString payload, ByteString result) {}
 
   private static final class Session {
@@ -39,11 +39,11 @@ final class SimModel {
     final ByteString nonce;
     final TreeMap<Long, Slot> kept = new TreeMap<>();
 
-    /** Of all numbers, also after the replies were dropped. */
-    final TreeMap<Long, SimAnswer> past = new TreeMap<>();
+    /** The outcome of every sequence number, retained even after its reply was dropped. */
+    final TreeMap<Long, SimResponse> past = new TreeMap<>();
 
     long next = 1;
-    long heard;
+    long lastIndex;
 
     Session(long id, String principal, ByteString nonce) {
       this.id = id;
@@ -67,21 +67,21 @@ final class SimModel {
   private final Map<Long, Long> executedAt = new HashMap<>();
 
   /** Applies the entry at {@code atIndex}, and returns the replies to its commands. */
-  List<SimAnswer> apply(long atIndex, List<Command> commands) {
+  List<SimResponse> apply(long atIndex, List<Command> commands) {
     index = atIndex;
-    List<SimAnswer> answers = new ArrayList<>(commands.size());
+    List<SimResponse> responses = new ArrayList<>(commands.size());
     for (Command command : commands) {
-      answers.add(answer(command));
+      responses.add(replyTo(command));
     }
-    return answers;
+    return responses;
   }
 
-  /** Begins an entry with the cluster's time; see {@link ModelStore#advance}. */
+  /** Advances the cluster time for an entry; see {@link ModelStore#advance}. */
   List<Operation> advance(SimEntry entry) {
     return store.advance(entry.term, entry.readingTerm, entry.reading);
   }
 
-  private SimAnswer answer(Command command) {
+  private SimResponse replyTo(Command command) {
     String principal = command.getPrincipal();
     return switch (command.getKindCase()) {
       case OPEN -> open(principal, command.getOpen().getNonce());
@@ -94,49 +94,49 @@ final class SimModel {
     };
   }
 
-  private SimAnswer open(String principal, ByteString nonce) {
+  private SimResponse open(String principal, ByteString nonce) {
     for (Session session : sessions.values()) {
       if (session.principal.equals(principal) && session.nonce.equals(nonce)) {
-        session.heard = index;
-        return SimAnswer.of(Kind.OPENED, session.id, 0);
+        session.lastIndex = index;
+        return SimResponse.of(Kind.OPENED, session.id, 0);
       }
     }
     opened++;
     Session session = new Session(opened, principal, nonce);
-    session.heard = index;
+    session.lastIndex = index;
     sessions.put(opened, session);
-    return SimAnswer.of(Kind.OPENED, opened, 0);
+    return SimResponse.of(Kind.OPENED, opened, 0);
   }
 
-  private SimAnswer close(String principal, long id) {
+  private SimResponse close(String principal, long id) {
     Session session = sessions.get(id);
     if (session != null && !session.principal.equals(principal)) {
-      return SimAnswer.refused(Code.DENIED, 0, 0);
+      return SimResponse.refused(Code.DENIED, 0, 0);
     }
     sessions.remove(id);
-    return SimAnswer.of(Kind.CLOSED, id, 0);
+    return SimResponse.of(Kind.CLOSED, id, 0);
   }
 
-  private SimAnswer batch(String principal, Batch batch, List<Integer> denied) {
+  private SimResponse batch(String principal, Batch batch, List<Integer> denied) {
     Session session = sessions.get(batch.getSession());
-    SimAnswer gone = refusedBySession(session, principal);
+    SimResponse gone = refusedBySession(session, principal);
     if (gone != null) {
       return gone;
     }
-    session.heard = index;
+    session.lastIndex = index;
     session.kept.headMap(batch.getFirstUnanswered()).clear();
     long sequence = batch.getSequence();
     Slot slot = session.kept.get(sequence);
     if (slot != null && slot.payload == null) {
-      return SimAnswer.refused(Code.FENCED, sequence, session.next);
+      return SimResponse.refused(Code.FENCED, sequence, session.next);
     }
     if (slot != null && !slot.payload.equals(batch.getOperations())) {
-      return SimAnswer.refused(Code.SEQUENCE_REUSED, sequence, session.next);
+      return SimResponse.refused(Code.SEQUENCE_REUSED, sequence, session.next);
     }
     if (slot != null) {
-      return SimAnswer.applied(Kind.DUPLICATE, session.id, sequence, slot.result);
+      return SimResponse.applied(Kind.DUPLICATE, session.id, sequence, slot.result);
     }
-    SimAnswer outside = refusedByNumber(session, sequence, WINDOW);
+    SimResponse outside = refusedByNumber(session, sequence, WINDOW);
     if (outside != null) {
       return outside;
     }
@@ -144,76 +144,76 @@ final class SimModel {
     ByteString result = executed.toByteString();
     session.kept.put(sequence, new Slot(batch.getOperations(), result));
     ByteString shortened = ModelStore.shortened(executed).toByteString();
-    session.past.put(sequence, SimAnswer.applied(Kind.DUPLICATE, session.id, sequence, shortened));
+    session.past.put(sequence, SimResponse.applied(Kind.DUPLICATE, session.id, sequence, shortened));
     session.next++;
-    return SimAnswer.applied(Kind.APPLIED, session.id, sequence, result);
+    return SimResponse.applied(Kind.APPLIED, session.id, sequence, result);
   }
 
-  private SimAnswer fence(String principal, Fence fence) {
+  private SimResponse fence(String principal, Fence fence) {
     Session session = sessions.get(fence.getSession());
-    SimAnswer gone = refusedBySession(session, principal);
+    SimResponse gone = refusedBySession(session, principal);
     if (gone != null) {
       return gone;
     }
-    session.heard = index;
+    session.lastIndex = index;
     session.kept.headMap(fence.getFirstUnanswered()).clear();
     long sequence = fence.getSequence();
     Slot slot = session.kept.get(sequence);
     if (slot != null && slot.payload != null) {
       ByteBuffer payload = slot.payload.asReadOnlyByteBuffer();
       if (fence.getFingerprint() != 0 && fence.getFingerprint() != Fingerprint.of(payload)) {
-        return SimAnswer.refused(Code.SEQUENCE_REUSED, sequence, session.next);
+        return SimResponse.refused(Code.SEQUENCE_REUSED, sequence, session.next);
       }
-      return SimAnswer.applied(Kind.DUPLICATE, session.id, sequence, slot.result);
+      return SimResponse.applied(Kind.DUPLICATE, session.id, sequence, slot.result);
     }
-    SimAnswer past = session.past.get(sequence);
+    SimResponse past = session.past.get(sequence);
     if (slot == null && past != null && fence.getFingerprint() == 0) {
       return past;
     }
     if (slot == null) {
-      SimAnswer outside = refusedByNumber(session, sequence, 2 * WINDOW);
+      SimResponse outside = refusedByNumber(session, sequence, 2 * WINDOW);
       if (outside != null) {
         return outside;
       }
       session.kept.put(sequence, new Slot(null, ByteString.EMPTY));
-      session.past.put(sequence, SimAnswer.of(Kind.FENCED, session.id, sequence));
+      session.past.put(sequence, SimResponse.of(Kind.FENCED, session.id, sequence));
       session.next++;
     }
-    return SimAnswer.of(Kind.FENCED, session.id, sequence);
+    return SimResponse.of(Kind.FENCED, session.id, sequence);
   }
 
-  private static @Nullable SimAnswer refusedBySession(@Nullable Session session, String principal) {
+  private static @Nullable SimResponse refusedBySession(@Nullable Session session, String principal) {
     if (session == null) {
-      return SimAnswer.refused(Code.SESSION_EXPIRED, 0, 0);
+      return SimResponse.refused(Code.SESSION_EXPIRED, 0, 0);
     }
-    return session.principal.equals(principal) ? null : SimAnswer.refused(Code.DENIED, 0, 0);
+    return session.principal.equals(principal) ? null : SimResponse.refused(Code.DENIED, 0, 0);
   }
 
-  private static @Nullable SimAnswer refusedByNumber(Session session, long sequence, int window) {
+  private static @Nullable SimResponse refusedByNumber(Session session, long sequence, int window) {
     if (sequence < session.next) {
-      return SimAnswer.refused(Code.STALE, sequence, session.firstKept());
+      return SimResponse.refused(Code.STALE, sequence, session.firstKept());
     }
     if (sequence > session.next) {
-      return SimAnswer.refused(Code.OUT_OF_ORDER, sequence, session.next);
+      return SimResponse.refused(Code.OUT_OF_ORDER, sequence, session.next);
     }
     return session.kept.size() < window
         ? null
-        : SimAnswer.refused(Code.WINDOW_EXCEEDED, session.kept.size() + 1, window);
+        : SimResponse.refused(Code.WINDOW_EXCEEDED, session.kept.size() + 1, window);
   }
 
-  private SimAnswer expire(ExpireSession expire) {
+  private SimResponse expire(ExpireSession expire) {
     Session session = sessions.get(expire.getSession());
-    if (session == null || session.heard > expire.getLastIndex()) {
-      return SimAnswer.of(Kind.NOT_EXPIRED, expire.getSession(), 0);
+    if (session == null || session.lastIndex > expire.getLastIndex()) {
+      return SimResponse.of(Kind.NOT_EXPIRED, expire.getSession(), 0);
     }
     sessions.remove(session.id);
     expired.add(session.id);
-    return SimAnswer.of(Kind.EXPIRED, session.id, 0);
+    return SimResponse.of(Kind.EXPIRED, session.id, 0);
   }
 
-  private SimAnswer setTtl(long millis) {
+  private SimResponse setTtl(long millis) {
     ttlMillis = millis == 0 ? ttlMillis : millis;
-    return SimAnswer.of(Kind.CONFIGURED, ttlMillis, 0);
+    return SimResponse.of(Kind.CONFIGURED, ttlMillis, 0);
   }
 
   private BatchResult execute(ByteString encoded, List<Integer> denied, String principal) {
@@ -230,17 +230,19 @@ final class SimModel {
     }
   }
 
-  /** The index of the entry that executed the batch whose first operation has this version. */
+  /**
+   * Returns the index of the entry that executed the batch whose first operation has this version.
+   */
   long executedAt(long ofVersion) {
     return executedAt.getOrDefault(ofVersion, 0L);
   }
 
-  /** All keys with their values. */
+  /** Returns all keys with their values. */
   Map<ByteString, ModelStore.Versioned> values() {
     return store.values();
   }
 
-  /** Bytes of keys and values. */
+  /** Returns the total size of the keys and values, in bytes. */
   long bytes() {
     long bytes = 0;
     for (Map.Entry<ByteString, ModelStore.Versioned> entry : store.values().entrySet()) {
@@ -257,12 +259,12 @@ final class SimModel {
     return sessions.containsKey(session);
   }
 
-  /** Whether the session expired, and was not closed by its client. */
+  /** Returns whether the session expired, as opposed to being closed by its client. */
   boolean hasExpired(long session) {
     return expired.contains(session);
   }
 
-  /** How many replies are kept for a session; 0 if there is no such session. */
+  /** Returns how many replies are kept for a session; 0 if there is no such session. */
   int kept(long session) {
     Session known = sessions.get(session);
     return known == null ? 0 : known.kept.size();

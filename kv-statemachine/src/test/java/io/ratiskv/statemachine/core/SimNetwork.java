@@ -54,7 +54,7 @@ final class SimNetwork {
     flights.add(new Flight(message, run.step() + delay));
   }
 
-  /** A message that arrives now, the oldest or a random one; null if there is none. */
+  /** Returns the next message to deliver, the oldest or a random one; null if none is due. */
   @Nullable SimMessage arriving() {
     if (flights.isEmpty()) {
       return null;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * One server's state. It applies the log at its own pace, crashes, and restarts from a snapshot.
  */
 final class SimReplica implements EntryListener {
-  /** How the present state began. */
+  /** Where the current state came from. */
   private enum Origin {
     NOTHING,
     OWN_SNAPSHOT,
@@ -33,7 +33,7 @@ final class SimReplica implements EntryListener {
 
   private Origin origin = Origin.NOTHING;
 
-  /** The version of the snapshot that the present state began with. */
+  /** The version of the snapshot from which the current state was loaded. */
   private long restoredVersion;
 
   private int incarnation;
@@ -44,10 +44,10 @@ final class SimReplica implements EntryListener {
 
   private long diskIndex;
 
-  /** A snapshot that was begun and is not written yet. */
+  /** A snapshot that was started but is not written yet. */
   private @Nullable SnapshotView view;
 
-  /** Of an earlier leadership. */
+  /** The clock from this server's last term as leader; null if there is none. */
   private @Nullable SimClock clock;
 
   private final List<Reply> replies = new ArrayList<>();
@@ -58,7 +58,7 @@ final class SimReplica implements EntryListener {
     this.log = log;
   }
 
-  /** The cluster's time, as far as this server can know it. */
+  /** Returns this server's estimate of the cluster time. */
   long clusterMillis() {
     return state.timeMillis() + run.millis() - appliedMillis;
   }
@@ -73,10 +73,10 @@ final class SimReplica implements EntryListener {
     replies.clear();
     appliedMillis = run.millis();
     state.apply(entry.term, entry.index, entry.bytes, this);
-    List<SimAnswer> answers = replies.stream().map(SimAnswer::of).toList();
-    log.check(entry, answers, state);
+    List<SimResponse> responses = replies.stream().map(SimResponse::of).toList();
+    log.check(entry, responses, state);
     boolean own = entry.origin != null && entry.origin.replica() == this;
-    answers.forEach(answer -> count(answer, own));
+    responses.forEach(response -> count(response, own));
     if (own) {
       entry.origin.applied(entry, replies);
     }
@@ -94,17 +94,17 @@ final class SimReplica implements EntryListener {
   }
 
   /** Counts the replies that needed sessions restored from a snapshot. */
-  private void count(SimAnswer answer, boolean own) {
+  private void count(SimResponse response, boolean own) {
     if (origin == Origin.NOTHING) {
       return;
     }
-    if (answer.code() == Code.FENCED) {
+    if (response.code() == Code.FENCED) {
       run.count(Event.FENCED_AFTER_RESTORE);
     }
-    if (answer.kind() != SimAnswer.Kind.DUPLICATE) {
+    if (response.kind() != SimResponse.Kind.DUPLICATE) {
       return;
     }
-    long version = SimEffects.version(answer);
+    long version = SimEffects.version(response);
     if (version == 0 || version > restoredVersion) {
       return;
     }
@@ -179,7 +179,7 @@ final class SimReplica implements EntryListener {
     }
   }
 
-  /** Loses its disk. */
+  /** Simulates the loss of this server's disk. */
   void wipe() {
     run.say(() -> this + " loses its snapshots");
     disk = null;
@@ -202,7 +202,7 @@ final class SimReplica implements EntryListener {
     }
   }
 
-  /** Writes the snapshot that was begun, although entries may have been applied since. */
+  /** Writes the snapshot that was started, even if entries may have been applied since. */
   void writeSnapshot() {
     SnapshotView begun = view;
     if (begun == null) {
@@ -227,7 +227,7 @@ final class SimReplica implements EntryListener {
     return clock;
   }
 
-  /** Its leadership ended. */
+  /** Keeps the clock of a leadership that has ended, as a source of stale readings. */
   void keep(@Nullable SimClock ofLeadership) {
     clock = ofLeadership;
   }
@@ -244,7 +244,7 @@ final class SimReplica implements EntryListener {
     return applied;
   }
 
-  /** How often the server was started. */
+  /** Returns how often the server was restarted. */
   int incarnation() {
     return incarnation;
   }

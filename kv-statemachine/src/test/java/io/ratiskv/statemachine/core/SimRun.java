@@ -22,7 +22,7 @@ final class SimRun {
     this.trace = trace;
   }
 
-  /** From 0 to {@code bound} - 1. */
+  /** Returns a random integer from 0 to {@code bound} - 1. */
   int below(int bound) {
     return random.nextInt(bound);
   }
@@ -35,12 +35,12 @@ final class SimRun {
     return random.nextInt(100) < chance;
   }
 
-  /** The simulated time. */
+  /** Returns the simulated time in steps. */
   int step() {
     return step;
   }
 
-  /** The simulated time in milliseconds. */
+  /** Returns the simulated time in milliseconds. */
   long millis() {
     return (long) step * MILLIS_PER_STEP;
   }

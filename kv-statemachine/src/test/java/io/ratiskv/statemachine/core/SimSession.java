@@ -21,7 +21,7 @@ final class SimSession {
     return nonce;
   }
 
-  /** 0 until it is known. */
+  /** Returns the session id; 0 until it is known. */
   long id() {
     return id;
   }
@@ -39,7 +39,8 @@ final class SimSession {
   }
 
   /**
-   * If the id is new, the old session expired while it was idle, and sequence numbers start at 1.
+   * Confirms the session. A new id means that the old session expired while idle, so sequence
+   * numbers restart at 1.
    */
   void opened(long session) {
     if (session < id) {
@@ -53,7 +54,10 @@ final class SimSession {
     opening = false;
   }
 
-  /** An idle session is opened again before it is used, because it may have expired. */
+  /**
+   * Handles a lost connection. An idle session must then be reopened before use, because it may
+   * have expired.
+   */
   void disconnected() {
     opening = false;
     confirmed = confirmed && !unanswered.isEmpty();

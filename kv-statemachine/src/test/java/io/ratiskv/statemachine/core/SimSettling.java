@@ -11,7 +11,7 @@ import java.util.Iterator;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * How a client handles the answer to a batch or its fence. Some answers must never reach a client
+ * Handles a client's response to a batch or its fence. Some responses must never reach a client
  * that follows the rules; they fail the run.
  */
 final class SimSettling {
@@ -25,15 +25,15 @@ final class SimSettling {
     this.history = history;
   }
 
-  void settle(SimBatch batch, SimMessage answer) {
-    if (answer.reply() instanceof Reply.Applied applied) {
+  void settle(SimBatch batch, SimMessage response) {
+    if (response.reply() instanceof Reply.Applied applied) {
       acked(batch, applied);
-    } else if (answer.reply() instanceof Reply.Fenced) {
+    } else if (response.reply() instanceof Reply.Fenced) {
       never(batch);
-    } else if (answer.reply() instanceof Reply.Refused refused) {
-      refused(batch, answer, refused.code());
+    } else if (response.reply() instanceof Reply.Refused refused) {
+      refused(batch, response, refused.code());
     } else {
-      run.require(answer.refusal() != null, () -> "an answer of the wrong kind: " + answer);
+      run.require(response.refusal() != null, () -> "an answer of the wrong kind: " + response);
       batch.stopped();
       client.retarget();
     }
@@ -63,7 +63,9 @@ final class SimSettling {
     return result.getRefusalsList().stream().anyMatch(each -> each.getPosition() == position);
   }
 
-  /** The token was written if the condition held. */
+  /**
+   * Records the result of a conditional write, whose token was written only if the condition held.
+   */
   private void acked(SimWrite write, long version, boolean held, TransactionResult result) {
     if (held) {
       history.acked(write, version, (int) result.getNumbers(0));
@@ -91,33 +93,33 @@ final class SimSettling {
     client.answered(batch);
   }
 
-  private void refused(SimBatch batch, SimMessage answer, Code code) {
+  private void refused(SimBatch batch, SimMessage response, Code code) {
     switch (code) {
       case OUT_OF_ORDER -> batch.stopped();
-      case WINDOW_EXCEEDED -> windowExceeded(batch, answer);
+      case WINDOW_EXCEEDED -> windowExceeded(batch, response);
       case SESSION_EXPIRED -> {
-        allow(client.hasExpired() || client.kind() == Kind.TWIN, answer);
+        allow(client.hasExpired() || client.kind() == Kind.TWIN, response);
         expired();
       }
       case FENCED -> {
-        allow(batch.wasEverFenced(), answer);
+        allow(batch.wasEverFenced(), response);
         never(batch);
       }
       case SEQUENCE_REUSED -> {
-        allow(client.kind() == Kind.TWIN, answer);
+        allow(client.kind() == Kind.TWIN, response);
         never(batch);
         client.abandon();
       }
       case STALE -> {
-        allow(client.kind() == Kind.TWIN, answer);
+        allow(client.kind() == Kind.TWIN, response);
         client.abandon();
       }
-      default -> allow(false, answer);
+      default -> allow(false, response);
     }
   }
 
-  private void windowExceeded(SimBatch batch, SimMessage answer) {
-    allow(client.kind() != Kind.HONEST, answer);
+  private void windowExceeded(SimBatch batch, SimMessage response) {
+    allow(client.kind() != Kind.HONEST, response);
     batch.stopped();
   }
 
@@ -128,7 +130,7 @@ final class SimSettling {
     client.loseSession();
   }
 
-  private void allow(boolean allowed, SimMessage answer) {
-    run.require(allowed, () -> "must not happen to " + client.kind() + ": " + answer);
+  private void allow(boolean allowed, SimMessage response) {
+    run.require(allowed, () -> "must not happen to " + client.kind() + ": " + response);
   }
 }

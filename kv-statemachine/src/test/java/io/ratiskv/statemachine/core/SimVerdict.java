@@ -10,7 +10,10 @@ import java.util.Set;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
-/** Checks a run at its end, when all requests are answered and all entries applied everywhere. */
+/**
+ * Checks a run at its end, when all requests have responses and all replicas have applied all
+ * entries.
+ */
 final class SimVerdict {
   private final SimRun run;
   private final SimLog log;
@@ -42,7 +45,10 @@ final class SimVerdict {
     return log.snapshots().get(log.last());
   }
 
-  /** Applying the whole log to an empty state must give the same snapshots as the servers took. */
+  /**
+   * Checks that replaying the whole log on an empty state yields the snapshots that the servers
+   * took.
+   */
   private void checkReplay(byte[] last) {
     KvState state = KvState.empty();
     long some = someSnapshot();
@@ -55,7 +61,7 @@ final class SimVerdict {
     run.require(Arrays.equals(last, snapshot(state, log.last())), () -> "the replay differs");
   }
 
-  /** Applying the rest of the log to a restored snapshot must give the same state. */
+  /** Checks that a restored snapshot plus the rest of the log yields the final state. */
   private void checkTail(byte[] last) {
     SnapshotReader.Loaded loaded = SimReplica.load(log.snapshots().get(someSnapshot()));
     for (long index = loaded.index() + 1; index <= log.last(); index++) {
@@ -66,7 +72,7 @@ final class SimVerdict {
         () -> "snapshot of " + loaded.index() + " and tail differ from the rest");
   }
 
-  /** The index of a random snapshot that was taken. */
+  /** Returns the index of a random snapshot that was taken. */
   private long someSnapshot() {
     List<Long> indices = List.copyOf(log.snapshots().keySet());
     return indices.get(run.below(indices.size()));
@@ -119,7 +125,7 @@ final class SimVerdict {
     }
   }
 
-  /** Notes where each token of a value ends. */
+  /** Records where each token of a value ends. */
   private void readTokens(String key, Map<String, SimWrite> issued, Map<String, Integer> ends) {
     Value found = replicas.get(0).state().get(Bytes.utf8(key));
     String value = found == null ? "" : found.toByteString().toStringUtf8();
@@ -137,6 +143,8 @@ final class SimVerdict {
   }
 
   /**
+   * Checks a write's outcome against the final value of its key.
+   *
    * @param end where the token ends in the final value; null if it is missing
    * @param reached where the last token of each session ends in each value
    */
@@ -161,7 +169,7 @@ final class SimVerdict {
     run.require(before == null || before < end, () -> "before an earlier one: " + write);
   }
 
-  /** No two increments have the same answer, and each one counts once. */
+  /** Checks that no two increments returned the same number, and that each counted at most once. */
   private void checkCounter() {
     Set<Integer> numbers = new HashSet<>();
     int unknown = 0;
@@ -181,7 +189,10 @@ final class SimVerdict {
         () -> "counted to " + counted + ", not " + numbers.size() + " to " + most);
   }
 
-  /** The key may have been deleted since. */
+  /**
+   * Checks that an older write did not overwrite an acknowledged one. The key may have been deleted
+   * since.
+   */
   private void checkVersion(SimWrite write) {
     Value found = replicas.get(0).state().get(Bytes.copyOf(ByteString.copyFromUtf8(write.key)));
     run.require(

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Notes for a leader when each session was last used, by a clock that may be fast, slow, stopped or
- * jumping.
+ * Tracks for a leader when each session was last used, by a clock that may be fast, slow, stopped
+ * or jumping.
  */
 final class SimWatch {
   private static final int[] RATES = {0, 1, 1, 2, 6, 20};
@@ -20,12 +20,12 @@ final class SimWatch {
   /** Whether an open stream keeps a session from expiring, as it should. */
   private final boolean seesStreams;
 
-  private final Map<Long, Heard> heard = new HashMap<>();
+  private final Map<Long, LastUse> lastUses = new HashMap<>();
   private long leaps;
 
-  private record Heard(long lastIndex, long millis) {}
+  private record LastUse(long lastIndex, long millis) {}
 
-  /** Whether a client has a stream open. */
+  /** Reports whether a session's client has an open stream. */
   interface Streams {
     boolean isOpen(long session);
   }
@@ -37,21 +37,21 @@ final class SimWatch {
     this.seesStreams = run.oneIn(2);
   }
 
-  /** The sessions to end, each with the index of the last entry that used it. */
+  /** Returns the sessions to expire, each with the index of the last entry that used it. */
   List<ExpireSession> look(Streams streams) {
     leaps += run.oneIn(20) ? 3_600_000 : 0;
     long now = run.millis() * rate + leaps;
     KvState state = replica.state();
     Map<Long, Long> sessions = state.sessionLastIndices();
-    heard.keySet().retainAll(sessions.keySet());
+    lastUses.keySet().retainAll(sessions.keySet());
     List<ExpireSession> expired = new ArrayList<>();
     sessions.forEach(
         (session, lastIndex) -> {
-          Heard last = heard.get(session);
+          LastUse last = lastUses.get(session);
           if (last == null
               || last.lastIndex() < lastIndex
               || (seesStreams && streams.isOpen(session))) {
-            heard.put(session, new Heard(lastIndex, now));
+            lastUses.put(session, new LastUse(lastIndex, now));
           } else if (now - last.millis() > state.parameters().sessionTtlMillis()) {
             expired.add(
                 ExpireSession.newBuilder()

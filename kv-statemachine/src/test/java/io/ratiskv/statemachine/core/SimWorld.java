@@ -10,9 +10,9 @@ import java.util.List;
 /** One run of clients, network and servers, on one thread, in an order that the seed determines. */
 final class SimWorld {
   static final int STEPS = 150;
-  private static final int MOST_CLIENTS = 4;
+  private static final int MAX_CLIENTS = 4;
   private static final int FINAL_ROUNDS = 100;
-  private static final int MOST_ARRIVING = 5;
+  private static final int MAX_ARRIVING = 5;
   private static final String[] PRINCIPALS = {Entries.ALICE, Entries.BOB, ""};
 
   private final SimRun run;
@@ -21,7 +21,7 @@ final class SimWorld {
   private final SimHistory history;
   private final List<SimClient> clients = new ArrayList<>();
   private final SimActions faults;
-  private final int gatherPercent;
+  private final int appendPercent;
   private final int commitPercent;
   private final int applyPercent;
 
@@ -30,10 +30,10 @@ final class SimWorld {
     network = new SimNetwork(run);
     cluster = new SimCluster(run, network);
     history = new SimHistory(run);
-    gatherPercent = 10 + run.below(80);
+    appendPercent = 10 + run.below(80);
     commitPercent = 10 + run.below(80);
     applyPercent = 20 + run.below(80);
-    for (int i = 1 + run.below(MOST_CLIENTS); i > 0; i--) {
+    for (int i = 1 + run.below(MAX_CLIENTS); i > 0; i--) {
       addClient(run.oneIn(4) ? Kind.FORGETFUL : Kind.HONEST, history.newNonce());
     }
     if (run.oneIn(4)) {
@@ -47,11 +47,11 @@ final class SimWorld {
 
   private void addClient(Kind kind, String nonce) {
     String principal = kind == Kind.TWIN ? Entries.ALICE : PRINCIPALS[run.below(PRINCIPALS.length)];
-    SimClient.Who who = new SimClient.Who(clients.size(), principal, kind);
-    clients.add(new SimClient(run, who, new SimSession(nonce), network, cluster, history));
+    SimClient.Identity identity = new SimClient.Identity(clients.size(), principal, kind);
+    clients.add(new SimClient(run, identity, new SimSession(nonce), network, cluster, history));
   }
 
-  /** Faults and rare events. */
+  /** Returns the weighted faults and rare events. */
   private SimActions faults() {
     return new SimActions(run)
         .often(40, () -> {})
@@ -70,13 +70,13 @@ final class SimWorld {
         .sometimes(1, this::intrude);
   }
 
-  /** One step: each regular activity happens with the probability that this run has for it. */
+  /** Runs one step, in which each regular activity happens with this run's probability for it. */
   private void step() {
     run.nextStep();
     clients.get(run.below(clients.size())).act();
     arrive();
-    if (run.percent(gatherPercent)) {
-      cluster.gather();
+    if (run.percent(appendPercent)) {
+      cluster.appendEntry();
     }
     if (run.percent(commitPercent)) {
       cluster.commit();
@@ -114,7 +114,7 @@ final class SimWorld {
   }
 
   private void arrive() {
-    for (int i = 1 + run.below(MOST_ARRIVING); i > 0; i--) {
+    for (int i = 1 + run.below(MAX_ARRIVING); i > 0; i--) {
       SimMessage message = network.arriving();
       if (message != null) {
         arrived(message);
@@ -141,7 +141,7 @@ final class SimWorld {
     return clients.stream().anyMatch(client -> client.streams(session, cluster.leader()));
   }
 
-  /** Another process asks what became of a write whose client has the answer. */
+  /** Sends a fence from another process for a write whose client already has the reply. */
   private void ask() {
     SimClient writer = clients.get(run.below(clients.size()));
     long answered = writer.lastAnswered();
@@ -153,7 +153,7 @@ final class SimWorld {
     }
   }
 
-  /** A client tries to use the session of another principal, which must never take effect. */
+  /** Sends a command on the session of another principal, which must never take effect. */
   private void intrude() {
     SimClient victim = clients.get(run.below(clients.size()));
     long session = victim.sessionId();

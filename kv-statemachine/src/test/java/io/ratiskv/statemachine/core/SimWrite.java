@@ -3,7 +3,7 @@ package io.ratiskv.statemachine.core;
 import io.ratiskv.protocol.v1.Operation;
 
 /**
- * An operation, which writes a unique token unless it deletes or counts, and the answer to it.
+ * An operation, which writes a unique token unless it deletes or increments, and its outcome.
  *
  * <p>The key determines how it is checked; see {@link SimHistory}.
  */
@@ -11,25 +11,27 @@ final class SimWrite {
   /** What the client knows about the outcome. */
   enum Outcome {
     PENDING,
-    /** It took effect once. */
+    /** The write took effect once. */
     ACKED,
-    /** It took effect once or never. */
+    /** The write took effect once or never. */
     UNKNOWN,
-    /** It never takes effect. */
+    /** The write never takes effect. */
     NEVER
   }
 
   final int number;
   final int client;
 
-  /** The number of the session among those of its client. */
+  /** The ordinal of the session among its client's sessions. */
   final int session;
 
   final Operation operation;
   final String key;
   final String token;
 
-  /** The minimum length of the value when this was first sent, according to earlier answers. */
+  /**
+   * The minimum length of the value when this write was first sent, according to earlier replies.
+   */
   final int floor;
 
   private Outcome outcome = Outcome.PENDING;
@@ -67,12 +69,12 @@ final class SimWrite {
     return outcome;
   }
 
-  /** The version in the answer. */
+  /** Returns the version from the reply. */
   long version() {
     return version;
   }
 
-  /** The length in the answer, or the new number of a counter. */
+  /** Returns the value's length from the reply, or the new value of a counter. */
   int length() {
     return length;
   }

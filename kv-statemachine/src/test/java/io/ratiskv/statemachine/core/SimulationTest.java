@@ -6,8 +6,8 @@ import io.ratiskv.testing.TestSeed;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates a cluster on one thread: clients, a bad network, changing leaders, crashing servers and
- * three replicas of the real state. A seed determines everything; see {@link SimWorld}.
+ * Simulates a cluster on one thread: clients, an unreliable network, changing leaders, crashing
+ * servers and three replicas of the real state. A seed determines everything; see {@link SimWorld}.
  *
  * <p>{@code -Dsim.seeds=N} runs N simulations; {@code -Dseed=S} runs one and prints its trace.
  */

@@ -20,7 +20,7 @@ import java.util.Arrays;
 import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.Test;
 
-/** A damaged snapshot is always refused. */
+/** Tests that a corrupt snapshot is always rejected. */
 class SnapshotDamageTest {
   private static final int HEADER = 0;
   private static final int SESSIONS = 1;
@@ -75,7 +75,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void aSnapshotWhoseEndIsZerosIsRefused() {
+  void aSnapshotWhoseEndIsZerosIsRejected() {
     for (int length = 0; length < snapshot.length; length++) {
       byte[] damaged = snapshot.clone();
       Arrays.fill(damaged, length, snapshot.length, (byte) 0);
@@ -84,7 +84,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void bytesAfterTheEndOfASnapshotAreRefused() {
+  void bytesAfterTheEndOfASnapshotAreRejected() {
     assertCorrupt(concat(snapshot, new byte[] {0})).hasMessageContaining("more bytes");
     assertCorrupt(concat(snapshot, snapshot));
   }
@@ -101,18 +101,18 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void aSnapshotOfAnotherVersionIsRefused() {
+  void aSnapshotOfAnotherVersionIsRejected() {
     for (int version : new int[] {0, 2, -1}) {
       assertCorrupt(sections().header(VERSION, 4, version).bytes())
           .hasMessageContaining("expected version 1, found version " + version);
     }
-    // Also if the header of the other version has another length.
+    // The version is reported even if that version's header has a different length.
     assertCorrupt(sections().replace(HEADER, 1, new byte[] {0, 0, 0, 2}).bytes())
         .hasMessageContaining("version 2");
   }
 
   @Test
-  void aSnapshotWithALargerLimitIsRefused() {
+  void aSnapshotWithALargerLimitIsRejected() {
     for (int i = 0; i < LIMIT_COUNT; i++) {
       assertCorrupt(sections().header(LIMITS + 4 * i, 4, 7 << 20).bytes())
           .hasMessageContaining("limits")
@@ -121,7 +121,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void aSnapshotHeaderOfTheWrongLengthIsRefused() {
+  void aSnapshotHeaderOfTheWrongLengthIsRejected() {
     byte[] header = sections().content(HEADER);
     assertCorrupt(sections().replace(HEADER, 1, new byte[0]).bytes());
     assertCorrupt(sections().replace(HEADER, 1, new byte[3]).bytes());
@@ -132,7 +132,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void aSnapshotWithWrongCountsIsRefused() {
+  void aSnapshotWithWrongCountsIsRejected() {
     for (int field : new int[] {SESSION_COUNT, KEY_COUNT, BYTE_COUNT}) {
       long count = ByteBuffer.wrap(sections().content(HEADER)).getLong(field);
       assertCorrupt(sections().header(field, 8, count + 1).bytes())
@@ -145,7 +145,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void missingRepeatedAndMisplacedSectionsAreRefused() {
+  void missingRepeatedAndMisplacedSectionsAreRejected() {
     for (int place = 0; place < 3; place++) {
       byte[] content = sections().content(place);
       assertCorrupt(sections().remove(place).bytes());
@@ -186,7 +186,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void aTruncatedItemInASectionWithAValidChecksumIsRefused() {
+  void aTruncatedItemInASectionWithAValidChecksumIsRejected() {
     for (int place : new int[] {SESSIONS, ENTRIES}) {
       byte[] content = sections().content(place);
       for (int length = 0; length < content.length; length++) {
@@ -197,7 +197,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void aSnapshotWithKeysOutOfOrderIsRefused() {
+  void aSnapshotWithKeysOutOfOrderIsRejected() {
     byte[] a = {1, 'a', 1, 0};
     byte[] b = {1, 'b', 1, 0};
     byte[] high = {1, (byte) 0x80, 1, 0};
@@ -218,7 +218,7 @@ class SnapshotDamageTest {
   }
 
   private byte[] entries(int keys, byte[]... items) {
-    int bytes = keys; // keys of one byte, values of none
+    int bytes = keys; // one-byte keys with empty values
     return sections()
         .replace(ENTRIES, 3, concat(items))
         .header(KEY_COUNT, 8, keys)
@@ -227,7 +227,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void aSnapshotWithRepeatedOrUnorderedSessionsIsRefused() {
+  void aSnapshotWithRepeatedOrUnorderedSessionsIsRejected() {
     byte[] seven = session(7, 1, 0);
     byte[] eight = session(8, 1, 0);
     accept(sessions(2, seven, eight));
@@ -242,13 +242,13 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void aSnapshotWithASessionAboveTheLastIdIsRefused() {
+  void aSnapshotWithASessionAboveTheLastIdIsRejected() {
     assertCorrupt(sections().header(LAST_SESSION, 8, 1).bytes())
         .hasMessageContaining("a session from 2 to 1, found 2");
   }
 
   @Test
-  void aSnapshotWithAVersionOrAnIndexAboveItsOwnIsRefused() {
+  void aSnapshotWithAVersionOrAnIndexAboveItsHeadersIsRejected() {
     accept(entries(1, new byte[] {1, 'b', 3, 0}));
     assertCorrupt(entries(1, new byte[] {1, 'b', 4, 0}))
         .hasMessageContaining("a version from 0 to 3, found 4");
@@ -260,14 +260,14 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void aSnapshotWithTooManyRepliesOfASessionIsRefused() {
+  void aSnapshotWithTooManyRepliesOfASessionIsRejected() {
     byte[] reply = new byte[9];
     byte[][] replies = new byte[17][];
     Arrays.fill(replies, reply);
     accept(sessions(1, session(7, 17, 16), concat(Arrays.copyOf(replies, 16))));
     assertCorrupt(sessions(1, session(7, 18, 17), concat(replies)))
         .hasMessageContaining("number of replies from 0 to 16, found 17");
-    // More replies than the session has had sequence numbers.
+    // The session claims more replies than it has used sequence numbers.
     assertCorrupt(sessions(1, session(7, 2, 2), reply, reply))
         .hasMessageContaining("number of replies from 0 to 1, found 2");
     assertCorrupt(sessions(1, session(7, 0, 0)))
@@ -275,7 +275,7 @@ class SnapshotDamageTest {
     assertCorrupt(sessions(1, session(7, 2, 127)));
   }
 
-  /** An anonymous session, without its replies, which follow it. */
+  /** Encodes an anonymous session up to its reply count. The caller appends the replies. */
   private static byte[] session(int id, int next, int replies) {
     byte[] numbers = {(byte) id, (byte) next, 1, 0, Limits.NONCE_BYTES};
     byte[] nonce = new byte[Limits.NONCE_BYTES];
@@ -292,7 +292,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void aSnapshotWithAMalformedRetiredServerIdIsRefused() {
+  void aSnapshotWithAMalformedRetiredServerIdIsRejected() {
     accept(retired(id("n1"), id("x".repeat(Limits.MAX_SERVER_ID_BYTES)), id("~!")));
     for (String none : new String[] {"", "x".repeat(65), "n 1", "n\t", "n\u007f", "\u00e9"}) {
       assertCorrupt(retired(id(none)))
@@ -301,7 +301,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void aSnapshotWithRepeatedUnorderedOrTooManyRetiredServersIsRefused() {
+  void aSnapshotWithRepeatedUnorderedOrTooManyRetiredServersIsRejected() {
     accept(retired(id("a"), id("b")));
     assertCorrupt(retired(id("b"), id("a"))).hasMessageContaining("ascending order");
     assertCorrupt(retired(id("a"), id("a"))).hasMessageContaining("ascending order");
@@ -315,7 +315,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void aRepeatedOrMisplacedSectionOfRetiredServersIsRefused() {
+  void aRepeatedOrMisplacedSectionOfRetiredServersIsRejected() {
     byte[] a = id("a");
     assertCorrupt(
         sections().add(RETIRED, id("b")).moveLastTo(1).add(RETIRED, a).moveLastTo(1).bytes());
@@ -325,7 +325,7 @@ class SnapshotDamageTest {
     assertCorrupt(retired(new byte[] {1}));
   }
 
-  /** A snapshot with a RETIRED section in the right place. */
+  /** Returns a snapshot with a RETIRED section in the right place. */
   private byte[] retired(byte[]... ids) {
     return sections().add(RETIRED, concat(ids)).moveLastTo(1).bytes();
   }
@@ -336,7 +336,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void randomBytesInSectionsWithValidChecksumsAreReadOrRefused() {
+  void randomBytesInSectionsWithValidChecksumsAreReadOrRejected() {
     Seeds.each(
         60,
         random -> {
@@ -378,7 +378,7 @@ class SnapshotDamageTest {
     return Sections.of(snapshot);
   }
 
-  /** Reading and checking must find the same fault. */
+  /** Asserts that both loading and verifying the snapshot fail as corrupt. */
   private static AbstractThrowableAssert<?, ? extends Throwable> assertCorrupt(byte[] bytes) {
     assertThatThrownBy(() -> SnapshotReader.check("damaged", new ByteArrayInputStream(bytes)))
         .isInstanceOf(CorruptSnapshotException.class);

@@ -36,7 +36,7 @@ import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
-/** A state written to a snapshot is restored from it. */
+/** Tests that a state is restored exactly from its snapshot. */
 class SnapshotTest {
   @Test
   void theIdOfAClosedSessionIsNotReusedAfterARestore() throws Exception {
@@ -74,7 +74,8 @@ class SnapshotTest {
     KvState state = KvState.empty(-9, 1);
     state.apply(1, 7, Entries.barrier(), EntryListener.NONE);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    // The index may be above the digest's, because the digest doesn't cover Raft's own entries.
+    // The index may be above the digest's, because the digest doesn't cover Raft's internal
+    // entries.
     SnapshotView view = state.view(5, 12);
     assertThat(view.term()).isEqualTo(5);
     assertThat(view.index()).isEqualTo(12);
@@ -161,7 +162,8 @@ class SnapshotTest {
     for (long i = 1; i <= 6; i += 2) {
       ByteString key = ByteString.copyFromUtf8("k" + i);
       ByteString longest = key.concat(zeros(Limits.MAX_KEY_BYTES - 2));
-      // Just below the length at which a section ends, so that the largest item is added to it.
+      // Fill the section to just below its size limit, so that the largest item is still added to
+      // it.
       var small = operation(Kind.PUT, key, zeros(65_000));
       replica.apply(batch(ALICE, 1, i, i, small));
       replica.apply(batch(ALICE, 1, i + 1, i + 1, operation(Kind.PUT, longest, greatest)));
@@ -170,7 +172,7 @@ class SnapshotTest {
   }
 
   @Test
-  void restoredRepliesAnswerDuplicates() throws Exception {
+  void duplicatesGetTheirStoredRepliesAfterARestore() throws Exception {
     Replica replica = Replica.empty();
     replica.apply(open(ALICE, "n"));
     replica.apply(batch(ALICE, 1, 1, 1, append("k", "a")));
@@ -193,7 +195,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aRetryOfARefusedAppendGetsTheSameReplyAfterARestore() throws Exception {
+  void aRetryOfARejectedAppendGetsTheSameReplyAfterARestore() throws Exception {
     Replica replica = Replica.empty();
     replica.apply(open(ALICE, "n"));
     ByteString full =
@@ -270,7 +272,7 @@ class SnapshotTest {
   }
 
   @Test
-  void versionsGoOnAfterARestoreAndFarAboveInANewEpoch() throws Exception {
+  void versionsContinueAfterLoadingASnapshotAndJumpAheadInANewEpoch() throws Exception {
     Replica replica = Replica.empty();
     ClientSession client = new ClientSession(replica, ALICE);
     client.send(put("k", "1"), put("k", "2"), delete("k"));
@@ -368,7 +370,7 @@ class SnapshotTest {
     assertThat(SnapshotReader.read("s", slow).state().digest()).isEqualTo(replica.state().digest());
   }
 
-  /** Writes a snapshot, restores it and writes it again: both must be equal. */
+  /** Writes a snapshot, restores it and writes it again: both snapshots must be identical. */
   private static Replica roundTrip(Replica replica) throws IOException {
     byte[] snapshot = replica.snapshot();
     Replica restored = Replica.restored(snapshot);

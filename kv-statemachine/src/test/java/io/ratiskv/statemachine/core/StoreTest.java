@@ -142,7 +142,7 @@ class StoreTest {
   }
 
   @Test
-  void theExpiryOfAKeyCountsUntilItIsRemovedOrRolledBack() {
+  void theCountedExpiryBytesFollowUpdatesDeletesAndRollbacks() {
     Bytes key = Bytes.utf8("key");
     put("key", "v", 1);
     store.expire(key, new Expiry(10, 0, key));

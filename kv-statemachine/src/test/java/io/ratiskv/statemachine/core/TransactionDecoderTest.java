@@ -4,7 +4,7 @@ import static io.ratiskv.statemachine.core.Entries.operations;
 import static io.ratiskv.statemachine.core.Entries.put;
 import static io.ratiskv.statemachine.core.Entries.varint;
 import static io.ratiskv.statemachine.core.OperationDecoderTest.assertRefused;
-import static io.ratiskv.statemachine.core.OperationDecoderTest.assertTaken;
+import static io.ratiskv.statemachine.core.OperationDecoderTest.assertAccepted;
 import static io.ratiskv.statemachine.core.Sections.concat;
 import static io.ratiskv.statemachine.core.Transactions.all;
 import static io.ratiskv.statemachine.core.Transactions.delete;
@@ -29,7 +29,7 @@ import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
-/** Which transactions the service and the replicas accept. */
+/** Tests which transactions the service and the replicas accept. */
 class TransactionDecoderTest {
   @Test
   void allKindsOfOperationsAndConditionsAreDecodedAsTheyWereEncoded() throws Exception {
@@ -46,15 +46,15 @@ class TransactionDecoderTest {
                     lengthIs("d", 4)),
                 List.of(put("k", "v")),
                 List.of(deleteRange("from", ""))));
-    assertTaken(encoded);
+    assertAccepted(encoded);
     assertThat(OperationDecoder.decode(encoded, 1))
         .isEqualTo(Operations.parseFrom(encoded).getOperationList());
   }
 
   @Test
-  void aTransactionThatReadsIsAloneInItsBatch() {
-    assertTaken(operations(all(get("k"), put("k", "v"))));
-    assertTaken(operations(all(put("k", "v")), put("k", "v")));
+  void aTransactionThatReadsMustBeAloneInItsBatch() {
+    assertAccepted(operations(all(get("k"), put("k", "v"))));
+    assertAccepted(operations(all(put("k", "v")), put("k", "v")));
     assertMalformed(operations(all(get("k")), put("k", "v")));
     assertMalformed(
         operations(put("k", "v"), transaction(List.of(), List.of(), List.of(get("k")))));
@@ -62,9 +62,9 @@ class TransactionDecoderTest {
   }
 
   @Test
-  void aTransactionInATransactionIsRefusedHoweverDeep() throws Exception {
+  void aNestedTransactionIsRejectedAtAnyDepth() throws Exception {
     assertMalformed(operations(all(all(put("k", "v")))));
-    // Read recursively, these would need more than any stack has.
+    // Parsing this nesting recursively would overflow any stack.
     byte[] nested = {};
     for (int depth = 0; depth < 10_000; depth++) {
       byte[] then = concat(new byte[] {2 << 3 | 2}, varint(nested.length), nested);
@@ -75,12 +75,12 @@ class TransactionDecoderTest {
   }
 
   @Test
-  void ofSeveralTransactionsInAnOperationTheLastOneCounts() throws Exception {
+  void theLastOfSeveralTransactionFieldsInAnOperationWins() throws Exception {
     Operation last = when(versionIs("a", 1), put("k", "last"));
     byte[] earlier = all(put("k", "earlier"), get("k")).toByteArray();
     ByteString encoded = encoded(concat(earlier, last.toByteArray()));
     ByteString batch = operations(put("k", "v")).concat(encoded);
-    assertTaken(batch);
+    assertAccepted(batch);
     assertThat(OperationDecoder.decode(batch, 1)).containsExactly(put("k", "v"), last);
     assertRefused(
         encoded(concat(all(get("")).toByteArray(), last.toByteArray())), Code.KEY_EMPTY, 0, 1);
@@ -91,7 +91,7 @@ class TransactionDecoderTest {
     byte[] groups = new byte[200];
     Arrays.fill(groups, 0, 100, (byte) (15 << 3 | 3));
     Arrays.fill(groups, 100, 200, (byte) (15 << 3 | 4));
-    assertTaken(operations(put("k", "v")).concat(ByteString.copyFrom(groups)));
+    assertAccepted(operations(put("k", "v")).concat(ByteString.copyFrom(groups)));
     byte[] then = concat(put("k", "v").toByteArray(), groups);
     byte[] transaction = concat(new byte[] {2 << 3 | 2}, varint(then.length), then);
     byte[] operation =
@@ -109,7 +109,7 @@ class TransactionDecoderTest {
 
   @Test
   void aTransactionHasUpTo1024ConditionsAndOperations() {
-    assertTaken(operations(parts(500, 300, 224)));
+    assertAccepted(operations(parts(500, 300, 224)));
     assertRefused(operations(parts(500, 300, 225)), Code.TOO_MANY_OPERATIONS, 1025, 1024);
     assertRefused(operations(parts(5_000, 0, 0)), Code.TOO_MANY_OPERATIONS, 1025, 1024);
   }
@@ -118,7 +118,7 @@ class TransactionDecoderTest {
   void theTransactionsOfABatchHaveUpTo8192ConditionsAndOperationsTogether() {
     Operation[] full = new Operation[8];
     Arrays.fill(full, parts(0, 1024, 0));
-    assertTaken(operations(full));
+    assertAccepted(operations(full));
     Operation[] more = Arrays.copyOf(full, 9);
     more[8] = when(versionIs("k", 0), put("k", "v"));
     assertRefused(operations(more), Code.TOO_MANY_OPERATIONS, 8193, 8192);
@@ -132,7 +132,7 @@ class TransactionDecoderTest {
   }
 
   @Test
-  void theKeysAndValuesInATransactionKeepToTheLimits() {
+  void theSizeLimitsApplyToKeysAndValuesInATransaction() {
     String tooLong = "k".repeat(4097);
     assertRefused(operations(all(put("", "v"))), Code.KEY_EMPTY, 0, 1);
     assertRefused(operations(all(put(tooLong, "v"))), Code.KEY_TOO_LARGE, 4097, 4096);
@@ -149,13 +149,13 @@ class TransactionDecoderTest {
   @Test
   void theBoundsOfARangeMayBeEmptyButNotTooLong() {
     String tooLong = "k".repeat(4097);
-    assertTaken(operations(deleteRange("", "")));
+    assertAccepted(operations(deleteRange("", "")));
     assertRefused(operations(deleteRange(tooLong, "")), Code.KEY_TOO_LARGE, 4097, 4096);
     assertRefused(operations(deleteRange("", tooLong)), Code.KEY_TOO_LARGE, 4097, 4096);
   }
 
   @Test
-  void aConditionOfUnknownKindIsRefused() {
+  void aConditionOfUnknownKindIsRejected() {
     Condition unknown = versionIs("k", 0).toBuilder().setKindValue(9).build();
     assertMalformed(operations(when(unknown, delete("k"))));
     assertMalformed(

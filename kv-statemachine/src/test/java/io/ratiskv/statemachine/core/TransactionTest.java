@@ -94,7 +94,7 @@ class TransactionTest {
   }
 
   @Test
-  void aTransactionWithARefusedOperationChangesNothing() {
+  void aTransactionWithARejectedOperationChangesNothing() {
     client.send(put("a", "1"), append("b", "2"), put("c", "3"), put("c1", "3"), put("text", "x"));
     List<String> before = replica.entries();
     long bytes = replica.state().bytes();
@@ -122,9 +122,11 @@ class TransactionTest {
     assertThat(replica.state().keys()).isEqualTo(5);
   }
 
-  /** Appends share the memory of the value that they extend. */
+  /**
+   * An append shares memory with the value that it extends, so a rollback could leave stale bytes.
+   */
   @Test
-  void anAppendThatWasTakenBackIsSeenNeitherInAViewNorAfterTheNextAppend() {
+  void aRolledBackAppendIsVisibleNeitherInAViewNorAfterTheNextAppend() {
     client.send(append("k", "ab"), append("k", "cd"), put("text", "x"));
     byte[] before = replica.snapshot();
     SnapshotView view = replica.state().view(Replica.TERM, replica.index());
@@ -140,7 +142,7 @@ class TransactionTest {
   }
 
   @Test
-  void aTransactionReadsWhatItHasWritten() {
+  void aTransactionReadsItsOwnWrites() {
     client.send(put("k", "old"));
     Operation change = all(get("k"), append("k", "er"), get("k"), delete("k"), get("k"));
 
@@ -160,7 +162,7 @@ class TransactionTest {
   }
 
   @Test
-  void aTransactionThatReadsMoreThan64KibibytesIsRefused() {
+  void aTransactionThatReadsMoreThan64KibibytesIsRejected() {
     ByteString key = ByteString.copyFromUtf8("k");
     client.send(operation(Operation.Kind.PUT, key, zeros(Limits.MAX_TRANSACTION_READ_BYTES)));
     assertThat(client.number(all(put("seen", ""), get("k"), get("seen")))).isEqualTo(1);
@@ -172,7 +174,7 @@ class TransactionTest {
   }
 
   @Test
-  void aTransactionThatWouldMakeAValueTooLargeIsRefused() {
+  void aTransactionThatWouldMakeAValueTooLargeIsRejected() {
     ByteString key = ByteString.copyFromUtf8("k");
     client.send(operation(Operation.Kind.PUT, key, zeros(Limits.MAX_VALUE_BYTES)));
 
@@ -183,7 +185,7 @@ class TransactionTest {
   }
 
   @Test
-  void theTransactionsOfABatchDeleteTheirRangesWholeUpToACommonLimit() {
+  void theTransactionsOfABatchDeleteRangesAtomicallyUpToASharedLimit() {
     int limit = Limits.MAX_DELETED_KEYS;
     for (int i = 0; i <= limit; i += 500) {
       Operation[] puts = new Operation[500];

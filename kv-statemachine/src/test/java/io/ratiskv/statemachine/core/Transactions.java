@@ -7,7 +7,7 @@ import io.ratiskv.protocol.v1.Transaction;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** Builds transactions, and the operations that read, delete and count. */
+/** Builds transactions, and the operations that read, delete and increment. */
 final class Transactions {
   private Transactions() {}
 
@@ -40,12 +40,12 @@ final class Transactions {
         .build();
   }
 
-  /** Operations without a condition, all or nothing. */
+  /** Returns a transaction without conditions, which applies the operations atomically. */
   static Operation all(Operation... operations) {
     return transaction(List.of(), List.of(operations), List.of());
   }
 
-  /** A conditional write. */
+  /** Returns a conditional write. */
   static Operation when(Condition condition, Operation write) {
     return transaction(List.of(condition), List.of(write), List.of());
   }

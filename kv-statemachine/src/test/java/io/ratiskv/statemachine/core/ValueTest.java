@@ -127,7 +127,7 @@ class ValueTest {
   }
 
   @Test
-  void theTextOfAValueDoesNotShowItsBytes() {
+  void toStringOfAValueDoesNotShowItsBytes() {
     assertThat(Value.of(Bytes.utf8("secret"), 1)).hasToString("Value[6]");
     assertThat(Bytes.utf8("secret")).hasToString("Bytes[6]");
   }

@@ -26,7 +26,7 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The work limits of operations, batches and entries from feature level 5 on. */
+/** Tests the work limits of operations, batches and entries from feature level 5 on. */
 class WorkBudgetTest {
   private static final Operation WALK = select("k", Selector.newBuilder().setLeased(true));
   private static final Operation TOO_WIDE = all(deleteRange("k", "m"));
@@ -57,7 +57,7 @@ class WorkBudgetTest {
   }
 
   @Test
-  void rejectedRangeDeletionsUseUpTheWorkOfTheirBatch() {
+  void rejectedRangeDeletionsConsumeTheBatchsWorkBudget() {
     putKeys();
     client.send(put("l", ""));
     assertThat(client.send(times(1_024, TOO_WIDE)).getRefusalsList())
@@ -68,7 +68,7 @@ class WorkBudgetTest {
   }
 
   @Test
-  void leasesWhoseClosingIsRolledBackUseUpTheWorkOfTheirBatch() {
+  void rolledBackLeaseClosuresConsumeTheBatchsWorkBudget() {
     client.send(put("text", "x"));
     fillLease(1, "l".repeat(500));
     Operation fails = all(close(1), increment("text", 1));
@@ -78,7 +78,7 @@ class WorkBudgetTest {
   }
 
   @Test
-  void longPatternsAndMarksCountAsWorkAndAsSteps() {
+  void longSelectorPatternsAndSuffixesCountTowardsEstimatedAndActualWork() {
     client.send(each(1_000, i -> put("k".repeat(i + 1), "")));
     Selector.Builder deep =
         Selector.newBuilder().setSkip(5_000).setUnlessSuffix(copyFromUtf8("k".repeat(999) + "x"));
@@ -96,7 +96,7 @@ class WorkBudgetTest {
   }
 
   @Test
-  void anEntryThatHasDoneItsWorkPostponesOnlyNewBatchesThatNeedMore() {
+  void anEntryWithASpentWorkBudgetPostponesOnlyNewBatchesThatNeedWork() {
     putKeys();
     client.send(put("l", ""));
     ClientSession other = new ClientSession(replica, BOB);

@@ -4,14 +4,14 @@ import io.ratiskv.protocol.v1.Code;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * An answer of the model, in a form to which a {@link Reply} can be converted.
+ * A reply of the model. A real {@link Reply} is converted to this form for comparison.
  *
- * @param code of a refusal; otherwise CODE_UNSPECIFIED
+ * @param code the code of a refusal; otherwise CODE_UNSPECIFIED
  * @param first the session, the actual value of a refusal, or the value of the parameters
  * @param second the sequence number, or the limit of a refusal
- * @param result of a batch, encoded; otherwise empty
+ * @param result the encoded result of a batch; otherwise empty
  */
-record SimAnswer(Kind kind, Code code, long first, long second, ByteString result) {
+record SimResponse(Kind kind, Code code, long first, long second, ByteString result) {
 
   enum Kind {
     OPENED,
@@ -25,20 +25,20 @@ record SimAnswer(Kind kind, Code code, long first, long second, ByteString resul
     REFUSED
   }
 
-  static SimAnswer of(Kind kind, long first, long second) {
-    return new SimAnswer(kind, Code.CODE_UNSPECIFIED, first, second, ByteString.EMPTY);
+  static SimResponse of(Kind kind, long first, long second) {
+    return new SimResponse(kind, Code.CODE_UNSPECIFIED, first, second, ByteString.EMPTY);
   }
 
-  static SimAnswer applied(Kind kind, long session, long sequence, ByteString result) {
-    return new SimAnswer(kind, Code.CODE_UNSPECIFIED, session, sequence, result);
+  static SimResponse applied(Kind kind, long session, long sequence, ByteString result) {
+    return new SimResponse(kind, Code.CODE_UNSPECIFIED, session, sequence, result);
   }
 
-  static SimAnswer refused(Code code, long actual, long limit) {
-    return new SimAnswer(Kind.REFUSED, code, actual, limit, ByteString.EMPTY);
+  static SimResponse refused(Code code, long actual, long limit) {
+    return new SimResponse(Kind.REFUSED, code, actual, limit, ByteString.EMPTY);
   }
 
   /** Converts a reply of the code under test. */
-  static SimAnswer of(Reply reply) {
+  static SimResponse of(Reply reply) {
     if (reply instanceof Reply.Opened opened) {
       return of(Kind.OPENED, opened.session(), 0);
     } else if (reply instanceof Reply.Applied applied) {

@@ -7,8 +7,8 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 
-/** A Ratis storage that only knows its folder. */
-record FolderStorage(Path root) implements RaftStorage {
+/** A Ratis storage stub that provides only its directory. */
+record DirectoryStorage(Path root) implements RaftStorage {
   @Override
   public void initialize() {}
 
