@@ -40,7 +40,7 @@ class DataQuotaTest {
   private long limit = LIMIT;
 
   @Test
-  void theLimitIsExactAndARejectedOperationLeavesNoTrace() {
+  void theDataLimitIsExactAndARejectedOperationLeavesNoTrace() {
     fill();
     assertThat(size()).isEqualTo(LIMIT);
     long changes = replica.state().history().end();
@@ -94,7 +94,7 @@ class DataQuotaTest {
   }
 
   @Test
-  void onlySmallLeasedWritesUseTheReserveAndNeverExceedIt() {
+  void onlySmallLeasedWritesUseTheQuotaReserveAndNeverExceedIt() {
     fill();
     assertThat(fits(all(put("k", "x".repeat(513)), attach("k", LEASE)))).isFalse();
     assertThat(fits(all(put("k", ""), expire("k", 1_000)))).isFalse();
@@ -108,7 +108,7 @@ class DataQuotaTest {
   }
 
   @Test
-  void noKeyInTheReserveBecomesPermanent() {
+  void noKeyStoredInTheQuotaReserveCanBecomePermanent() {
     fill();
     assertThat(fits(lock("k")) && fits(lock("ttl")) && fits(expire("ttl", 1_000))).isTrue();
     for (Operation permanent :
@@ -126,7 +126,7 @@ class DataQuotaTest {
   }
 
   @Test
-  void keysWithATtlLeaveHalfOfTheReserveToLocksEvenAfterASnapshot() throws IOException {
+  void keysWithATtlLeaveHalfOfTheQuotaReserveToLocksEvenAfterASnapshot() throws IOException {
     fill();
     for (int i = 0; i < 600; i++) {
       if (i == 150) {
@@ -140,7 +140,7 @@ class DataQuotaTest {
   }
 
   @Test
-  void belowLevelFiveReplicasIgnoreTheLimitAsOlderServersDo() {
+  void belowFeatureLevelFiveReplicasIgnoreTheDataLimitAsOlderServersDo() {
     replica = Replica.of(KvState.empty(0, FeatureLevel.SELECTORS), 0);
     client = new ClientSession(replica, ALICE);
     assertThat(fits(put("k", "x".repeat(500_000)))).isTrue();

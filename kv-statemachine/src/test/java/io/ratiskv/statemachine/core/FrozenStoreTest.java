@@ -74,7 +74,7 @@ class FrozenStoreTest {
   }
 
   @Test
-  void writesDuringAWalkAreNotVisibleInTheView() {
+  void writesDuringIterationAreNotVisibleInTheView() {
     for (int i = 10; i < 100; i++) {
       put("k" + i, "old");
     }
@@ -118,7 +118,7 @@ class FrozenStoreTest {
       RadixNode view, Map<String, String> expected, Semaphore written, Semaphore walked) {}
 
   @Test
-  void aWalkConcurrentWithWritesSeesExactlyTheStateOfItsView() throws Exception {
+  void iteratingDuringConcurrentWritesSeesExactlyTheStateOfTheView() throws Exception {
     int views = 10;
     SynchronousQueue<Taken> taken = new SynchronousQueue<>();
     ExecutorService writing = Executors.newSingleThreadExecutor();
@@ -160,7 +160,7 @@ class FrozenStoreTest {
   }
 
   @Test
-  void aWalkShowsTheOldValueOfAKeyThatIsBeingWritten() throws Exception {
+  void iteratingOverAViewShowsTheOldValueOfAKeyThatIsBeingWritten() throws Exception {
     // The race window is one write, a few nanoseconds, so keep trying for a second.
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
     AtomicReference<@Nullable RadixNode> offered = new AtomicReference<>();

@@ -48,7 +48,7 @@ class KeepExpiryTest {
   }
 
   @Test
-  void belowLevelFiveAPutThatKeepsTheExpiryIsRejected() {
+  void belowFeatureLevelFiveAPutThatKeepsTheExpiryIsRejected() {
     for (Operation put : List.of(putKeepingExpiry("k", ""), all(putKeepingExpiry("k", "")))) {
       assertThat(FeatureLevel.of(put)).isEqualTo(5);
       assertThatThrownBy(() -> OperationDecoder.check(operations(put), 4))

@@ -150,7 +150,7 @@ class LeaseTest {
   }
 
   @Test
-  void belowLevelFiveOneBatchClosesLeasesOnlyUpToTheLimitOfDeletedKeys() {
+  void belowFeatureLevelFiveLeasesClosedInOneBatchShareTheDeletedKeysLimit() {
     ClientSession client =
         new ClientSession(Replica.of(KvState.empty(0, FeatureLevel.SELECTORS), 0), ALICE);
     List<Operation> closing = new ArrayList<>();

@@ -16,7 +16,7 @@ class RadixWalkTest {
   private static final Bytes VALUE = Bytes.utf8("v");
 
   @Test
-  void aWalkShowsTheKeysOfItsRangeInEitherOrder() {
+  void aTreeWalkReturnsTheKeysOfItsRangeInEitherOrder() {
     RadixTree tree = new RadixTree();
     for (String key : List.of("a", "ab", "abc", "b", "ba", "c")) {
       tree.put(Bytes.utf8(key), Value.of(VALUE, 1));
@@ -42,7 +42,7 @@ class RadixWalkTest {
   }
 
   @Test
-  void walksOverRandomRangesAgreeWithASortedMapInBothOrders() {
+  void treeWalksOverRandomRangesAgreeWithASortedMapInBothOrders() {
     Seeds.each(
         300,
         random -> {

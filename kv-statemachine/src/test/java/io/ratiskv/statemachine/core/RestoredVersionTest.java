@@ -37,7 +37,7 @@ class RestoredVersionTest {
   }
 
   @Test
-  void versionsAreExactAsDoublesAsLongAsTheyFollowTheClock() throws IOException {
+  void clockBasedRestoreVersionsAreExactlyRepresentableAsDoubles() throws IOException {
     RestoredVersion last =
         RestoredVersion.after(17, Instant.parse("2095-01-01T00:00:00Z").toEpochMilli());
     assertThat(last.followsClock()).isTrue();

@@ -190,7 +190,7 @@ class SelectorTest {
   }
 
   @Test
-  void belowLevelFourTheNewOperationsAreRejectedAndTheNewFieldsIgnored() throws Exception {
+  void belowFeatureLevelFourSelectorsAreRejectedAndSuffixesIgnored() throws Exception {
     Operation withSuffix = all(select("k", Selector.newBuilder()), suffixed(put("k", ""), "x"));
     for (Operation operation :
         List.of(withSuffix, whenNone("k", Selector.newBuilder()), all(close(LEASE)))) {

@@ -35,7 +35,7 @@ class WorkBudgetTest {
   private final ClientSession client = new ClientSession(replica, ALICE);
 
   @Test
-  void theSelectorsOfABatchDoNotShareALimitButThoseOfATransactionDo() {
+  void theLimitOnExaminedKeysAppliesPerTransactionNotPerBatch() {
     putKeys();
     Operation small = all(select("k", Selector.newBuilder().setPattern(copyFromUtf8("?"))));
     assertThat(client.send(times(128, small)).getRefusalsList()).isEmpty();
@@ -49,7 +49,7 @@ class WorkBudgetTest {
   }
 
   @Test
-  void theLeasesThatABatchClosesDoNotShareALimit() {
+  void eachLeaseClosedInABatchHasItsOwnLimitOnDeletedKeys() {
     for (int i = 1; i <= 12; i++) {
       fillLease(i, "l" + i + "/");
     }
