@@ -14,46 +14,46 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command as somebody has sent it.
+ * A command with its arguments, as received from a client.
  *
- * @param words from 0, which is the name of the command. Nobody may change the arrays
- * @param bytes how much they take in memory
+ * @param words the command name at index 0, then the arguments. The arrays must not be modified
+ * @param bytes the memory that the words occupy
  */
 record Call(Command command, List<byte[]> words, long bytes) {
-  /** The units of {@link #time}, as the options of a SET. */
+  /** The units that {@link #time} accepts, named like the expiry options of SET. */
   static final Set<String> UNITS = Set.of("EX", "PX", "EXAT", "PXAT");
 
-  /** As long as an expiry can be. Who says more means never, or nearly. */
+  /** The longest TTL, about 100 years. Longer TTLs are capped to it. */
   private static final long MAX_MILLIS = Duration.ofDays(36_500).toMillis();
 
   private static final int SHOWN_CHARACTERS = 128;
 
-  /** What a call takes in memory that stands {@link #instead} of another, about. */
-  private static final int INSTEAD_BYTES = 256;
+  /** The approximate memory size of a {@link #placeholder} call. */
+  private static final int PLACEHOLDER_BYTES = 256;
 
-  /** What a client has sent. If it is no command, it is a {@link #mistake}. */
+  /** Creates the call for a client's request; an {@link #invalid} one if no command matches. */
   static Call received(List<byte[]> words, long bytes) {
     String name = new String(words.get(0), UTF_8).toLowerCase(Locale.ROOT);
     if (name.equals("post") || name.equals("host:")) {
-      return instead(Connection::endBrowser);
+      return placeholder(Connection::rejectHttp);
     }
     try {
       return new Call(Command.find(words), words, bytes);
     } catch (CommandError e) {
-      return mistake(String.valueOf(e.getMessage()));
+      return invalid(String.valueOf(e.getMessage()));
     }
   }
 
-  /** In place of a command that can't be executed. It answers the error, and fails a MULTI. */
-  static Call mistake(String error) {
-    return instead(connection -> connection.session().fail(error));
+  /** Creates a placeholder that replies with an error and makes an open transaction fail. */
+  static Call invalid(String error) {
+    return placeholder(connection -> connection.session().fail(error));
   }
 
-  /** In place of a command. It runs when its turn has come. */
-  static Call instead(Function<Connection, Reply> reply) {
+  /** Creates a call that runs no command, but computes a reply at its position in the pipeline. */
+  static Call placeholder(Function<Connection, Reply> reply) {
     Command.Own own = (connection, call) -> completedFuture(reply.apply(connection));
     Command command = new Command("", 0, false, Positions.NONE, null, own);
-    return new Call(command, List.of(), INSTEAD_BYTES);
+    return new Call(command, List.of(), PLACEHOLDER_BYTES);
   }
 
   int size() {
@@ -68,19 +68,21 @@ record Call(Command command, List<byte[]> words, long bytes) {
     return new String(words.get(i), UTF_8);
   }
 
-  /** A word as an error shows it. */
+  /** Decodes and truncates a word for use in an error message. */
   static String shown(byte[] word) {
     String text = new String(word, UTF_8);
     return text.length() <= SHOWN_CHARACTERS ? text : text.substring(0, SHOWN_CHARACTERS);
   }
 
-  /** An option or a subcommand, in upper case. */
+  /** Returns word {@code i} in upper case, for matching an option or a subcommand. */
   String option(int i) {
     return text(i).toUpperCase(Locale.ROOT);
   }
 
   /**
-   * @throws CommandError if it is no whole number of 64 bits, or if there is no such word
+   * Parses word {@code i} as an integer.
+   *
+   * @throws CommandError if the word is missing or is not a 64-bit integer
    */
   long number(int i) {
     CommandError.require(i < size(), CommandError.SYNTAX);
@@ -91,7 +93,7 @@ record Call(Command command, List<byte[]> words, long bytes) {
     return number;
   }
 
-  /** Null if it is no whole number of 64 bits, in its shortest form. */
+  /** Parses a 64-bit integer in canonical decimal form; returns null for any other input. */
   static @Nullable Long parse(byte[] bytes) {
     String text = new String(bytes, UTF_8);
     try {
@@ -103,10 +105,11 @@ record Call(Command command, List<byte[]> words, long bytes) {
   }
 
   /**
-   * Reads when a key expires, as a time of this machine's clock in milliseconds.
+   * Parses word {@code i} as an expiry time, in epoch milliseconds of the local clock.
    *
-   * @param unit one of {@link #UNITS}: in seconds or milliseconds, from now or since 1970
-   * @throws CommandError if it is no number, or has more than 64 bits
+   * @param unit one of {@link #UNITS}: seconds or milliseconds, relative to now or to the Unix
+   *     epoch
+   * @throws CommandError if the word is not an integer, or the time overflows 64 bits
    */
   long time(int i, String unit, long now) {
     try {
@@ -117,7 +120,7 @@ record Call(Command command, List<byte[]> words, long bytes) {
     }
   }
 
-  /** As {@link #time}, and the number has to be positive. */
+  /** Parses an expiry time like {@link #time}, but rejects zero and negative arguments. */
   long futureTime(int i, String unit, long now) {
     if (number(i) <= 0) {
       throw invalidTime();
@@ -129,7 +132,7 @@ record Call(Command command, List<byte[]> words, long bytes) {
     return new CommandError("ERR invalid expire time in '" + command.name() + "' command");
   }
 
-  /** The keys that it names. */
+  /** Returns the arguments that are keys. */
   List<ByteBuffer> keys() {
     Positions positions = command.keys();
     int first = positions.first();
@@ -146,7 +149,7 @@ record Call(Command command, List<byte[]> words, long bytes) {
     return keys;
   }
 
-  @SuppressWarnings("ByteBufferBackingArray") // all keys are made by wrap()
+  @SuppressWarnings("ByteBufferBackingArray") // all keys are created by wrap()
   static byte[] bytesOf(ByteBuffer key) {
     return key.array();
   }

@@ -13,14 +13,15 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of the table of all commands. It has either a {@code body} or {@code own}.
+ * An entry in the command table. Exactly one of {@code body} and {@code own} is set.
  *
- * @param name in lower case; of a subcommand as in {@code client|id}
- * @param arity the number of words, with the name; negative: at least so many
- * @param writes whether it may change the keys that it names
- * @param keys which of the words are keys
- * @param body what the command does with the keys it names
- * @param own a command about the connection, or about all keys. It runs alone
+ * @param name in lower case; a subcommand has the form {@code client|id}
+ * @param arity the number of words, including the name; a negative value means at least that many
+ * @param writes whether the command may modify its keys
+ * @param keys the positions of the key arguments
+ * @param body the implementation of a command that operates on its key arguments
+ * @param own the implementation of a connection or keyspace command, which never runs concurrently
+ *     with other commands of its connection
  */
 record Command(
     String name,
@@ -41,8 +42,9 @@ record Command(
   }
 
   /**
-   * Throws a {@link CommandError} if it can't be executed, before it has changed anything. It may
-   * be executed several times, until its changes are committed.
+   * Executes a command on its keys. If the command cannot be executed, it throws
+   * {@link CommandError} before changing anything. It may be re-executed until its changes are
+   * committed.
    */
   interface Body {
     Reply run(Keys keys, Call call);
@@ -52,7 +54,7 @@ record Command(
     CompletableFuture<Reply> run(Connection connection, Call call);
   }
 
-  /** From one word to another; a negative {@code last} counts from the end. */
+  /** A range of argument positions. A negative {@code last} counts from the end. */
   record Positions(int first, int last, int step) {
     static final Positions NONE = new Positions(0, 0, 0);
     static final Positions ONE = new Positions(1, 1, 1);
@@ -60,41 +62,41 @@ record Command(
     static final Positions ALL = new Positions(1, -1, 1);
     static final Positions PAIRS = new Positions(1, -1, 2);
 
-    /** Of a script, whose second argument says how many keys follow it. */
+    /** For EVAL and EVALSHA, whose second argument is the number of keys that follow. */
     static final Positions COUNTED = new Positions(0, 0, 1);
   }
 
-  /** Defines a command that only reads the keys it names. */
+  /** Registers a command that only reads its keys. */
   static void read(String name, int arity, Positions keys, Body body) {
     ALL.put(name, new Command(name, arity, false, keys, body, null));
   }
 
-  /** Defines a command that writes keys it names. */
+  /** Registers a command that may write its keys. */
   static void write(String name, int arity, Positions keys, Body body) {
     ALL.put(name, new Command(name, arity, true, keys, body, null));
   }
 
-  /** Defines a command about the connection, which is answered at once. */
+  /** Registers a connection command that replies immediately. */
   static void own(String name, int arity, BiFunction<Connection, Call, Reply> reply) {
     ownLater(name, arity, (it, call) -> completedFuture(reply.apply(it, call)));
   }
 
-  /** Defines a command about the connection or about all keys. */
+  /** Registers a connection or keyspace command that replies asynchronously. */
   static void ownLater(String name, int arity, Own own) {
     ALL.put(name, new Command(name, arity, false, Positions.NONE, null, own));
   }
 
-  /** All but subcommands. */
+  /** Returns the names of all commands, excluding subcommands. */
   static List<String> names() {
     return ALL.keySet().stream().filter(name -> !name.contains("|")).toList();
   }
 
-  /** Such as {@code client|id} of {@code client}. */
+  /** Returns the subcommands of a command, such as {@code client|id} for {@code client}. */
   static Collection<String> subcommands(String name) {
     return ALL.subMap(name + "|", name + "}").keySet();
   }
 
-  /** Returns its entry in the answer to COMMAND; nothing if there is no such command. */
+  /** Returns a command's entry in the reply to COMMAND; nil if there is no such command. */
   static Reply describe(String name) {
     Command command = ALL.get(name);
     if (command == null) {
@@ -111,16 +113,16 @@ record Command(
   }
 
   /**
-   * Finds the command that somebody has sent.
+   * Looks up the command that a request invokes.
    *
-   * @throws CommandError if there is none, or it has another number of words
+   * @throws CommandError if the command is unknown or has the wrong number of arguments
    */
   static Command find(List<byte[]> words) {
     String name = new String(words.get(0), UTF_8).toLowerCase(Locale.ROOT);
     Command command = ALL.get(name);
     if (command == null) {
-      // Redisson takes "unknown command" for a server that lacks functions, and tries for ever.
-      // Redis shows the arguments, too. They may be values, and clients log errors.
+      // Redisson retries forever if a function command fails with "unknown command". Unlike Redis,
+      // omit the arguments from the error: they may be values, and clients log errors.
       throw CommandError.restriction(
           FUNCTIONS.contains(name)
               ? "ERR '" + name + "' is not supported; use EVAL"
@@ -139,7 +141,7 @@ record Command(
     }
     if (command.arity < 0 ? words.size() < -command.arity : words.size() != command.arity) {
       CommandError error = CommandError.wrongArguments(command.name);
-      // Redis has more options for some of these, such as COMMAND LIST.
+      // Redis accepts more arguments for some connection commands, such as COMMAND LIST.
       throw command.own == null
           ? error
           : CommandError.restriction(String.valueOf(error.getMessage()));

@@ -1,6 +1,6 @@
 package io.ratiskv.redis;
 
-/** A command can't be executed. Its answer is the message, which begins with a code as Redis's. */
+/** A command failure. The message is the error reply and starts with a Redis error code. */
 final class CommandError extends RuntimeException {
   static final String SYNTAX = "ERR syntax error";
   static final String NOT_A_NUMBER = "ERR value is not an integer or out of range";

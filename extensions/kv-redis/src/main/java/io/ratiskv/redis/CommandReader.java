@@ -13,14 +13,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads commands: arrays of words, each behind its length, or lines that a person types. It forgets
- * what is too large while it reads it, and reads nothing behind what is no command.
+ * Decodes Redis commands, either RESP arrays of bulk strings or inline commands. An oversized
+ * command is discarded while it is read. After a protocol error, all further input is ignored.
  */
 final class CommandReader extends ByteToMessageDecoder {
-  /** Of one command: enough for the largest value and the largest transaction. */
+  /** The size limit of one command: enough for the largest value and the largest transaction. */
   static final int MAX_BYTES = 2 << 20;
 
-  /** What a word takes in memory besides its bytes. */
+  /** The memory overhead of each word, in addition to its content. */
   private static final int WORD_BYTES = 64;
 
   private static final int MAX_LINE = 64 << 10;
@@ -30,35 +30,35 @@ final class CommandReader extends ByteToMessageDecoder {
 
   private List<byte[]> words = new ArrayList<>();
 
-  /** The words of this command that are still to come. */
+  /** The number of words of the current command that remain to be read. */
   private long missing;
 
-  /** What is still to come of a word and its line end; 0 if its length isn't known. */
+  /** The unread bytes of the current word, including CRLF; 0 until its length has been read. */
   private int rest;
 
   private long bytes;
-  private boolean isOver;
+  private boolean hasFailed;
 
   @Override
   protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
     try {
       if (missing > 0) {
         readWord(in, out);
-      } else if (isOver) {
+      } else if (hasFailed) {
         in.skipBytes(in.readableBytes());
       } else if (in.getByte(in.readerIndex()) == '*') {
         Long count = readNumber(in, "mbulk count string", "multibulk length", Integer.MAX_VALUE);
-        // Redis, too, ignores a command without words.
+        // Like Redis, ignore an empty command.
         missing = count == null ? 0 : Math.max(0, count);
       } else {
-        readTyped(in, out);
+        readInline(in, out);
       }
     } catch (CommandError e) {
       in.skipBytes(in.readableBytes());
       missing = 0;
-      isOver = true;
+      hasFailed = true;
       Reply error = Reply.error("ERR Protocol error: " + e.getMessage());
-      out.add(Call.instead(connection -> connection.end(error)));
+      out.add(Call.placeholder(connection -> connection.closeAfter(error)));
     }
   }
 
@@ -98,7 +98,7 @@ final class CommandReader extends ByteToMessageDecoder {
     }
   }
 
-  /** The number behind the first byte of a line; null if its end isn't there. */
+  /** Reads the number after a line's type byte; returns null if the line is incomplete. */
   private static @Nullable Long readNumber(ByteBuf in, String line, String name, long max) {
     byte[] text = readLine(in, line);
     if (text == null) {
@@ -111,7 +111,7 @@ final class CommandReader extends ByteToMessageDecoder {
     return number;
   }
 
-  /** Null if its end isn't there. */
+  /** Reads a line without its terminator; returns null if the line is incomplete. */
   private static byte @Nullable [] readLine(ByteBuf in, String name) {
     int length = in.bytesBefore((byte) '\n');
     if (length < 0) {
@@ -126,19 +126,19 @@ final class CommandReader extends ByteToMessageDecoder {
   private void finish(List<Object> out) {
     out.add(
         bytes > MAX_BYTES
-            ? Call.mistake("ERR command size must be at most " + MAX_BYTES + " bytes, got " + bytes)
+            ? Call.invalid("ERR command size must be at most " + MAX_BYTES + " bytes, got " + bytes)
             : Call.received(words, bytes));
     words = new ArrayList<>();
     bytes = 0;
   }
 
-  private void readTyped(ByteBuf in, List<Object> out) {
+  private void readInline(ByteBuf in, List<Object> out) {
     byte[] line = readLine(in, "inline request");
     if (line == null) {
       return;
     }
     if (line.length > 0 && Character.isISOControl(line[0]) && !Character.isWhitespace(line[0])) {
-      // Nobody types this. Some page may have made a browser send it, and choose what follows.
+      // Not a typed command. A web page may have made a browser send it, and control what follows.
       throw new CommandError("a command must not start with the byte " + line[0]);
     }
     words = split(line);
@@ -149,31 +149,31 @@ final class CommandReader extends ByteToMessageDecoder {
   }
 
   /**
-   * Splits a line at its blanks. Within double quotes a {@code \} begins a character such as {@code
-   * \n}, {@code \"} or {@code \xff}; within single ones only {@code \'}.
+   * Splits an inline command at whitespace. Double quotes allow escapes such as {@code \n},
+   * {@code \"} and {@code \xff}; single quotes allow only {@code \'}.
    *
-   * @throws CommandError if a quote has no end, or something follows it directly
+   * @throws CommandError if a quote is not closed, or a word continues after the closing quote
    */
   static List<byte[]> split(byte[] line) {
     List<byte[]> words = new ArrayList<>();
     ByteBuffer in = ByteBuffer.wrap(line);
     while (in.hasRemaining()) {
-      if (isAtBlank(in)) {
+      if (isAtWhitespace(in)) {
         in.get();
       } else {
-        words.add(readTypedWord(in));
+        words.add(readInlineWord(in));
       }
     }
     return words;
   }
 
-  private static boolean isAtBlank(ByteBuffer in) {
+  private static boolean isAtWhitespace(ByteBuffer in) {
     return !in.hasRemaining() || Character.isWhitespace(in.get(in.position()) & 255);
   }
 
-  private static byte[] readTypedWord(ByteBuffer in) {
+  private static byte[] readInlineWord(ByteBuffer in) {
     ByteArrayOutputStream word = new ByteArrayOutputStream();
-    while (!isAtBlank(in)) {
+    while (!isAtWhitespace(in)) {
       byte b = in.get();
       if (b == '"' || b == '\'') {
         readQuoted(in, b, word);
@@ -189,7 +189,7 @@ final class CommandReader extends ByteToMessageDecoder {
       CommandError.require(in.hasRemaining(), UNBALANCED);
       byte b = in.get();
       if (b == quote) {
-        CommandError.require(isAtBlank(in), UNBALANCED);
+        CommandError.require(isAtWhitespace(in), UNBALANCED);
         return;
       }
       boolean escapes =

@@ -20,23 +20,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the commands of one client in their order, and answers in that order.
+ * Executes the commands of one client in order, and replies in the same order.
  *
- * <p>Commands run at the same time where nobody can tell: reads beside reads, a read behind writes,
- * and blind writes behind each other. The client of the store keeps their order. A write begins
- * when the reads before it are answered; they must not see it. Commands that name no keys run
- * alone, since a scan of the store doesn't wait for writes that are under way.
+ * <p>Commands overlap only where the client cannot observe it: reads with other reads, a read with
+ * earlier writes, and blind writes with each other. The Ratis KV client preserves their order. A
+ * write starts only after earlier reads have completed, because they must not see it. Connection
+ * and keyspace commands run exclusively, because a scan does not wait for in-flight writes.
  *
- * <p>Used by the event loop alone.
+ * <p>Confined to the event loop.
  */
 final class Connection extends SimpleChannelInboundHandler<Call> {
   /**
-   * Commands that run, or wait for their turn. Beyond it, the client's next ones stay unread,
-   * unless the client is the one that doesn't read.
+   * The limit on running and waiting commands. At the limit, the connection stops reading from the
+   * socket, unless the client itself is not reading its replies.
    */
-  static final int MAX_UNANSWERED = 128;
+  static final int MAX_PENDING = 128;
 
-  /** Answers that the client hasn't taken. Beyond it, the next commands wait. */
+  /** The limit on buffered replies that the client has not read. Above it, no command starts. */
   static final int MAX_UNSENT_BYTES = 8 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
@@ -45,7 +45,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   private final Channel channel;
   private final long id;
   private final Deque<Call> waiting = new ArrayDeque<>();
-  private final Deque<CompletableFuture<Reply>> answers = new ArrayDeque<>();
+  private final Deque<CompletableFuture<Reply>> replies = new ArrayDeque<>();
   private Session session = new Session();
 
   private long waitingBytes;
@@ -53,11 +53,11 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   private long heldBytes;
   private int runningReads;
 
-  /** Whether a command runs that must run alone. */
+  /** Whether a command is running that must run exclusively. */
   private boolean isBlocked;
 
-  /** Whether the connection is closed behind the answers that are under way. */
-  private boolean isOver;
+  /** Whether the connection closes once the pending replies have been sent. */
+  private boolean isClosing;
 
   private boolean isAdvancing;
   private boolean willFlush;
@@ -80,7 +80,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     return session;
   }
 
-  /** Forgets all that the client has said. */
+  /** Resets the connection's state, for the RESET command. */
   Reply reset() {
     session = new Session();
     return Reply.simple("RESET");
@@ -90,12 +90,12 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     return String.valueOf(channel.remoteAddress()).replaceFirst(".*/", "");
   }
 
-  /** As in CLIENT LIST. */
+  /** Returns this connection's line in CLIENT LIST. */
   String describe() {
     return "id=%d addr=%s %s\n".formatted(id, address(), session);
   }
 
-  /** What commands and answers that wait take in memory. */
+  /** Returns the memory used by waiting commands and unsent replies. */
   long heldBytes() {
     return heldBytes;
   }
@@ -106,22 +106,26 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     server.hold(more);
   }
 
-  /** The connection is closed behind this answer. */
-  Reply end(Reply last) {
-    isOver = true;
+  /** Closes the connection after the given reply has been sent. */
+  Reply closeAfter(Reply last) {
+    isClosing = true;
     return last;
   }
 
-  /** A page in a browser can send lines to any port of its machine, but not without these words. */
-  Reply endBrowser() {
+  /**
+   * Closes a connection that sent an HTTP request. A web page can make a browser send lines to any
+   * local port, but the request always contains POST or a Host header.
+   */
+  Reply rejectHttp() {
     server.warn(
         "Closed the connection from {}: it sent an HTTP request (POST or Host:), which may be a cross-protocol attack from a web page",
         address());
-    return end(Reply.NOTHING);
+    return closeAfter(Reply.NOTHING);
   }
 
   /**
-   * Ends the connection at once. What it holds counts no longer, so nobody else is ended for it.
+   * Closes the connection immediately. Its memory is released from the port's total first, so that
+   * no other connection is closed on its account.
    */
   void close() {
     hold(0);
@@ -140,29 +144,33 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     advance();
   }
 
-  /** Begins what can begin, and reads on if there is room. */
+  /** Starts the commands that may start, and keeps reading from the socket while within limits. */
   private void advance() {
     if (isAdvancing) {
       return;
     }
     isAdvancing = true;
-    while (!waiting.isEmpty() && mayBegin(waiting.element())) {
+    while (!waiting.isEmpty() && mayStart(waiting.element())) {
       Call call = waiting.remove();
       waitingBytes -= call.bytes();
-      begin(call);
+      start(call);
     }
     isAdvancing = false;
-    boolean hasRoom =
-        waiting.size() + answers.size() < MAX_UNANSWERED
+    boolean hasCapacity =
+        waiting.size() + replies.size() < MAX_PENDING
             && waitingBytes + runningBytes < CommandReader.MAX_BYTES;
-    // Who doesn't take answers may be one who sends everything before the first answer is read.
-    channel.config().setAutoRead(!isOver && (hasRoom || !channel.isWritable()));
+    // Keep reading from a client that does not read its replies: it may be writing its whole
+    // pipeline first, and would otherwise deadlock.
+    channel.config().setAutoRead(!isClosing && (hasCapacity || !channel.isWritable()));
     if (channel.isActive()) {
       hold(waitingBytes + session.queuedBytes() + unsentBytes());
     }
   }
 
-  /** A large reply counts up to half the port's limit, so that it is delivered if it is alone. */
+  /**
+   * Returns the size of the unsent replies. A large reply counts as at most half the port's memory
+   * limit, so that one such reply alone does not close its connection.
+   */
   private long unsentBytes() {
     if (channel.isWritable()) {
       return MAX_UNSENT_BYTES + 1 - channel.bytesBeforeUnwritable();
@@ -171,42 +179,42 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     return Math.max(MAX_UNSENT_BYTES + 1, Math.min(bytes, server.maxHeldBytes() / 2));
   }
 
-  private boolean mayBegin(Call call) {
+  private boolean mayStart(Call call) {
     boolean isItsTurn =
-        call.command().own() == null ? runningReads == 0 || !isWrite(call) : answers.isEmpty();
+        call.command().own() == null ? runningReads == 0 || !isWrite(call) : replies.isEmpty();
     return isItsTurn
         && !isBlocked
-        && !isOver
-        && answers.size() < MAX_UNANSWERED
+        && !isClosing
+        && replies.size() < MAX_PENDING
         && channel.isWritable();
   }
 
-  /** Behind a MULTI nothing is written yet. */
+  /** Returns whether the call writes now. Inside MULTI, a write is only queued. */
   private boolean isWrite(Call call) {
     return call.command().writes() && !session.isInMulti();
   }
 
-  private void begin(Call call) {
+  private void start(Call call) {
     server.countCommand();
     int read = isWrite(call) ? 0 : 1;
     runningReads += read;
     runningBytes += call.bytes();
-    CompletableFuture<Reply> answer = run(call).exceptionally(Reply::error);
-    answers.add(answer);
-    boolean isAlone = isBlocked;
+    CompletableFuture<Reply> reply = run(call).exceptionally(Reply::error);
+    replies.add(reply);
+    boolean isExclusive = isBlocked;
     var unused =
-        answer.thenRun(
+        reply.thenRun(
             () -> {
-              // First, since the answer to EXEC may run commands when it is written.
+              // Write first, because writing the reply to EXEC may run deferred commands.
               write();
               runningReads -= read;
               runningBytes -= call.bytes();
-              isBlocked &= !isAlone;
+              isBlocked &= !isExclusive;
               advance();
             });
   }
 
-  /** Executes a command, or queues it behind a MULTI. Blocks the others if it must run alone. */
+  /** Executes a command, or queues it inside MULTI. Blocks later commands if it is exclusive. */
   CompletableFuture<Reply> run(Call call) {
     Command command = call.command();
     try {
@@ -219,20 +227,20 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
         return command.own().run(this, call);
       }
       Work work = new Work(List.of(call), Map.of(), false);
-      CompletableFuture<Reply> answer = server.executor().executeNow(work);
-      isBlocked = answer == null;
-      return answer == null ? server.executor().executeInRound(work) : answer;
+      CompletableFuture<Reply> reply = server.executor().executeNow(work);
+      isBlocked = reply == null;
+      return reply == null ? server.executor().executeInRound(work) : reply;
     } catch (RuntimeException e) {
       return failedFuture(e);
     }
   }
 
-  /** Writes the answers whose turn it is. */
+  /** Writes the completed replies at the head of the queue. */
   private void write() {
     ByteBuf out = null;
-    while (!answers.isEmpty() && answers.element().isDone()) {
+    while (!replies.isEmpty() && replies.element().isDone()) {
       out = out == null ? channel.alloc().buffer() : out;
-      answers.remove().join().write(out, session);
+      replies.remove().join().write(out, session);
     }
     if (out != null) {
       var unused = channel.write(out, channel.voidPromise());
@@ -240,7 +248,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     }
   }
 
-  /** Answers that come together leave together. */
+  /** Schedules one flush for all replies written in this event loop iteration. */
   private void flushSoon() {
     if (willFlush) {
       return;
@@ -252,8 +260,8 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
             () -> {
               willFlush = false;
               channel.flush();
-              if (isOver && answers.isEmpty()) {
-                // Behind what the client has yet to read.
+              if (isClosing && replies.isEmpty()) {
+                // Close only after the buffered replies have been sent.
                 channel
                     .writeAndFlush(Unpooled.EMPTY_BUFFER)
                     .addListener(ChannelFutureListener.CLOSE);

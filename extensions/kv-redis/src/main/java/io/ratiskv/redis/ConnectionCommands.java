@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Commands about the connection, its transaction and the server. */
+/** The connection, transaction and server commands. */
 final class ConnectionCommands {
-  /** The version of Redis whose commands these are, for clients that choose by it. */
+  /** The Redis version that the port reports, for clients that choose features by version. */
   private static final String VERSION = "7.2.0";
 
   private static final String USER = "default";
@@ -33,7 +33,7 @@ final class ConnectionCommands {
     Command.own("hello", -1, ConnectionCommands::hello);
     Command.own("info", -1, ConnectionCommands::info);
     Command.own("reset", 1, (it, call) -> it.reset());
-    Command.own("quit", -1, (it, call) -> it.end(Reply.OK));
+    Command.own("quit", -1, (it, call) -> it.closeAfter(Reply.OK));
 
     Command.own("multi", 1, (it, call) -> it.session().multi());
     Command.own("discard", 1, (it, call) -> it.session().discard());
@@ -56,7 +56,7 @@ final class ConnectionCommands {
     Command.own("command|list", 2, (it, call) -> Reply.texts(Command.names()));
     Command.own("command|info", -2, ConnectionCommands::commandInfo);
     Command.own("command|getkeys", -3, ConnectionCommands::getKeys);
-    // Help for people, which redis-cli can do without.
+    // COMMAND DOCS only supplies interactive help, and redis-cli works without it.
     Command.own("command|docs", -2, (it, call) -> Reply.map(List.of()));
   }
 
@@ -67,13 +67,13 @@ final class ConnectionCommands {
     return call.size() == 1 ? Reply.simple("PONG") : Reply.bytes(call.word(1));
   }
 
-  /** Returns seconds and microseconds, by the clock that expiry times refer to. */
+  /** Returns the local time in seconds and microseconds. Expiry times use the same clock. */
   private static Reply time(Keys keys, Call call) {
     return Reply.texts(
         List.of(Long.toString(keys.now() / 1000), Long.toString(keys.now() % 1000 * 1000)));
   }
 
-  /** As a Redis without passwords: it takes any for the user 'default'. */
+  /** Accepts any password for the user "default", like a Redis server without passwords. */
   private static Reply auth(Connection connection, Call call) {
     require(
         call.size() > 2,
@@ -110,7 +110,7 @@ final class ConnectionCommands {
     }
     require(user.equals(USER), WRONG_PASSWORD);
     session.setName("name", name);
-    session.speak(resp3);
+    session.setResp3(resp3);
     return Reply.map(
         List.of(
             Reply.text("server"), Reply.text("redis"),
@@ -179,7 +179,7 @@ final class ConnectionCommands {
     return Reply.array(keys.stream().map(key -> Reply.bytes(Call.bytesOf(key))).toList());
   }
 
-  /** All sections, or those that are named. */
+  /** Returns the requested INFO sections, or all of them if none is specified. */
   private static Reply info(Connection connection, Call call) {
     String all =
         """

@@ -27,18 +27,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes commands on the keys that they name. They take effect once and as a whole.
+ * Executes commands that have key arguments, atomically and exactly once.
  *
- * <p>Most writes are one transaction that needs no read before it; see {@link UnreadKeys}. The
- * others take rounds. In a round the keys are read, the commands are executed here on what was
- * read, and the changes are committed if nobody else has written the keys since. If somebody has,
- * the round begins again.
+ * <p>Most writes become one transaction without a prior read; see {@link UnreadKeys}. The others
+ * run in optimistic rounds. A round reads the keys, executes the commands locally on the values
+ * read, and commits the changes if the keys have not been written since. On a conflict, the round
+ * is retried.
  *
- * <p>Commands of this port on the same keys don't get in each other's way: what comes during a
- * round waits for its end, and all that have waited are the next one together. So nobody waits for
- * longer than two rounds, however many clients there are.
+ * <p>Commands on the same keys through this port do not conflict with each other: those that arrive
+ * during a round wait for it to finish, and are batched into the next round. A command therefore
+ * waits for at most two rounds, regardless of the number of clients.
  *
- * <p>Used by the event loop alone.
+ * <p>Confined to the event loop.
  */
 final class Executor {
   private static final long MAX_SECONDS = 10;
@@ -47,14 +47,14 @@ final class Executor {
   private final EventLoopGroup loop;
   private final ReplyBudget budget;
 
-  /** The round that comes last for each key. */
+  /** The most recently queued round for each key. */
   private final Map<ByteBuffer, Round> last = new HashMap<>();
 
   /**
-   * Commands that take effect together.
+   * Commands that take effect atomically.
    *
-   * @param watched the versions that keys must still have
-   * @param isMulti whether they are those of a MULTI; otherwise there is one
+   * @param watched the versions that the watched keys must still have
+   * @param isMulti whether the commands come from a MULTI; otherwise there is exactly one
    */
   record Work(List<Call> calls, Map<ByteBuffer, Long> watched, boolean isMulti) {
     boolean writes() {
@@ -72,19 +72,21 @@ final class Executor {
     }
 
     /**
-     * @param check receives each reply, and can throw to stop the commands
+     * Runs the commands, and returns their combined reply.
+     *
+     * @param check receives each reply, and can throw to stop the remaining commands
      */
     Reply run(Keys keys, Consumer<Reply> check) {
-      List<Reply> answers = new ArrayList<>(calls.size());
+      List<Reply> replies = new ArrayList<>(calls.size());
       for (Call call : calls) {
-        Reply answer = run(call, keys);
-        check.accept(answer);
-        answers.add(answer);
+        Reply reply = run(call, keys);
+        check.accept(reply);
+        replies.add(reply);
       }
-      return isMulti ? Reply.array(answers) : answers.get(0);
+      return isMulti ? Reply.array(replies) : replies.get(0);
     }
 
-    /** A command that can't be executed doesn't stop the others. */
+    /** Runs one command. A failure becomes an error reply and does not stop the other commands. */
     private static Reply run(Call call, Keys keys) {
       try {
         return requireNonNull(call.command().body()).run(keys, call);
@@ -94,13 +96,13 @@ final class Executor {
     }
   }
 
-  private record Member(Work work, CompletableFuture<Reply> answer) {}
+  private record Member(Work work, CompletableFuture<Reply> reply) {}
 
-  /** Completed when all members have their answers. */
+  /** Work that is read and committed together. Completes when every member has its reply. */
   private static final class Round extends CompletableFuture<Void> {
     private final Set<ByteBuffer> keys;
     private final List<Member> members = new ArrayList<>();
-    private boolean hasBegun;
+    private boolean hasStarted;
 
     Round(Set<ByteBuffer> keys) {
       this.keys = keys;
@@ -113,15 +115,16 @@ final class Executor {
     this.loop = loop;
   }
 
-  /** Executes commands. If a watched key has another version, the answer is that of EXEC then. */
+  /** Executes commands atomically. If a watched key has changed, the reply is nil, as for EXEC. */
   CompletableFuture<Reply> execute(Work work) {
-    CompletableFuture<Reply> answer = executeNow(work);
-    return answer == null ? executeInRound(work) : answer;
+    CompletableFuture<Reply> reply = executeNow(work);
+    return reply == null ? executeInRound(work) : reply;
   }
 
   /**
-   * Executes commands without a round, so that what is called later takes effect later. Null if
-   * they need one, or if their keys have one, in whose way a write would get.
+   * Executes commands without a round, so that they take effect before those of later calls.
+   * Returns null if they need a round, or if they would conflict with a pending round on their
+   * keys.
    */
   @Nullable CompletableFuture<Reply> executeNow(Work work) {
     if (!work.writes()) {
@@ -148,7 +151,7 @@ final class Executor {
         .exceptionallyCompose(
             failure -> {
               if (isRefused(failure) && work.isMulti()) {
-                // The other commands have to be executed nevertheless.
+                // As in Redis, the transaction's other commands must still be executed.
                 return executeInRound(work);
               }
               return isRefusedIncrement(failure)
@@ -173,16 +176,16 @@ final class Executor {
     return cause instanceof RefusedException refused && refused.code() == code;
   }
 
-  /** As {@link #execute}. The next commands of the client have to wait for the answers. */
+  /** Executes commands in a round. The client's later commands must wait for the reply. */
   CompletableFuture<Reply> executeInRound(Work work) {
     Member member = new Member(work, new CompletableFuture<>());
     Set<ByteBuffer> keys = work.keys();
     Set<Round> before =
         keys.stream().map(last::get).filter(Objects::nonNull).collect(Collectors.toSet());
     for (Round round : before) {
-      if (!round.hasBegun && round.keys.equals(keys)) {
+      if (!round.hasStarted && round.keys.equals(keys)) {
         round.members.add(member);
-        return member.answer;
+        return member.reply;
       }
     }
     Round round = new Round(keys);
@@ -190,14 +193,14 @@ final class Executor {
     keys.forEach(key -> last.put(key, round));
     var unused =
         CompletableFuture.allOf(before.toArray(CompletableFuture<?>[]::new))
-            .thenRun(() -> begin(round));
-    return member.answer;
+            .thenRun(() -> start(round));
+    return member.reply;
   }
 
-  private void begin(Round round) {
-    round.hasBegun = true;
+  private void start(Round round) {
+    round.hasStarted = true;
     var unused =
-        answer(round.members, List.copyOf(round.keys), System.nanoTime())
+        runRound(round.members, List.copyOf(round.keys), System.nanoTime())
             .whenComplete(
                 (done, failure) -> {
                   round.keys.forEach(key -> last.remove(key, round));
@@ -205,8 +208,8 @@ final class Executor {
                 });
   }
 
-  /** Done when all have their answers. */
-  private CompletableFuture<Void> answer(
+  /** Runs a round, retrying on conflicts. The future completes when every member has its reply. */
+  private CompletableFuture<Void> runRound(
       List<Member> members, List<ByteBuffer> names, long startNanos) {
     long readNanos = System.nanoTime();
     List<ReplyBudget.Share> shares = members.stream().map(member -> budget.share()).toList();
@@ -217,42 +220,48 @@ final class Executor {
             applied ->
                 applied
                     ? CompletableFuture.<Void>completedFuture(null)
-                    : pause(startNanos, readNanos)
-                        .thenCompose(unused -> answer(members, names, startNanos)))
+                    : backOff(startNanos, readNanos)
+                        .thenCompose(unused -> runRound(members, names, startNanos)))
         .exceptionallyCompose(
             failure -> {
               if (members.size() > 1 && isRefused(failure)) {
-                // One of them was, and the others must not suffer from it.
+                // One member caused the rejection. Bisect the round so that the others still
+                // succeed.
                 int half = members.size() / 2;
                 List<Member> others = members.subList(half, members.size());
-                return answer(members.subList(0, half), names, System.nanoTime())
-                    .thenCompose(unused -> answer(others, names, System.nanoTime()));
+                return runRound(members.subList(0, half), names, System.nanoTime())
+                    .thenCompose(unused -> runRound(others, names, System.nanoTime()));
               }
-              members.forEach(member -> member.answer.completeExceptionally(failure));
+              members.forEach(member -> member.reply.completeExceptionally(failure));
               return completedFuture(null);
             });
   }
 
-  /** Executes the commands on what was read, and answers them if their changes are committed. */
+  /** Executes the commands on the values read, and replies if their changes are committed. */
   private CompletableFuture<Boolean> attempt(
       List<Member> members, ReadKeys keys, List<ReplyBudget.Share> shares) {
-    List<Reply> answers = new ArrayList<>();
+    List<Reply> replies = new ArrayList<>();
     for (int i = 0; i < members.size(); i++) {
-      answers.add(keys.run(members.get(i).work, shares.get(i)));
+      replies.add(keys.run(members.get(i).work, shares.get(i)));
     }
     return commit(keys)
         .thenApply(
             applied -> {
               for (int i = 0; applied && i < members.size(); i++) {
-                // The reply passes to its connection, which may start further commands.
+                // Release first: the connection takes over the reply and may start further
+                // commands.
                 shares.get(i).release();
-                members.get(i).answer.complete(answers.get(i));
+                members.get(i).reply.complete(replies.get(i));
               }
               return applied;
             });
   }
 
-  /** Below feature level 5 the client rejects the first transaction without sending it. */
+  /**
+   * Commits the changes, and returns whether they were applied. Below feature level 5, the client
+   * rejects a transaction that keeps an expiry without sending it, so this falls back to resetting
+   * the TTL.
+   */
   private CompletableFuture<Boolean> commit(ReadKeys keys) {
     if (!keys.areChanged()) {
       return completedFuture(true);
@@ -267,10 +276,10 @@ final class Executor {
   }
 
   /**
-   * Waits before the keys are read again. A port whose rounds are as long would be faster each
-   * time, and comes behind this one after half of a round.
+   * Backs off after a conflict, for at least half the duration of the attempt. Otherwise a
+   * competing port whose rounds take equally long would stay ahead and win every time.
    */
-  private CompletableFuture<Void> pause(long startNanos, long readNanos) {
+  private CompletableFuture<Void> backOff(long startNanos, long readNanos) {
     long now = System.nanoTime();
     if (now - startNanos > TimeUnit.SECONDS.toNanos(MAX_SECONDS)) {
       throw new CommandError(
@@ -291,7 +300,7 @@ final class Executor {
         .thenApply(values -> new ReadKeys(names, values, System.currentTimeMillis()));
   }
 
-  /** Whether the servers, or the client, won't take a write as it is. */
+  /** Returns whether the servers or the Ratis KV client rejected the write itself. */
   private static boolean isRefused(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     return cause instanceof RefusedException || cause instanceof LimitExceededException;

@@ -3,18 +3,20 @@ package io.ratiskv.redis;
 import io.ratiskv.client.KeyRange;
 import java.util.Arrays;
 
-/** A pattern of keys: {@code *}, {@code ?}, {@code [a-c]}, {@code [^x]}; a {@code \} escapes. */
+/**
+ * A Redis key pattern with {@code *}, {@code ?}, {@code [a-c]}, {@code [^x]} and backslash escapes.
+ */
 final class Glob {
   static final Glob ALL = new Glob(new byte[] {'*'});
 
   private final byte[] pattern;
 
-  /** The caller must not change the array. */
+  /** Creates a glob. The caller must not modify the array afterwards. */
   Glob(byte[] pattern) {
     this.pattern = pattern;
   }
 
-  /** Has all keys that match, and few others. */
+  /** Returns the range of the pattern's literal prefix, which contains all matching keys. */
   KeyRange range() {
     int length = 0;
     while (length < pattern.length && "*?[\\".indexOf(pattern[length]) < 0) {
@@ -23,7 +25,7 @@ final class Glob {
     return length == 0 ? KeyRange.all() : KeyRange.prefix(Arrays.copyOf(pattern, length));
   }
 
-  /** Takes no longer than the product of both lengths. */
+  /** Returns whether the key matches, in O(pattern length * key length) time. */
   boolean matches(byte[] key) {
     int p = 0;
     int k = 0;
@@ -39,7 +41,7 @@ final class Glob {
         p = next;
         k++;
       } else if (star >= 0) {
-        // The last star takes one byte more.
+        // Backtrack: let the last star consume one more byte.
         afterStar++;
         k = afterStar;
         p = star + 1;
@@ -53,7 +55,7 @@ final class Glob {
     return p == pattern.length;
   }
 
-  /** The position behind the part of the pattern that stands for a byte; 0 if it is another. */
+  /** Matches byte {@code b} at pattern position {@code p}; returns the next position, or 0. */
   private int match(int p, int b) {
     if (p == pattern.length) {
       return 0;
@@ -65,7 +67,7 @@ final class Glob {
     return pattern[p] == '?' || (pattern[literal] & 255) == b ? literal + 1 : 0;
   }
 
-  /** As above, for the part behind a bracket. A set without an end goes on to the end. */
+  /** Matches a character class like {@link #match}. An unclosed class ends with the pattern. */
   private int matchSet(int first, int b) {
     boolean isNegated = first < pattern.length && pattern[first] == '^';
     boolean found = false;

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.function.LongBinaryOperator;
 import java.util.function.LongSupplier;
 
-/** Commands on keys, whatever their values are, and on the time when they expire. */
+/** The generic key commands, such as DEL and RENAME, and the expiry commands. */
 final class KeyCommands {
   private static final long NO_KEY = -2;
   private static final long NO_EXPIRY = -1;
@@ -105,14 +105,14 @@ final class KeyCommands {
     return (millis + 500) / 1000;
   }
 
-  private static Body time(LongBinaryOperator answer) {
+  private static Body time(LongBinaryOperator result) {
     return (keys, call) -> {
       byte[] key = call.word(1);
       if (!keys.exists(key)) {
         return Reply.number(NO_KEY);
       }
       long at = keys.expiresAt(key);
-      return Reply.number(at == Keys.NEVER ? NO_EXPIRY : answer.applyAsLong(at, keys.now()));
+      return Reply.number(at == Keys.NEVER ? NO_EXPIRY : result.applyAsLong(at, keys.now()));
     };
   }
 
@@ -130,7 +130,7 @@ final class KeyCommands {
     };
   }
 
-  /** Returns what has to hold of the old expiry: some of {@link #CONDITIONS}. */
+  /** Parses the options of EXPIRE: the {@link #CONDITIONS} that the current expiry must meet. */
   private static Set<String> conditions(Call call) {
     Set<String> all = new HashSet<>();
     for (int i = 3; i < call.size(); i++) {
@@ -148,7 +148,7 @@ final class KeyCommands {
     return all;
   }
 
-  /** A key that stays counts as one that expires last. */
+  /** Returns whether the conditions allow the new expiry. No expiry counts as an infinite TTL. */
   private static boolean allow(Set<String> conditions, long before, long after) {
     return !(conditions.contains("NX") && before != Keys.NEVER)
         && !(conditions.contains("XX") && before == Keys.NEVER)

@@ -7,11 +7,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that commands name, as they are for the command whose turn it is. The numbers of
- * suppliers are there when all changes are committed.
+ * A command's view of its keys, including the changes of earlier commands in the same transaction.
+ * The returned suppliers may be called only after the changes are committed.
  */
 interface Keys {
-  /** A command has to know more of its keys than is known without a read. */
+  /** Thrown when a command needs information about a key that requires reading it first. */
   final class UnreadException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -20,23 +20,23 @@ interface Keys {
     }
   }
 
-  /** The time of expiry of a key that stays. */
+  /** The expiry time of a key that never expires. */
   long NEVER = Long.MAX_VALUE;
 
-  /** Added to a value, it gives the key a new version and nothing else. */
+  /** An empty value. Appending it changes only the key's version. */
   byte[] NOTHING = new byte[0];
 
-  /** This machine's clock, in milliseconds; it stands still while commands are executed. */
+  /** Returns the local time in epoch milliseconds. It is frozen while the commands execute. */
   long now();
 
   boolean exists(byte[] key);
 
-  /** Null if there is none. The caller must not change it. */
+  /** Returns the value, or null if the key does not exist. The caller must not modify it. */
   default byte @Nullable [] get(byte[] key) {
     throw new UnreadException();
   }
 
-  /** When the key expires by {@link #now}'s clock. */
+  /** Returns the key's expiry time, on the same clock as {@link #now}. */
   default long expiresAt(byte[] key) {
     throw new UnreadException();
   }
@@ -46,27 +46,27 @@ interface Keys {
     throw new UnreadException();
   }
 
-  /** Sets a value and its expiry. One that has passed deletes the key. */
+  /** Sets a value and its expiry. An expiry time in the past deletes the key. */
   void put(byte[] key, byte[] value, long expiresAt);
 
-  /** Sets the expiry of a key that exists. One that has passed deletes the key. */
+  /** Sets the expiry of an existing key. An expiry time in the past deletes the key. */
   void expire(byte[] key, long expiresAt);
 
-  /** Gives 1 if there was a value, else 0. */
+  /** Deletes a key. The supplier returns 1 if the key existed, otherwise 0. */
   LongSupplier delete(byte[] key);
 
-  /** Gives the new length. */
+  /** Appends to a value. The supplier returns the new length. */
   LongSupplier append(byte[] key, byte[] tail);
 
-  /** Gives the sum. */
+  /** Adds to an integer value. The supplier returns the new value. */
   LongSupplier increment(byte[] key, long delta);
 
-  /** Runs a part whose changes stay only if it doesn't throw a {@link CommandError}. */
-  default Reply asOne(Supplier<Reply> part) {
+  /** Runs {@code part}, and rolls back its changes if it throws a {@link CommandError}. */
+  default Reply atomically(Supplier<Reply> part) {
     throw new UnreadException();
   }
 
-  /** The expiry for a time behind {@link #now}. */
+  /** Converts an absolute time after {@link #now} to an {@link Expiry}. */
   default Expiry expiry(long at) {
     return at == NEVER ? Expiry.never() : Expiry.after(Duration.ofMillis(at - now()));
   }

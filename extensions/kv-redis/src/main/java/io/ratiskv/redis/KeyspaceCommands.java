@@ -14,24 +14,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Commands on all keys. */
+/** The commands on the whole keyspace, such as SCAN and FLUSHDB. */
 final class KeyspaceCommands {
   private static final int DEFAULT_COUNT = 10;
 
-  /** A client may ask SCAN for more; the count is a hint. */
+  /** The largest SCAN page. A larger COUNT is capped, since it is only a hint. */
   private static final int MAX_COUNT = 10_000;
 
-  /** The cursor of a SCAN that begins, and of one that is over. */
+  /** The cursor that starts a SCAN, and that is returned when the SCAN is complete. */
   private static final String END = "0";
 
   private static final int MAX_CURSORS = 10_000;
 
-  /** Clients in JavaScript can't tell greater numbers apart. */
+  /** JavaScript clients cannot represent larger integers exactly. */
   private static final long MAX_CURSOR = 1L << 53;
 
   /**
-   * The last key of each page, by its cursor. That has to be a number, and a key doesn't fit into
-   * one, so this process remembers the last ones.
+   * The last key of each SCAN page, by cursor. A cursor must be a number and cannot encode a key,
+   * so this process remembers the most recent cursors.
    */
   private static final Map<String, byte[]> CURSORS =
       Collections.synchronizedMap(
@@ -59,8 +59,8 @@ final class KeyspaceCommands {
   }
 
   private static CompletableFuture<Reply> flushDatabase(Connection connection, Call call) {
-    // Programs empty a database of their own, such as 9, and some don't look at errors.
-    require(!connection.session().isElsewhere(), CommandError.NO_DATABASE);
+    // A program that ignored a failed SELECT 9 would otherwise flush database 0 by mistake.
+    require(!connection.session().isOtherDatabase(), CommandError.NO_DATABASE);
     return flush(connection, call);
   }
 
@@ -130,7 +130,7 @@ final class KeyspaceCommands {
     return page.end;
   }
 
-  /** Gathers the keys of a scan that match. */
+  /** Collects the keys of a scan that match a pattern. */
   private static final class Page implements Flow.Subscriber<Entry> {
     private static final long MAX_BYTES = 64L << 20;
 
@@ -147,7 +147,7 @@ final class KeyspaceCommands {
 
     @Override
     public void onSubscribe(Flow.Subscription scan) {
-      // If it ends too early, that is because of the limit.
+      // Cancel the scan if the page fails early by exceeding the size limit.
       var unused = end.whenComplete((result, failure) -> scan.cancel());
       scan.request(Long.MAX_VALUE);
     }

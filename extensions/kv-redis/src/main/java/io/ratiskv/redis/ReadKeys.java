@@ -17,11 +17,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys as they all were at one point of the log. Changes are made here first. {@link #transaction}
- * makes them in the cluster if nobody has written the keys since.
+ * A consistent view of keys, read at one log position. Changes are buffered locally.
+ * {@link #transaction} applies them to the cluster if the keys have not been written since.
  */
 final class ReadKeys implements Keys {
-  /** The servers refuse much less in the end, but until then it is in memory. */
+  /** Bounds the memory of buffered writes. The servers enforce a much lower limit at commit. */
   private static final long MAX_WRITTEN_BYTES = 8L * CommandReader.MAX_BYTES;
 
   private final Map<ByteBuffer, State> states = new LinkedHashMap<>();
@@ -37,7 +37,7 @@ final class ReadKeys implements Keys {
     /** Whether the key is to keep the TTL or lease that it had when it was read. */
     private final boolean keepsExpiry;
 
-    /** What was read, if commands have changed it. */
+    /** The state that was originally read; null if no command has changed the key. */
     private final @Nullable State read;
 
     State(GetResult key, long now) {
@@ -76,8 +76,10 @@ final class ReadKeys implements Keys {
   }
 
   /**
+   * Creates the view from the results of a read.
+   *
    * @param names the keys, without duplicates
-   * @param now this machine's clock, in milliseconds
+   * @param now the local time, in epoch milliseconds
    */
   ReadKeys(List<ByteBuffer> names, List<GetResult> results, long now) {
     this.now = now;
@@ -87,8 +89,8 @@ final class ReadKeys implements Keys {
   }
 
   /**
-   * Executes commands, unless a watched key has another version. If their replies exceed the
-   * budget, none of them takes effect.
+   * Executes commands, unless a watched key has changed. If their replies exceed the budget, none
+   * of them takes effect.
    */
   Reply run(Work work, ReplyBudget.Share budget) {
     for (Map.Entry<ByteBuffer, Long> watched : work.watched().entrySet()) {
@@ -98,11 +100,11 @@ final class ReadKeys implements Keys {
       }
     }
     if (!work.writes() && !work.isMulti()) {
-      // It waits for no commit, and its values are in memory already.
+      // A single read needs no budget: it awaits no commit, and its values are already in memory.
       return work.run(this);
     }
     try {
-      return asOne(() -> work.run(this, budget::add));
+      return atomically(() -> work.run(this, budget::add));
     } catch (CommandError e) {
       return Reply.error(e);
     }
@@ -206,7 +208,7 @@ final class ReadKeys implements Keys {
   }
 
   @Override
-  public Reply asOne(Supplier<Reply> part) {
+  public Reply atomically(Supplier<Reply> part) {
     Map<ByteBuffer, State> before = Map.copyOf(states);
     try {
       return part.get();
@@ -221,7 +223,7 @@ final class ReadKeys implements Keys {
   }
 
   /**
-   * The changes, on the condition that all keys are as they were read.
+   * Returns a transaction that applies the changes if no key has been written since the read.
    *
    * @param canKeep whether to use {@link Expiry#keep}. Otherwise a write sets the remaining TTL
    *     again, which postpones the expiry by the time since the read

@@ -44,8 +44,8 @@ public final class RedisServer implements AutoCloseable {
   private static final long STOP_SECONDS = 5;
 
   /**
-   * One thread does all: it reads commands, makes the calls, receives their results and answers. So
-   * none of them has to be passed from thread to thread.
+   * A single thread reads commands, calls the cluster, receives the results and replies, so there
+   * are no handoffs between threads.
    */
   private final MultiThreadIoEventLoopGroup loop =
       new MultiThreadIoEventLoopGroup(1, new Threads(), NioIoHandler.newFactory());
@@ -53,7 +53,7 @@ public final class RedisServer implements AutoCloseable {
   private final ChannelGroup connections = new DefaultChannelGroup(loop.next());
   private final LongAdder commands = new LongAdder();
 
-  /** When each warning was logged last. */
+  /** The time at which each warning was last logged, from {@link System#nanoTime}. */
   private final Map<String, Long> warnings = new HashMap<>();
 
   private final long maxHeldBytes;
@@ -65,10 +65,10 @@ public final class RedisServer implements AutoCloseable {
   private long lastId;
 
   /**
-   * As {@link #start}.
+   * Opens the port like {@link #start}, with an explicit memory limit.
    *
-   * @param maxHeldBytes what commands and answers that wait for clients may take in memory, and
-   *     again replies that wait for their commit
+   * @param maxHeldBytes the limit for waiting commands and unsent replies, and separately for
+   *     replies that wait for their commit
    */
   RedisServer(KvClientBuilder client, InetSocketAddress address, long maxHeldBytes)
       throws IOException {
@@ -103,10 +103,10 @@ public final class RedisServer implements AutoCloseable {
   }
 
   /**
-   * Opens the port.
+   * Starts a server that listens on the given address.
    *
-   * @param client for the cluster; its callback executor is replaced
-   * @throws IOException if the address can't be used
+   * @param client the builder of the client for the cluster; its callback executor is replaced
+   * @throws IOException if the address cannot be bound
    */
   public static RedisServer start(KvClientBuilder client, InetSocketAddress address)
       throws IOException {
@@ -159,7 +159,7 @@ public final class RedisServer implements AutoCloseable {
         .filter(Objects::nonNull);
   }
 
-  /** All clients, as in CLIENT LIST. */
+  /** Returns the reply text of CLIENT LIST: one line per connection. */
   String describe() {
     return handlers()
         .sorted(Comparator.comparingLong(Connection::id))
@@ -171,7 +171,7 @@ public final class RedisServer implements AutoCloseable {
     return maxHeldBytes;
   }
 
-  /** A connection holds more in memory, or less. If it is too much, the largest one is ended. */
+  /** Adjusts the memory held by all connections. Above the limit, closes the largest connection. */
   void hold(long moreBytes) {
     heldBytes += moreBytes;
     if (heldBytes > maxHeldBytes && moreBytes > 0) {
@@ -189,7 +189,7 @@ public final class RedisServer implements AutoCloseable {
     }
   }
 
-  /** Logs a warning that clients can cause at any time, once a minute at most. */
+  /** Logs a warning at most once a minute, because clients can trigger it at any rate. */
   void warn(String message, Object detail) {
     long now = System.nanoTime();
     Long before = warnings.get(message);

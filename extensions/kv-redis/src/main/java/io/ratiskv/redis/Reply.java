@@ -12,34 +12,34 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** The answer to a command. */
+/** The reply to a Redis command. */
 interface Reply {
   Reply OK = simple("OK");
   Reply QUEUED = simple("QUEUED");
   Reply ZERO = number(0);
   Reply ONE = number(1);
 
-  /** No answer at all. */
+  /** Writes nothing to the client. */
   Reply NOTHING = (out, to) -> {};
 
-  /** No value. */
+  /** The null bulk string, for a missing value. */
   Reply NIL = (out, to) -> ByteBufUtil.writeAscii(out, to.isResp3() ? "_\r\n" : "$-1\r\n");
 
-  /** No array. */
+  /** The null array, for example for an aborted transaction. */
   Reply NIL_ARRAY = (out, to) -> ByteBufUtil.writeAscii(out, to.isResp3() ? "_\r\n" : "*-1\r\n");
 
-  /** Writes the answer in the version of the protocol that the client has asked for. */
+  /** Writes the reply in the protocol version that the client selected. */
   void write(ByteBuf out, Session to);
 
-  /** What a reply takes in memory besides its content, about. */
+  /** The approximate memory overhead of a reply, in addition to its content. */
   int OVERHEAD_BYTES = 96;
 
-  /** Returns the bytes that it holds until it is written, about. */
+  /** Returns the approximate memory in bytes that the reply holds until it is written. */
   default long size() {
     return OVERHEAD_BYTES;
   }
 
-  /** A reply with content of any length. */
+  /** A reply whose content has a variable size, which counts toward the memory limits. */
   record Sized(long contentBytes, Reply writer) implements Reply {
     @Override
     public void write(ByteBuf out, Session to) {
@@ -52,7 +52,7 @@ interface Reply {
     }
   }
 
-  /** A short text without line ends. */
+  /** Returns a RESP simple string. The text must not contain line breaks. */
   static Reply simple(String text) {
     return new Sized(text.length(), (out, to) -> ByteBufUtil.writeAscii(out, "+" + text + "\r\n"));
   }
@@ -61,7 +61,7 @@ interface Reply {
     return number(() -> number);
   }
 
-  /** A number that is known when the answer is written. */
+  /** Returns an integer reply whose value is computed when the reply is written. */
   static Reply number(LongSupplier number) {
     return (out, to) -> header(out, ':', number.getAsLong());
   }
@@ -70,7 +70,7 @@ interface Reply {
     return bytes(text.getBytes(UTF_8));
   }
 
-  /** A value; null if there is none. */
+  /** Returns a bulk string, or {@link #NIL} if the argument is null. */
   static Reply bytes(byte @Nullable [] bytes) {
     if (bytes == null) {
       return NIL;
@@ -96,7 +96,7 @@ interface Reply {
         });
   }
 
-  /** Keys and values in turns. In version 2 a plain array. */
+  /** Returns a map of alternating keys and values. RESP2 clients receive a flat array. */
   static Reply map(List<Reply> elements) {
     return (out, to) -> {
       header(out, to.isResp3() ? '%' : '*', elements.size() / (to.isResp3() ? 2 : 1));
@@ -104,14 +104,17 @@ interface Reply {
     };
   }
 
-  /** A failure. The message begins with a code, such as ERR. */
+  /** Returns an error reply. The message must start with an error code, such as ERR. */
   static Reply error(String message) {
     String line = message.replaceAll("[\r\n]+", " ");
     return new Sized(
         2L * line.length(), (out, to) -> ByteBufUtil.writeUtf8(out, "-" + line + "\r\n"));
   }
 
-  /** Says of a write whether it may have taken effect; see {@link KvException}. */
+  /**
+   * Returns the error reply for an exception. For a write, the message states whether it may have
+   * been applied; see {@link KvException}.
+   */
   static Reply error(Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null

@@ -2,7 +2,7 @@ package io.ratiskv.redis;
 
 /**
  * Bounds the replies of scripts and transactions that wait for their commit, for all clients of a
- * port together. Used by the event loop alone.
+ * port together. Confined to the event loop.
  */
 final class ReplyBudget {
   /** A reply up to this size is never rejected, so other clients cannot make a command fail. */
@@ -19,7 +19,7 @@ final class ReplyBudget {
     return new Share();
   }
 
-  /** What the replies of one command or one EXEC hold. */
+  /** The part of the budget used by the replies of one command or one EXEC. */
   final class Share {
     private long bytes;
 

@@ -29,17 +29,17 @@ record Script(LuaScript code, boolean mayWrite) {
 
   private static final int MAX_BYTES = 32 << 10;
 
-  /** The steps for a command, besides those for its arguments and its reply. */
+  /** The steps charged for calling a command, in addition to those for its arguments and reply. */
   private static final int COMMAND_STEPS = 100;
 
   private static final List<String> LOG_LEVELS = List.of("DEBUG", "VERBOSE", "NOTICE", "WARNING");
 
-  /** Redis rejects these in a script too, and so the subcommands of CLIENT and SCRIPT but HELP. */
+  /** The commands that Redis also rejects in scripts, including CLIENT and SCRIPT except HELP. */
   private static final Pattern NOT_IN_SCRIPTS =
       Pattern.compile(
           "auth|discard|eval|evalsha|exec|hello|multi|quit|reset|unwatch|watch|(client|script)\\|(?!help).*");
 
-  /** Only the first has an effect here. */
+  /** The accepted shebang flags. Only {@code no-writes} has an effect. */
   private static final List<String> FLAGS =
       List.of("no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys", "");
 
@@ -133,7 +133,7 @@ record Script(LuaScript code, boolean mayWrite) {
     return redis;
   }
 
-  /** Redis's other constants must not look like nil. */
+  /** Fails on a {@code redis} constant that only real Redis has, instead of returning nil. */
   private static List<Object> missing(Lua lua, Arguments in) {
     if (in.get(2) instanceof String name && name.matches("RE(DIS|PL)_[A-Z_]+")) {
       throw LuaError.fatal("'redis." + name + "' is not supported");
@@ -141,7 +141,10 @@ record Script(LuaScript code, boolean mayWrite) {
     return List.of();
   }
 
-  /** Discards the message: it may contain stored values, and a script can run more than once. */
+  /**
+   * Implements {@code redis.log}, but discards the message: it may contain stored values, and a
+   * script can run more than once.
+   */
   private static List<Object> log(Lua lua, Arguments in) {
     double level = in.number(1);
     if (in.size() < 2 || level <= -1 || level >= LOG_LEVELS.size()) {
@@ -150,7 +153,10 @@ record Script(LuaScript code, boolean mayWrite) {
     return List.of();
   }
 
-  /** Redis hashes any value but a string or a number as the empty string. */
+  /**
+   * Implements {@code redis.sha1hex}. As in Redis, a value that is neither a string nor a number is
+   * hashed as the empty string.
+   */
   private static String sha1Hex(Arguments in, Lua lua) {
     if (in.size() != 1) {
       throw LuaError.of("wrong number of arguments");

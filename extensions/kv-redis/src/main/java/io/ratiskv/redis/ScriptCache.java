@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 final class ScriptCache {
   private static final int MAX_SCRIPTS = 500;
 
-  /** An upper estimate; the densest code has a variable and an operator in two bytes. */
+  /**
+   * An upper bound on compiled size per source byte. The densest code has a variable and an
+   * operator in two bytes.
+   */
   private static final long COMPILED_BYTES_PER_BYTE = 100;
 
   private final long maxBytes;
@@ -21,7 +24,10 @@ final class ScriptCache {
   private long compiledBytes;
 
   /**
-   * @param maxBytes for the texts, and again for the compiled scripts. One script always fits
+   * Creates an empty cache.
+   *
+   * @param maxBytes the limit for the texts, and separately for the compiled scripts. One script
+   *     always fits
    */
   ScriptCache(long maxBytes) {
     this.maxBytes = maxBytes;
@@ -40,7 +46,7 @@ final class ScriptCache {
     }
     script = Script.compile(text);
     if (texts.size() == MAX_SCRIPTS || textBytes + text.length > maxBytes) {
-      // As if the server had restarted: clients send them again.
+      // Drop all scripts, as a Redis restart does. Clients resend them after a NOSCRIPT error.
       clear();
     }
     texts.put(name, text);

@@ -8,9 +8,9 @@ import java.util.Locale;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** EVAL, EVALSHA and SCRIPT. */
+/** The scripting commands: EVAL, EVALSHA and SCRIPT. */
 final class ScriptCommands {
-  /** For all ports of the process: a script is the same for everybody. */
+  /** Shared by all ports in the process, since a compiled script does not depend on the client. */
   private static final ScriptCache SCRIPTS = new ScriptCache(Runtime.getRuntime().maxMemory() / 32);
 
   private ScriptCommands() {}
@@ -62,7 +62,7 @@ final class ScriptCommands {
           count <= call.size() - Script.FIRST_KEY,
           "ERR Number of keys can't be greater than number of args");
       Script code = script.apply(call);
-      return keys.asOne(() -> code.run(keys, call, Script.FIRST_KEY + (int) count));
+      return keys.atomically(() -> code.run(keys, call, Script.FIRST_KEY + (int) count));
     };
   }
 }

@@ -45,9 +45,9 @@ final class ScriptValues {
     return LuaTable.of(words.stream().map(ScriptValues::string).toList());
   }
 
-  /** Returns what a script receives from a command: what a client would read with RESP2. */
+  /** Converts a command's reply to a Lua value, by way of its RESP2 encoding. */
   static Object of(Reply reply, Lua lua) {
-    // MGET can name a large value thousands of times.
+    // Bound the buffer: MGET can repeat a large value thousands of times.
     ByteBuf bytes = Unpooled.buffer(0, lua.bytesLeft());
     try {
       reply.write(bytes, RESP2);
@@ -86,7 +86,7 @@ final class ScriptValues {
     return string;
   }
 
-  /** Returns the words of a command that a script calls. */
+  /** Converts the arguments of {@code redis.call} to the words of a command. */
   static List<byte[]> words(List<Object> values, Lua lua) {
     List<byte[]> words = new ArrayList<>();
     for (Object value : values) {
@@ -143,7 +143,7 @@ final class ScriptValues {
     return Reply.array(elements);
   }
 
-  /** Redis ends such a line at a zero byte. */
+  /** Converts a string to a status or error line. Like Redis, truncates it at a zero byte. */
   private static String line(String string, Lua lua) {
     lua.takeForBytes(string.length());
     return string.split("\0", 2)[0].replaceAll("[\r\n]", " ");

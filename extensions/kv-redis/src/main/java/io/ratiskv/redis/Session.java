@@ -12,30 +12,32 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What a client has said: its name, its version of the protocol, its transaction. */
+/** The state of a Redis connection: client name, protocol version and open transaction. */
 final class Session {
-  /** As many conditions and operations as a transaction of the store can have. */
+  /** The most conditions and operations that a Ratis KV transaction can have. */
   private static final int MAX_PARTS = 1024;
 
-  /** Behind a MULTI; the first stands for what is no command. */
-  private static final Set<String> AT_ONCE =
+  /**
+   * The commands that run immediately inside MULTI. The empty name stands for placeholder calls.
+   */
+  private static final Set<String> NOT_QUEUED =
       Set.of("", "multi", "exec", "discard", "watch", "reset", "quit");
 
-  /** Behind a MULTI: their answers come later than the commit. */
+  /** The commands rejected inside MULTI, because their replies would not be ready at the commit. */
   private static final Set<String> REFUSED =
       Set.of("scan", "keys", "dbsize", "flushdb", "flushall");
 
-  /** What the client says about itself, as CLIENT INFO names it. */
+  /** The attributes that the client has set, by their names in CLIENT INFO. */
   private final Map<String, String> names = new HashMap<>();
 
   private boolean isResp3;
 
-  /** Whether the client believes to use another database, which isn't there. */
-  private boolean isElsewhere;
+  /** Whether the client tried to select a database other than 0, which does not exist. */
+  private boolean isOtherDatabase;
 
   private Map<ByteBuffer, Long> watched = new LinkedHashMap<>();
 
-  /** The commands since MULTI; null without one. */
+  /** The commands queued since MULTI; null outside a transaction. */
   private @Nullable List<Call> queue;
 
   private long queuedBytes;
@@ -45,7 +47,7 @@ final class Session {
     return queue != null;
   }
 
-  /** What the commands since MULTI take in memory. */
+  /** Returns the memory used by the commands queued since MULTI. */
   long queuedBytes() {
     return queuedBytes;
   }
@@ -57,10 +59,10 @@ final class Session {
     return Reply.OK;
   }
 
-  /** Keeps a command for EXEC. Null if the command is executed at once. */
+  /** Queues a command for EXEC, and returns the reply; null if the command must run immediately. */
   @Nullable Reply queue(Connection connection, Call call) {
     Command command = call.command();
-    if (queue == null || AT_ONCE.contains(command.name())) {
+    if (queue == null || NOT_QUEUED.contains(command.name())) {
       return null;
     }
     if (REFUSED.contains(command.name())) {
@@ -72,24 +74,24 @@ final class Session {
               .formatted(MAX_PARTS, CommandReader.MAX_BYTES));
     }
     if (!hasFailed) {
-      queue.add(command.own() == null ? call : whenAnswered(connection, call));
+      queue.add(command.own() == null ? call : deferred(connection, call));
       queuedBytes += call.bytes();
     }
     return Reply.QUEUED;
   }
 
   /**
-   * A command about the connection is executed when the answer to EXEC is written: behind the
-   * commit, and before the next command.
+   * Defers a connection command inside MULTI until the reply to EXEC is written: after the commit,
+   * and before the next command.
    */
-  private static Call whenAnswered(Connection connection, Call call) {
+  private static Call deferred(Connection connection, Call call) {
     Command.Body body =
         (keys, unused) ->
             (out, to) -> connection.run(call).exceptionally(Reply::error).join().write(out, to);
     return new Call(new Command("", 0, false, Positions.NONE, body, null), List.of(), 0);
   }
 
-  /** A command of the transaction, if there is one, is refused: so EXEC will refuse all. */
+  /** Returns an error reply, and makes EXEC abort the open transaction, if there is one. */
   Reply fail(String error) {
     hasFailed = true;
     if (queue != null) {
@@ -142,20 +144,20 @@ final class Session {
     return Reply.OK;
   }
 
-  /** There is one database, 0. */
+  /** Implements SELECT. Only database 0 exists. */
   Reply select(long database) {
-    isElsewhere = database != 0;
-    CommandError.require(!isElsewhere, CommandError.NO_DATABASE);
+    isOtherDatabase = database != 0;
+    CommandError.require(!isOtherDatabase, CommandError.NO_DATABASE);
     return Reply.OK;
   }
 
-  /** Whether the last {@link #select} failed. */
-  boolean isElsewhere() {
-    return isElsewhere;
+  /** Returns whether the last {@link #select} failed. */
+  boolean isOtherDatabase() {
+    return isOtherDatabase;
   }
 
-  /** Chooses the version of the protocol: 3 or 2. */
-  void speak(boolean resp3) {
+  /** Selects the protocol version: RESP3 or RESP2. */
+  void setResp3(boolean resp3) {
     isResp3 = resp3;
   }
 
@@ -167,12 +169,12 @@ final class Session {
     names.put(of, name);
   }
 
-  /** Empty if the client hasn't said it. */
+  /** Returns a client attribute, or an empty string if the client has not set it. */
   String name(String of) {
     return names.getOrDefault(of, "");
   }
 
-  /** As in CLIENT LIST. */
+  /** Returns the session's fields in the format of CLIENT LIST. */
   @Override
   public String toString() {
     return "name=%s db=0 resp=%d lib-name=%s lib-ver=%s"

@@ -13,33 +13,31 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys that nobody has read. What commands do with them becomes operations of one transaction, so
- * nobody else can come in between.
+ * Executes commands without reading their keys. The commands become the operations of one
+ * transaction, so they are atomic and cannot conflict with other writers.
  *
- * <p>A single command may ask whether one key exists. Then it is executed twice, once for each
- * case, and the servers choose.
+ * <p>A single command may test whether one key exists. It is then executed twice, once for each
+ * branch of the transaction, and the servers choose the branch.
  */
 final class UnreadKeys implements Keys {
   private final long now = System.currentTimeMillis();
   private final Transaction transaction = new Transaction();
 
-  /** What is known of keys: whether they exist. */
+  /** Whether each key exists, for the keys where that is known. */
   private final Map<ByteBuffer, Boolean> known = new HashMap<>();
 
   private boolean mayAsk;
   private @Nullable ByteBuffer asked;
 
-  /** Of the case that is being executed. */
+  /** The number of operations in the transaction branch that is being built. */
   private int operations;
 
   private boolean hasWrites;
 
-  /** If all conditions hold. */
-  private Reply answer = Reply.NOTHING;
+  /** The reply if all conditions of the transaction hold. */
+  private Reply reply = Reply.NOTHING;
 
-  /**
-   * If one doesn't: a watched key has another version, or the key that was asked for is missing.
-   */
+  /** The reply if a condition fails: a watched key has changed, or the tested key is missing. */
   private Reply otherwise = Reply.NIL_ARRAY;
 
   private @Nullable TransactionResult result;
@@ -50,11 +48,11 @@ final class UnreadKeys implements Keys {
     mayAsk = work.calls().size() == 1 && work.watched().isEmpty();
   }
 
-  /** Makes a transaction of commands. Null if they need a read, or have nothing to write. */
+  /** Translates commands to a transaction; returns null if they need a read or write nothing. */
   static @Nullable UnreadKeys execute(Work work) {
     UnreadKeys keys = new UnreadKeys(work);
     try {
-      keys.answer = work.run(keys);
+      keys.reply = work.run(keys);
       if (keys.asked != null) {
         keys.transaction.otherwise();
         keys.known.clear();
@@ -74,7 +72,7 @@ final class UnreadKeys implements Keys {
 
   Reply committed(TransactionResult how) {
     result = how;
-    return how.applied() ? answer : otherwise;
+    return how.applied() ? reply : otherwise;
   }
 
   @Override
@@ -120,7 +118,8 @@ final class UnreadKeys implements Keys {
       return;
     }
     if (ByteBuffer.wrap(key).equals(asked)) {
-      // An expiry alone leaves the version as it is, and others would write the old one back.
+      // Setting an expiry alone keeps the version, so a concurrent read-modify-write would restore
+      // the old expiry. An empty append changes the version.
       var unused = append(key, NOTHING);
     }
     transaction.expire(key, expiry(expiresAt));

@@ -9,7 +9,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 
-/** Commands on values. */
+/** The string commands, such as GET, SET and INCR. */
 final class ValueCommands {
   private static final Set<String> SET_OPTIONS =
       Set.of("NX", "XX", "GET", "KEEPTTL", "EX", "PX", "EXAT", "PXAT");
@@ -37,7 +37,7 @@ final class ValueCommands {
     Command.write("decrby", 3, Positions.ONE, increment(ValueCommands::decrement));
   }
 
-  /** The value of the first key; empty if there is none. */
+  /** Returns the value of the command's first key, or an empty array if the key does not exist. */
   private static byte[] old(Keys keys, Call call) {
     byte[] value = keys.get(call.word(1));
     return value == null ? Keys.NOTHING : value;
@@ -59,7 +59,7 @@ final class ValueCommands {
         isEmpty ? Keys.NOTHING : Arrays.copyOfRange(value, (int) from, (int) to + 1));
   }
 
-  /** A negative position counts from the end, but not beyond the start. */
+  /** Resolves a position. A negative one counts from the end, and is clamped to the start. */
   private static long fromStart(long position, int length) {
     return position >= 0 ? position : Math.max(0, length + position);
   }
@@ -88,16 +88,16 @@ final class ValueCommands {
 
     byte[] key = call.word(1);
     boolean sets = !(onlyIfAbsent || onlyIfThere) || keys.exists(key) == onlyIfThere;
-    Reply answer = sets ? Reply.OK : Reply.NIL;
+    Reply reply = sets ? Reply.OK : Reply.NIL;
     if (options.contains("GET")) {
-      answer = Reply.bytes(keys.get(key));
+      reply = Reply.bytes(keys.get(key));
     }
     if (sets && keepsExpiry) {
       keys.update(key, call.word(2));
     } else if (sets) {
       keys.put(key, call.word(2), expiresAt);
     }
-    return answer;
+    return reply;
   }
 
   private static Body setex(String unit) {

@@ -32,7 +32,7 @@ import redis.clients.jedis.AbstractTransaction;
 import redis.clients.jedis.RedisProtocol;
 import redis.clients.jedis.params.SetParams;
 
-/** Applications that were written for Redis, with the usual clients. */
+/** Tests the Redis port with the common Java clients, Jedis and Lettuce. */
 @Slow
 @ExtendWith(KvClusterExtension.class)
 class ClientsTest {
@@ -66,7 +66,7 @@ class ClientsTest {
   }
 
   @Test
-  void jedisSpeaksBothVersionsOfTheProtocol() {
+  void jedisWorksWithResp2AndResp3() {
     for (RedisProtocol protocol : RedisProtocol.values()) {
       try (redis.clients.jedis.RedisClient jedis = jedis(protocol)) {
         String key = "jedis " + protocol;
@@ -84,55 +84,55 @@ class ClientsTest {
   }
 
   @Test
-  void commandsOfAConnectionTakeEffectInTheirOrderWithoutWaitingForAnswers() {
+  void pipelinedCommandsTakeEffectInOrder() {
     try (StatefulRedisConnection<String, String> connection = lettuce.connect()) {
       RedisAsyncCommands<String, String> redis = connection.async();
       List<Object> expected = new ArrayList<>();
-      List<RedisFuture<?>> answers = new ArrayList<>();
+      List<RedisFuture<?>> replies = new ArrayList<>();
       for (int i = 0; i < 200; i++) {
-        answers.add(redis.set("order", "" + i));
+        replies.add(redis.set("order", "" + i));
         expected.add("OK");
-        answers.add(redis.get("order"));
+        replies.add(redis.get("order"));
         expected.add("" + i);
-        answers.add(redis.set("order", "x" + i));
+        replies.add(redis.set("order", "x" + i));
         expected.add("OK");
-        answers.add(redis.setrange("order", 0, "y"));
+        replies.add(redis.setrange("order", 0, "y"));
         expected.add((long) ("x" + i).length());
-        answers.add(redis.setGet("order", "7"));
+        replies.add(redis.setGet("order", "7"));
         expected.add("y" + i);
-        answers.add(redis.incr("order"));
+        replies.add(redis.incr("order"));
         expected.add(8L);
-        answers.add(redis.mget("order"));
+        replies.add(redis.mget("order"));
         expected.add(List.of(io.lettuce.core.KeyValue.just("order", "8")));
       }
       assertThat(
-              LettuceFutures.awaitAll(Duration.ofSeconds(60), answers.toArray(RedisFuture[]::new)))
+              LettuceFutures.awaitAll(Duration.ofSeconds(60), replies.toArray(RedisFuture[]::new)))
           .isTrue();
-      assertThat(answers.stream().map(answer -> answer.toCompletableFuture().join()))
+      assertThat(replies.stream().map(reply -> reply.toCompletableFuture().join()))
           .isEqualTo(expected);
     }
   }
 
   @Test
-  void aListingSeesTheWritesBeforeItWithoutWaitingForTheirAnswers() {
+  void aPipelinedKeysCommandSeesEarlierWrites() {
     try (StatefulRedisConnection<String, String> connection = lettuce.connect()) {
       RedisAsyncCommands<String, String> redis = connection.async();
-      List<RedisFuture<List<String>>> answers = new ArrayList<>();
+      List<RedisFuture<List<String>>> replies = new ArrayList<>();
       List<List<String>> expected = new ArrayList<>();
       List<String> keys = new ArrayList<>();
       for (int i = 100; i < 150; i++) {
         keys.add("list/" + i);
         var unused = redis.set("list/" + i, "");
-        answers.add(redis.keys("list/*"));
+        replies.add(redis.keys("list/*"));
         expected.add(List.copyOf(keys));
       }
-      assertThat(answers.stream().map(answer -> answer.toCompletableFuture().join()).toList())
+      assertThat(replies.stream().map(reply -> reply.toCompletableFuture().join()).toList())
           .isEqualTo(expected);
     }
   }
 
   @Test
-  void manyClientsLoseNoChangeOfOneKey() {
+  void concurrentClientsLoseNoUpdateToOneKey() {
     int clients = 8;
     int rounds = 25;
     List<CompletableFuture<Void>> all =
@@ -150,7 +150,7 @@ class ClientsTest {
   }
 
   @Test
-  void clientsThatChangeTheSameKeyAllGetTheirTurnAndLoseNothing() {
+  void clientsOfAHotKeyAreServedFairlyAndLoseNoUpdate() {
     int rounds = 40;
     Map<Integer, Integer> done = new ConcurrentHashMap<>();
     Map<Integer, Integer> doneWhenTheFirstWasReady = new ConcurrentHashMap<>();
@@ -181,7 +181,7 @@ class ClientsTest {
     }
   }
 
-  /** With commands that need the old value or expiry, and others. */
+  /** Adds 2 to a key, mixing blind writes with commands that must read its value or expiry. */
   private static void addTwo(RedisCommands<String, String> redis, String key) {
     redis.incr(key);
     redis.expire(key, 100);
@@ -192,7 +192,7 @@ class ClientsTest {
     redis.exec();
   }
 
-  /** Each of these needs the old value: a part of one, and a transaction that watches. */
+  /** Runs two kinds of read-modify-write: SETRANGE, and a transaction with WATCH. */
   private static void change(int client, int rounds) {
     try (StatefulRedisConnection<String, String> connection = lettuce.connect()) {
       var redis = connection.sync();
@@ -211,14 +211,14 @@ class ClientsTest {
   }
 
   @Test
-  void incrementsCountOnceWhenTheLeaderDies() {
+  void incrementsAreAppliedExactlyOnceWhenTheLeaderDies() {
     try (StatefulRedisConnection<String, String> connection = lettuce.connect()) {
       RedisAsyncCommands<String, String> redis = connection.async();
-      List<RedisFuture<Long>> answers = new ArrayList<>();
-      IntStream.range(0, 100).forEach(i -> answers.add(redis.incr("once")));
+      List<RedisFuture<Long>> replies = new ArrayList<>();
+      IntStream.range(0, 100).forEach(i -> replies.add(redis.incr("once")));
       String killed = cluster.killLeader();
-      IntStream.range(0, 100).forEach(i -> answers.add(redis.incr("once")));
-      assertThat(answers.stream().map(answer -> answer.toCompletableFuture().join()))
+      IntStream.range(0, 100).forEach(i -> replies.add(redis.incr("once")));
+      assertThat(replies.stream().map(reply -> reply.toCompletableFuture().join()))
           .isEqualTo(IntStream.rangeClosed(1, 200).mapToObj(Long::valueOf).toList());
       cluster.restart(killed);
     }

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.exceptions.JedisDataException;
 
-/** What each command answers, as redis-cli shows it. */
+/** Tests the reply of each command, in the format of redis-cli. */
 class CommandsTest extends RedisPort {
   @Test
   void valuesAreSetAndRead() {
@@ -136,7 +136,7 @@ class CommandsTest extends RedisPort {
   }
 
   @Test
-  void numbersAreCounted() {
+  void integersAreIncrementedAndDecremented() {
     check(
         """
         > INCR a
@@ -307,7 +307,7 @@ class CommandsTest extends RedisPort {
   }
 
   @Test
-  void aKeyIsGoneAfterItsTime() {
+  void aKeyIsDeletedWhenItsTtlExpires() {
     check(
         """
         > PSETEX a 20 x
@@ -347,7 +347,7 @@ class CommandsTest extends RedisPort {
   }
 
   @Test
-  void aConnectionTellsAboutItself() {
+  void connectionCommandsSetAndReportTheConnectionState() {
     check(
         """
         > PING
@@ -413,7 +413,7 @@ class CommandsTest extends RedisPort {
   }
 
   @Test
-  void aDatabaseThatIsNotThereIsNotEmptied() {
+  void flushdbIsRejectedAfterSelectingAnUnknownDatabase() {
     check(
         """
         > SET a 1
@@ -433,10 +433,10 @@ class CommandsTest extends RedisPort {
         """);
   }
 
-  /** Clients log errors, and programs show them. Only what stands for an option is repeated. */
+  /** Clients log errors and programs display them, so an error may echo only an option argument. */
   @Slow
   @Test
-  void noErrorShowsAValue() {
+  void noErrorMessageRevealsAValue() {
     String secret = "s3cret";
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
-/** What a connection does with clients that are no clients of Redis, or bad ones. */
+/** Tests how connections handle inline commands, other protocols and misbehaving clients. */
 @Slow
 @ExtendWith(KvClusterExtension.class)
 class ConnectionTest {
@@ -53,8 +53,8 @@ class ConnectionTest {
     return new Socket(server.address().getAddress(), server.address().getPort());
   }
 
-  /** What the server answers until it closes the connection. */
-  private static String answers(String sent) throws IOException {
+  /** Sends text, and returns all that the server replies until it closes the connection. */
+  private static String replies(String sent) throws IOException {
     try (Socket socket = connect()) {
       socket.getOutputStream().write(sent.getBytes(US_ASCII));
       return new String(socket.getInputStream().readAllBytes(), US_ASCII);
@@ -62,21 +62,21 @@ class ConnectionTest {
   }
 
   @Test
-  void aPersonCanTypeCommands() throws IOException {
-    assertThat(answers("\r\nSET typed  1\r\nget typed\r\nquit\r\nget typed\r\n"))
+  void inlineCommandsAreAccepted() throws IOException {
+    assertThat(replies("\r\nSET typed  1\r\nget typed\r\nquit\r\nget typed\r\n"))
         .isEqualTo("+OK\r\n$1\r\n1\r\n+OK\r\n");
   }
 
   @Test
-  void aRefusedIncrementShowsNoValueEvenIfTheNextCommandHasDeletedIt() throws IOException {
-    assertThat(answers("SET name s3cret\r\nINCR name\r\nDEL name\r\nQUIT\r\n"))
+  void aRejectedIncrementRevealsNoValueEvenIfTheNextCommandDeletesTheKey() throws IOException {
+    assertThat(replies("SET name s3cret\r\nINCR name\r\nDEL name\r\nQUIT\r\n"))
         .isEqualTo("+OK\r\n-ERR value is not an integer or out of range\r\n:1\r\n+OK\r\n");
   }
 
   @Test
-  void aLineHasQuotesAndEndsWithOrWithoutACarriageReturn() throws IOException {
+  void anInlineCommandSupportsQuotesAndBothLineEndings() throws IOException {
     assertThat(
-            answers(
+            replies(
                 """
                 SET motto "carpe \\"diem\\"\\x21\\n"
                 GET motto
@@ -86,12 +86,12 @@ class ConnectionTest {
                 """))
         .isEqualTo("+OK\r\n$14\r\ncarpe \"diem\"!\n\r\n+OK\r\n$7\r\nit's \\n\r\n+OK\r\n");
     for (String line : List.of("SET a \"b", "SET a 'b", "SET a \"b\"c", "SET a 'b'c")) {
-      assertThat(answers(line + "\r\nSET a changed\r\n"))
+      assertThat(replies(line + "\r\nSET a changed\r\n"))
           .isEqualTo("-ERR Protocol error: unbalanced quotes in request\r\n");
     }
   }
 
-  /** A browser sends them to any port of its machine when a page on the web asks for it. */
+  /** A web page can make a browser send these requests to any local port. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -101,40 +101,40 @@ class ConnectionTest {
         "\u0016\u0003\u0001 a greeting in TLS\n",
         "\u0000\u0003 a request to a relay\n",
       })
-  void whatABrowserSendsEndsTheConnectionBeforeTheCommandsBehindIt(String request)
+  void aBrowserRequestClosesTheConnectionBeforeLaterCommandsRun(String request)
       throws IOException {
-    assertThat(answers("SET precious 1\r\nQUIT\r\n")).isEqualTo("+OK\r\n+OK\r\n");
-    assertThat(answers(request + "SET precious 2\r\nQUIT\r\n")).doesNotContain("+OK");
-    assertThat(answers("GET precious\r\nQUIT\r\n")).isEqualTo("$1\r\n1\r\n+OK\r\n");
+    assertThat(replies("SET precious 1\r\nQUIT\r\n")).isEqualTo("+OK\r\n+OK\r\n");
+    assertThat(replies(request + "SET precious 2\r\nQUIT\r\n")).doesNotContain("+OK");
+    assertThat(replies("GET precious\r\nQUIT\r\n")).isEqualTo("$1\r\n1\r\n+OK\r\n");
   }
 
   @Test
-  void whatIsNoCommandEndsTheConnectionBehindTheAnswersBefore() throws IOException {
-    assertThat(answers("*1\r\n$4\r\nPING\r\n*1\r\n:1\r\n"))
+  void aProtocolErrorClosesTheConnectionAfterEarlierRepliesAreSent() throws IOException {
+    assertThat(replies("*1\r\n$4\r\nPING\r\n*1\r\n:1\r\n"))
         .startsWith("+PONG\r\n-ERR Protocol error: ");
     for (String bytes : List.of("*1\r\n$x\r\n", "*1\r\n$-1\r\n", "*x\r\n", "*3000000000\r\n")) {
-      assertThat(answers(bytes + "*1\r\n$4\r\nPING\r\n"))
+      assertThat(replies(bytes + "*1\r\n$4\r\nPING\r\n"))
           .startsWith("-ERR Protocol error: ")
           .doesNotContain("PONG");
     }
-    assertThat(answers("*0\r\n*-1\r\n*1\r\n$4\r\nQUIT\r\n")).isEqualTo("+OK\r\n");
+    assertThat(replies("*0\r\n*-1\r\n*1\r\n$4\r\nQUIT\r\n")).isEqualTo("+OK\r\n");
   }
 
   @Test
-  void aCommandThatIsTooLargeIsRefusedAndTheNextOneIsExecuted() throws IOException {
+  void anOversizedCommandIsRejectedAndTheNextOneIsExecuted() throws IOException {
     int length = 3 << 20;
     String large =
         "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$" + length + "\r\n" + "x".repeat(length) + "\r\n";
-    assertThat(answers(large + "*1\r\n$4\r\nPING\r\n*1\r\n$4\r\nQUIT\r\n"))
+    assertThat(replies(large + "*1\r\n$4\r\nPING\r\n*1\r\n$4\r\nQUIT\r\n"))
         .isEqualTo(
             "-ERR command size must be at most 2097152 bytes, got 3145924\r\n+PONG\r\n+OK\r\n");
   }
 
   @Test
-  void aValueThatIsTooLargeIsRefused() throws IOException {
+  void anOversizedValueIsRejected() throws IOException {
     int length = (1 << 20) + 1;
     assertThat(
-            answers(
+            replies(
                 "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$"
                     + length
                     + "\r\n"
@@ -145,11 +145,11 @@ class ConnectionTest {
   }
 
   @Test
-  void commandsOfAClientThatDoesNotReadItsAnswersAreNotExecuted() throws Exception {
+  void commandsWaitWhileTheClientDoesNotReadItsReplies() throws Exception {
     int length = 200_000;
     int gets = 1000;
-    String answer = "$" + length + "\r\n" + "x".repeat(length) + "\r\n";
-    assertThat(answers("*3\r\n$3\r\nSET\r\n$5\r\nlarge\r\n" + answer + "QUIT\r\n"))
+    String reply = "$" + length + "\r\n" + "x".repeat(length) + "\r\n";
+    assertThat(replies("*3\r\n$3\r\nSET\r\n$5\r\nlarge\r\n" + reply + "QUIT\r\n"))
         .startsWith("+OK");
     long before = server.commands();
     try (Socket socket = connect()) {
@@ -163,7 +163,7 @@ class ConnectionTest {
                   throw new IllegalStateException(e);
                 }
               });
-      // Nothing moves any more.
+      // Wait until the server stops executing commands.
       long[] last = new long[1];
       await()
           .during(Duration.ofMillis(300))
@@ -178,7 +178,7 @@ class ConnectionTest {
 
       InputStream in = socket.getInputStream();
       for (int i = 0; i < gets; i++) {
-        assertThat(in.readNBytes(answer.length())).hasSize(answer.length());
+        assertThat(in.readNBytes(reply.length())).hasSize(reply.length());
       }
       assertThat(new String(in.readAllBytes(), US_ASCII)).isEqualTo("+OK\r\n");
       sent.join();
@@ -186,29 +186,27 @@ class ConnectionTest {
   }
 
   @Test
-  void aClientMayWriteAllItsCommandsBeforeItReadsTheFirstAnswer() throws IOException {
+  void aClientMayWriteAllItsCommandsBeforeItReadsTheFirstReply() throws IOException {
     int gets = 20_000;
     String value = "x".repeat(1000);
-    // The blanks make the commands longer than what the network holds.
+    // The padding makes the pipeline larger than the socket buffers.
     String get = "GET kilobyte" + " ".repeat(1000) + "\r\n";
     try (Socket socket = connect()) {
       socket.setSoTimeout(30_000);
       OutputStream out = socket.getOutputStream();
       out.write(
           ("SET kilobyte " + value + "\r\n" + get.repeat(gets) + "QUIT\r\n").getBytes(US_ASCII));
-      String answers = new String(socket.getInputStream().readAllBytes(), US_ASCII);
+      String replies = new String(socket.getInputStream().readAllBytes(), US_ASCII);
       assertThat(
-              answers.equals("+OK\r\n" + ("$1000\r\n" + value + "\r\n").repeat(gets) + "+OK\r\n"))
+              replies.equals("+OK\r\n" + ("$1000\r\n" + value + "\r\n").repeat(gets) + "+OK\r\n"))
           .isTrue();
     }
   }
 
-  /**
-   * @param length 0: the words are no command
-   */
+  /** With a length of 0, ECHO lacks its argument, so every reply is an error. */
   @ParameterizedTest
   @ValueSource(ints = {10_000, 0})
-  void aClientThatNeverReadsIsEndedBeforeItTakesAllMemory(int length, TestCluster cluster)
+  void aClientThatNeverReadsIsDisconnectedAtTheMemoryLimit(int length, TestCluster cluster)
       throws IOException {
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     Logger logger = (Logger) LoggerFactory.getLogger(RedisServer.class);
@@ -237,7 +235,7 @@ class ConnectionTest {
   }
 
   @Test
-  void aPipelineMayHaveMoreLargeValuesThanTheStoreTakesAtATime() throws IOException {
+  void aPipelineOfLargeValuesMayExceedTheStoresInFlightLimit() throws IOException {
     int length = 1_000_000;
     int sets = 150;
     byte[] set =
@@ -255,7 +253,7 @@ class ConnectionTest {
   }
 
   @Test
-  void theCommandsOfTransactionsThatNobodyEndsDoNotTakeAllMemory(TestCluster cluster)
+  void commandsQueuedInOpenTransactionsCountTowardTheMemoryLimit(TestCluster cluster)
       throws IOException {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     String transaction = "MULTI\r\nSET a " + "x".repeat(60_000) + "\r\n";
@@ -277,7 +275,7 @@ class ConnectionTest {
   }
 
   @Test
-  void aChangeThatIsRefusedHardlyDelaysOthersOfTheSameKey(TestCluster cluster) throws Exception {
+  void aRejectedWriteDoesNotForceOtherWritesToItsKeyIntoSeparateCommits(TestCluster cluster) throws Exception {
     AtomicInteger commits = new AtomicInteger();
     CallListener counter =
         (kind, end, nanos) -> commits.addAndGet(kind == CallListener.Kind.TRANSACTION ? 1 : 0);
@@ -295,9 +293,9 @@ class ConnectionTest {
       }
       int refused = 0;
       for (Socket socket : sockets) {
-        String answer = new String(socket.getInputStream().readAllBytes(), US_ASCII);
-        refused += answer.startsWith("-ERR") ? 1 : 0;
-        assertThat(answer).endsWith("+OK\r\n");
+        String reply = new String(socket.getInputStream().readAllBytes(), US_ASCII);
+        refused += reply.startsWith("-ERR") ? 1 : 0;
+        assertThat(reply).endsWith("+OK\r\n");
       }
       assertThat(refused).isEqualTo(1);
       assertThat(commits.get()).isLessThan(clients);
@@ -309,14 +307,14 @@ class ConnectionTest {
   }
 
   @Test
-  void oneConnectionTooManyIsToldSo() throws IOException {
+  void aConnectionAboveTheLimitReceivesAnError() throws IOException {
     List<Socket> sockets = new ArrayList<>();
     try {
       for (int i = 0; i < RedisServer.MAX_CONNECTIONS; i++) {
         sockets.add(connect());
       }
       await().until(() -> server.connections() == RedisServer.MAX_CONNECTIONS);
-      assertThat(answers("")).isEqualTo("-ERR max number of clients reached\r\n");
+      assertThat(replies("")).isEqualTo("-ERR max number of clients reached\r\n");
     } finally {
       for (Socket socket : sockets) {
         socket.close();

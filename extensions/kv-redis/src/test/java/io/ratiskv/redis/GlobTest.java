@@ -28,7 +28,7 @@ class GlobTest {
     "abc, abc, true",
     "abc, abcd, false",
   })
-  void aPatternMatchesWhatItDoesInRedis(String pattern, String key, boolean matches) {
+  void aPatternMatchesTheSameKeysAsInRedis(String pattern, String key, boolean matches) {
     assertThat(new Glob(pattern.getBytes(UTF_8)).matches(key.getBytes(UTF_8))).isEqualTo(matches);
   }
 }

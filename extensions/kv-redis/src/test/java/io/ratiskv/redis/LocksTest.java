@@ -26,11 +26,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Locks and rate limiters that were written for Redis: they need scripts. */
+/** Tests locks and rate limiters written for Redis, which depend on scripts. */
 @Slow
 @ExtendWith(KvClusterExtension.class)
 class LocksTest {
-  /** As all libraries for locks have it: nobody releases the lock of somebody else. */
+  /** The usual unlock script of Redis lock libraries: only the owner can release the lock. */
   private static final String RELEASE =
       "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0";
 
@@ -65,7 +65,7 @@ class LocksTest {
   }
 
   @Test
-  void aLockOutlivesTheLeaderAndOnlyItsOwnerReleasesIt() {
+  void aLockSurvivesLeaderFailoverAndOnlyItsOwnerCanReleaseIt() {
     try (var connection = client.connect()) {
       var redis = connection.sync();
       assertThat(lock(redis, "anna")).isTrue();
@@ -79,7 +79,7 @@ class LocksTest {
   }
 
   @Test
-  void bucket4jLetsNobodyPassBeyondItsLimitHoweverManyTry() {
+  void bucket4jEnforcesItsRateLimitUnderConcurrentRequests() {
     BucketConfiguration limit =
         BucketConfiguration.builder()
             .addLimit(tokens -> tokens.capacity(8).refillGreedy(1, Duration.ofHours(1)))

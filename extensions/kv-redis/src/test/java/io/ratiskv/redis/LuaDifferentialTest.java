@@ -25,7 +25,7 @@ import redis.clients.jedis.Connection;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.exceptions.JedisDataException;
 
-/** Runs scripts here and on {@code redis-server}, and compares the replies. */
+/** Runs scripts on the Redis port and on {@code redis-server}, and compares the replies. */
 @Slow
 class LuaDifferentialTest extends RedisPort {
   private static final String ERROR = "(error)";
@@ -92,7 +92,7 @@ class LuaDifferentialTest extends RedisPort {
   }
 
   @Test
-  void aScriptGivesTheResultOfRedisOrFails() throws IOException {
+  void aScriptReturnsTheSameResultAsOnRedisOrFails() throws IOException {
     SoftAssertions all = new SoftAssertions();
     try (InputStream in = getClass().getResourceAsStream("scripts.txt")) {
       for (String line : new String(in.readAllBytes(), UTF_8).lines().skip(2).toList()) {
@@ -114,7 +114,7 @@ class LuaDifferentialTest extends RedisPort {
     SoftAssertions all = new SoftAssertions();
     for (int round = Integer.getInteger("rounds", 20); round > 0; round--) {
       List<String> expressions = new ArrayList<>();
-      // The sign of a NaN depends on the processor. Operands pass through a function because Lua's
+      // The sign of a NaN depends on the CPU. Operands pass through a function because Lua's
       // compiler confuses the constants 0 and -0.
       StringBuilder script =
           new StringBuilder(
@@ -138,7 +138,7 @@ class LuaDifferentialTest extends RedisPort {
   }
 
   @Test
-  void aConstructorWithHolesHasTheLengthThatItHasOnRedis() {
+  void aLuaTableWithHolesHasTheSameLengthAsOnRedis() {
     Random random = new Random(SEED);
     StringJoiner script =
         new StringJoiner(",", "local function f(...) return ... end return {", "}");
@@ -167,7 +167,10 @@ class LuaDifferentialTest extends RedisPort {
     return "(" + form + ")";
   }
 
-  /** Error messages are not compared: Redis adds the script's hash and the names of variables. */
+  /**
+   * Runs a script, and returns its reply. All errors map to one value, because Redis adds the
+   * script's hash and variable names to its messages.
+   */
   private static Object run(Connection to, String script) {
     to.sendCommand(Protocol.Command.DEL, "k");
     to.getOne();

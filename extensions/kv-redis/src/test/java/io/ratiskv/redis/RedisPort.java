@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The port of a test cluster, which is empty before each test. */
+/** Base class for tests of a Redis port on a test cluster, which is emptied before each test. */
 @ExtendWith(KvClusterExtension.class)
 abstract class RedisPort {
   static KvClient kv;

@@ -14,7 +14,7 @@ class ScriptCacheTest {
   }
 
   @Test
-  void compiledScriptsAreDroppedAtTheirLimitButStayLoaded() {
+  void compiledScriptsAreEvictedAtTheirSizeLimitAndRecompiledOnDemand() {
     Script first = cache.load(text(0));
     cache.load(text(1));
     assertThat(cache.find(Script.sha1(text(0)))).isSameAs(first);
@@ -23,7 +23,7 @@ class ScriptCacheTest {
   }
 
   @Test
-  void textsAreDroppedAtTheirLimit() {
+  void scriptTextsAreEvictedAtTheirSizeLimit() {
     for (int i = 0; i < 250; i++) {
       cache.load(text(i));
     }

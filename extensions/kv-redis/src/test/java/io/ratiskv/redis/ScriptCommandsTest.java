@@ -17,11 +17,11 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Transaction;
 import redis.clients.jedis.params.SetParams;
 
-/** What scripts answer, as redis-cli shows it. */
+/** Tests the replies of scripts, in the format of redis-cli. */
 @Slow
 class ScriptCommandsTest extends RedisPort {
   @Test
-  void valuesOfLuaBecomeAnswersAndAnswersBecomeValues() {
+  void luaValuesAreConvertedToAndFromRedisReplies() {
     check(
         """
         > EVAL "return {1, 2.9, -2.9, 'x', true, false, {3}, nil, 4}" 0
@@ -68,7 +68,7 @@ class ScriptCommandsTest extends RedisPort {
   }
 
   @Test
-  void aScriptIsKnownByItsHash() {
+  void aScriptIsCachedUnderItsSha1() {
     check(
         """
         > EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0
@@ -92,7 +92,7 @@ class ScriptCommandsTest extends RedisPort {
   }
 
   @Test
-  void aScriptThatFailsSaysWhyAndChangesNothing() {
+  void aFailingScriptReportsTheCauseAndChangesNothing() {
     check(
         """
         > SET a x
@@ -126,7 +126,7 @@ class ScriptCommandsTest extends RedisPort {
   }
 
   @Test
-  void aScriptThatFillsTheMemoryOrCallsItselfForEverIsEnded() {
+  void aScriptIsAbortedAtTheMemoryStepOrRecursionLimit() {
     check(
         """
         > EVAL "local s = 'x' while true do s = s .. s end" 0
@@ -159,7 +159,7 @@ class ScriptCommandsTest extends RedisPort {
   }
 
   @Test
-  void aScriptReachesNothingOutside() {
+  void aScriptCannotAccessAnythingOutsideItsSandbox() {
     check(
         """
         > EVAL "return os.time()" 0
@@ -180,7 +180,7 @@ class ScriptCommandsTest extends RedisPort {
   }
 
   @Test
-  void aScriptIsPartOfATransaction() {
+  void aScriptCanRunInsideATransaction() {
     check(
         """
         > MULTI
@@ -220,7 +220,7 @@ class ScriptCommandsTest extends RedisPort {
   }
 
   @Test
-  void numbersArePassedToCommandsAsByRedis72() {
+  void numericCommandArgumentsAreFormattedAsInRedis72() {
     String numbers =
         "-0.0, 1766630000 * 1e9, 2^62, 2^63, 1e19, 1e23, 1e300, 1e-6, 1e-7, 0.00012345, 0.1 + 0.2,"
             + " -12345.1234567, 1766630000.123456, 5e-324";
@@ -237,7 +237,7 @@ class ScriptCommandsTest extends RedisPort {
   }
 
   @Test
-  void timeIsTheClockOfThePort() {
+  void theTimeCommandReturnsTheLocalClock() {
     try (Jedis redis = connect(server)) {
       long before = System.currentTimeMillis();
       Object millis = redis.eval("local t = redis.call('TIME') return t[1] * 1000 + t[2] / 1000");
@@ -269,7 +269,7 @@ class ScriptCommandsTest extends RedisPort {
   }
 
   @Test
-  void writesThatKeepATtlKeepALeaseAndOthersEndIt() {
+  void writesThatKeepATtlKeepALeaseAndOtherWritesDetachIt() {
     try (Jedis redis = connect(server);
         Lease lease = kv.lease(Duration.ofHours(1))) {
       kv.put("a", "0", lease);
@@ -283,7 +283,7 @@ class ScriptCommandsTest extends RedisPort {
   }
 
   @Test
-  void nestingEndsAtFixedLimitsAndNeverOverflowsTheStack() {
+  void deepNestingFailsAtFixedLimitsAndNeverOverflowsTheStack() {
     String recursion = "local function g(x) return x end local function f() %s end f()";
     try (Jedis redis = connect(server)) {
       assertThat(redis.eval("return " + "(".repeat(198) + 1 + ")".repeat(198))).isEqualTo(1L);
@@ -325,7 +325,7 @@ class ScriptCommandsTest extends RedisPort {
         }
         assertThatThrownBy(multi::exec).hasMessageContainingAll("limit 4194304", "[NOT_APPLIED]");
       }
-      // Neither rejected nor delivered replies stay counted.
+      // Neither rejected nor delivered replies may still count toward the limit.
       for (long i = 1; i <= 5; i++) {
         assertThat(redis.eval(megabyte + "return {redis.call('INCR', KEYS[1]), s}", 1, "a"))
             .isEqualTo(List.of(i, "x".repeat(1 << 20)));

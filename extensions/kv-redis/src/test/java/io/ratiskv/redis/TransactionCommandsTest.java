@@ -3,11 +3,11 @@ package io.ratiskv.redis;
 import io.ratiskv.testing.Slow;
 import org.junit.jupiter.api.Test;
 
-/** What MULTI, EXEC and WATCH answer, as redis-cli shows it. */
+/** Tests the replies of MULTI, EXEC and WATCH, in the format of redis-cli. */
 @Slow
 class TransactionCommandsTest extends RedisPort {
   @Test
-  void aTransactionIsExecutedAsAWhole() {
+  void aTransactionExecutesAllItsQueuedCommandsOrNone() {
     check(
         """
         > EXEC
@@ -129,7 +129,7 @@ class TransactionCommandsTest extends RedisPort {
   }
 
   @Test
-  void commandsAboutTheConnectionArePartOfATransaction() {
+  void connectionCommandsCanBeQueuedInATransaction() {
     check(
         """
         > MULTI

@@ -10,14 +10,16 @@ import java.util.stream.IntStream;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.exceptions.JedisDataException;
 
-/** Compares a conversation as redis-cli shows it with what the server answers. */
+/** Replays a redis-cli transcript, and compares it with the server's replies. */
 final class Transcript {
   private static final String PROMPT = "> ";
 
   private Transcript() {}
 
   /**
-   * @param expected lines with commands, each behind a prompt, and the lines of their answers
+   * Sends the commands of a transcript, and asserts that the replies match it.
+   *
+   * @param expected command lines, which start with the prompt, each followed by its reply
    */
   static void check(InetSocketAddress server, String expected) {
     try (Connection connection = new Connection(server.getHostString(), server.getPort())) {
@@ -25,40 +27,40 @@ final class Transcript {
           expected
               .lines()
               .filter(line -> line.startsWith(PROMPT))
-              .map(line -> line + "\n" + answer(connection, line.substring(PROMPT.length())) + "\n")
+              .map(line -> line + "\n" + reply(connection, line.substring(PROMPT.length())) + "\n")
               .collect(Collectors.joining());
       assertThat(actual).isEqualTo(expected);
     }
   }
 
-  private static String answer(Connection connection, String command) {
+  private static String reply(Connection connection, String command) {
     List<byte[]> words = CommandReader.split(command.getBytes(UTF_8));
     connection.sendCommand(
         () -> words.get(0), words.subList(1, words.size()).toArray(byte[][]::new));
     try {
-      Object answer = connection.getOne();
-      // Time goes on between two commands: 99 seconds count as 100.
-      boolean isTime = command.startsWith("TTL ") && (Long) answer > 0;
-      return show(isTime ? ((Long) answer + 9) / 10 * 10 : answer);
+      Object reply = connection.getOne();
+      // Time passes between commands, so round a TTL up to the next ten seconds.
+      boolean isTime = command.startsWith("TTL ") && (Long) reply > 0;
+      return show(isTime ? ((Long) reply + 9) / 10 * 10 : reply);
     } catch (JedisDataException e) {
       return "(error) " + e.getMessage();
     }
   }
 
-  private static String show(Object answer) {
-    if (answer instanceof byte[] bytes) {
+  private static String show(Object reply) {
+    if (reply instanceof byte[] bytes) {
       return '"' + new String(bytes, UTF_8).replace("\0", "\\0") + '"';
     }
-    if (answer instanceof List<?> list) {
+    if (reply instanceof List<?> list) {
       return list.isEmpty()
           ? "(empty array)"
           : IntStream.range(0, list.size())
               .mapToObj(i -> i + 1 + ") " + show(list.get(i)))
               .collect(Collectors.joining("\n"));
     }
-    if (answer instanceof JedisDataException error) {
+    if (reply instanceof JedisDataException error) {
       return "(error) " + error.getMessage();
     }
-    return answer == null ? "(nil)" : "(integer) " + answer;
+    return reply == null ? "(nil)" : "(integer) " + reply;
   }
 }

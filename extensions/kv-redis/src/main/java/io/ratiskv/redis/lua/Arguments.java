@@ -16,12 +16,12 @@ public final class Arguments {
     return values.size();
   }
 
-  /** Returns nil if there is no such argument. */
+  /** Returns the argument at a position, or nil if there is none. */
   public Object get(int position) {
     return Lua.nth(values, position - 1);
   }
 
-  /** Returns the arguments from a position on. */
+  /** Returns the arguments starting at a position. */
   public List<Object> from(int position) {
     return List.copyOf(values.subList(Math.min(position - 1, size()), size()));
   }

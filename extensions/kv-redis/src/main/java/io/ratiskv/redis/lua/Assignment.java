@@ -47,7 +47,8 @@ record Assignment(List<Expression> targets, List<Expression> sources) implements
   }
 
   /**
-   * Earlier targets use the present value of a variable that this statement assigns before them.
+   * Copies a variable's current value into the earlier targets that use it as a table or key,
+   * because this statement assigns the variable before it assigns those targets.
    */
   private static void detach(Cell variable, Cell[] operands, int count) {
     for (int i = 0; i < count; i++) {

@@ -7,9 +7,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 
-/** The global functions, and {@code table}. None reaches a file, a process, a clock or a loader. */
+/**
+ * Lua's global functions and {@code table} library, without file, process, clock or loader access.
+ */
 final class BaseLibrary {
-  /** Globals that Redis has. Any other undefined global is an error there too. */
+  /** Globals that only real Redis has. Any other undefined global is an error in Redis too. */
   private static final Set<String> UNSUPPORTED =
       Set.of(
           ("bit cjson cmsgpack collectgarbage coroutine gcinfo getfenv load loadstring os setfenv"
@@ -87,7 +89,7 @@ final class BaseLibrary {
       if (e.isFatal()) {
         throw e;
       }
-      // Redis unwraps the error of a command.
+      // Like Redis, unwrap a command's error table to its message.
       String error =
           e.value() instanceof LuaTable table ? Operators.toText(table.get("err")) : null;
       return List.of(false, error == null ? e.value() : error);
@@ -186,7 +188,7 @@ final class BaseLibrary {
       throw raise(lua, 1, "wrong number of arguments to 'insert'");
     }
     long position = in.size() == 2 ? end : (int) in.integer(2);
-    // Positions below 1 are not in the array, so each of them takes memory.
+    // Positions below 1 are stored outside the array, so charge a step for the memory of each.
     lua.take(Math.max(0, -position));
     lua.takeForBytes(Math.max(0, end - position));
     for (long i = end; i > position; i--) {

@@ -24,7 +24,7 @@ final class Code {
     final Cell[] slots;
     final List<Object> varargs;
 
-    /** What it returns, or the arguments of its tail call. */
+    /** The function's return values, or the arguments of its tail call. */
     List<Object> results = List.of();
 
     @Nullable Closure tailCall;
@@ -35,7 +35,7 @@ final class Code {
       this.varargs = varargs;
     }
 
-    /** Evaluates a part of an expression, within the limit on nesting. */
+    /** Evaluates a subexpression, enforcing the nesting limit. */
     Object value(Expression part) {
       lua.enter();
       try {
@@ -65,7 +65,7 @@ final class Code {
           : new Cell(value(part));
     }
 
-    /** Creates the variables from a slot on. */
+    /** Creates {@code count} variables, starting at slot {@code first}. */
     void declare(int first, int count, List<Object> values) {
       for (int i = 0; i < count; i++) {
         slots[first + i] = new Cell(Lua.nth(values, i));
@@ -89,7 +89,7 @@ final class Code {
     Object value(Frame frame);
   }
 
-  /** An expression that gives all its values if it is the last in a list. */
+  /** An expression that expands to all its values if it is the last in a list. */
   interface Multiple extends Expression {
     List<Object> values(Frame frame);
 
@@ -106,7 +106,7 @@ final class Code {
     }
   }
 
-  /** Parentheses leave one value, which cannot be assigned to. */
+  /** A parenthesized expression. It yields exactly one value and is not assignable. */
   record Parenthesized(Expression inner) implements Expression {
     @Override
     public Object value(Frame frame) {
@@ -115,7 +115,9 @@ final class Code {
   }
 
   /**
-   * @param isOwn false if it belongs to an enclosing function
+   * A reference to a local variable.
+   *
+   * @param isOwn false if the variable belongs to an enclosing function
    */
   record Local(int slot, boolean isOwn) implements Expression {
     @Override
@@ -135,6 +137,8 @@ final class Code {
   }
 
   /**
+   * A function or method call.
+   *
    * @param method null unless the call has the form {@code target:method(…)}
    */
   record Call(Expression target, @Nullable String method, List<Expression> arguments, int line)
@@ -163,8 +167,8 @@ final class Code {
   /**
    * A function definition.
    *
-   * @param captured the variables that are in scope where it is defined
-   * @param slots those, and the most variables that it has itself at one time
+   * @param captured the number of variables in scope at the definition
+   * @param slots the captured variables plus the maximum number of its own locals in scope
    */
   record Definition(int captured, int parameters, int slots, Statement body) implements Expression {
     private static final int SLOTS_PER_STEP = 4;
@@ -206,7 +210,7 @@ final class Code {
     }
   }
 
-  /** A field of a table constructor; the key is null for an element of its list. */
+  /** A field of a table constructor; the key is null for a positional element. */
   record Field(@Nullable Expression key, Expression value) {}
 
   /** Lua stores the list elements of a constructor in groups of this size. */

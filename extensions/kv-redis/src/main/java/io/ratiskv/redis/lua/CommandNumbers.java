@@ -6,8 +6,8 @@ import java.math.RoundingMode;
 
 /**
  * Formats a number that a script passes to a command, as Redis 7.2 does: an integer up to 2^62 in
- * full, and any other number with the digits of Loitsch's algorithm Grisu2. Those always identify
- * the number, but now and then differ from the shortest digits.
+ * full, and any other number with the digits of Loitsch's algorithm Grisu2. These digits always
+ * round-trip, but are occasionally not the shortest.
  */
 public final class CommandNumbers {
   private static final long HIDDEN_BIT = 1L << 52;
@@ -17,7 +17,7 @@ public final class CommandNumbers {
   /** Grisu2 scales a number until its integer part has this many digits at most. */
   private static final int INTEGER_DIGITS = 10;
 
-  /** Redis writes this many trailing zeros or decimal places without an exponent. */
+  /** Redis writes at most this many trailing zeros or decimal places without an exponent. */
   private static final int PLAIN_ZEROS = 7;
 
   private static final int PLAIN_PLACES = 6;
@@ -58,8 +58,8 @@ public final class CommandNumbers {
     BigInteger above = BigInteger.ONE.shiftLeft(shift - 1);
     BigInteger below = significand == HIDDEN_BIT ? above.shiftRight(1) : above;
 
-    // Redis has every eighth power of ten, rounded to 64 bits. It takes the first one that leaves
-    // at most 60 bits of fraction.
+    // Redis has a table of every eighth power of ten, rounded to 64 bits. It uses the first entry
+    // that leaves at most 60 fraction bits.
     int least = (int) Math.ceil((-61 - exponent) * LOG10_OF_2);
     int tens = least + Math.floorMod(4 - least, 8);
     int twos = (int) Math.floor(tens / LOG10_OF_2) - (Long.SIZE - 1);

@@ -34,7 +34,7 @@ final class ExpressionParser {
     return list;
   }
 
-  /** Returns 0 if the token is not a binary operator. */
+  /** Returns the precedence of a binary operator, or 0 for any other token. */
   private static int precedence(String symbol) {
     return switch (symbol) {
       case "or" -> 1;
@@ -149,7 +149,7 @@ final class ExpressionParser {
     return new Local(slot, slot >= scope.captured());
   }
 
-  /** Compiles the name that follows as a field of a table. */
+  /** Compiles a field access, taking the next token as the field name. */
   Expression field(Expression table) {
     return new Index(table, Code.constant(in.name()), in.lastLine());
   }

@@ -11,8 +11,10 @@ final class Lexer {
   static final String END = "<eof>";
 
   /**
-   * @param kind one of the constants, or the keyword or symbol itself
-   * @param value of a name or a literal
+   * A lexical token.
+   *
+   * @param kind {@link #NAME}, {@link #LITERAL}, {@link #END}, or the keyword or symbol itself
+   * @param value the text of a name or the value of a literal
    */
   record Token(String kind, Object value, int line) {}
 
@@ -32,7 +34,7 @@ final class Lexer {
   private static final Pattern REST_OF_LINE = Pattern.compile("[^\n]*+");
   private static final Pattern DECIMAL_ESCAPE = Pattern.compile("\\d{1,3}");
 
-  /** As in Redis. */
+  /** The maximum syntactic nesting depth, as in Redis. */
   private static final int MAX_LEVELS = 200;
 
   private final String source;
@@ -45,7 +47,7 @@ final class Lexer {
   /** The line of the last token that was consumed. */
   private int lastLine = 1;
 
-  /** The blocks and expressions that the parsers have begun and not finished. */
+  /** The current nesting depth of blocks and expressions. */
   private int levels;
 
   Lexer(String source) {
@@ -99,7 +101,7 @@ final class Lexer {
     return (String) expect(NAME).value();
   }
 
-  /** Begins a block or an expression. */
+  /** Enters a block or an expression, enforcing the nesting limit. */
   void enter() {
     levels++;
     if (levels > MAX_LEVELS) {
@@ -171,7 +173,7 @@ final class Lexer {
     }
   }
 
-  /** Reads what follows the opening bracket that was just consumed. */
+  /** Reads the long string whose opening bracket was just consumed. */
   private String longString() {
     String close = "]" + matcher.group(1) + "]";
     int end = source.indexOf(close, position);

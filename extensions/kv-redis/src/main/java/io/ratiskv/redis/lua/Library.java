@@ -9,7 +9,9 @@ public final class Library {
   private final LuaTable table = new LuaTable();
 
   /**
-   * @param prefix precedes the names of its functions in messages
+   * Creates an empty library.
+   *
+   * @param prefix precedes the names of its functions in error messages
    */
   public Library(String prefix) {
     this.prefix = prefix;
@@ -25,7 +27,7 @@ public final class Library {
     return add(name, (lua, arguments) -> List.of(function.apply(arguments)));
   }
 
-  /** Adds functions that Redis has, and that end the script here. Spaces separate the names. */
+  /** Adds stubs that abort the script, for unsupported Redis functions (space-separated names). */
   public Library unsupported(String names) {
     for (String name : names.split(" ", -1)) {
       add(

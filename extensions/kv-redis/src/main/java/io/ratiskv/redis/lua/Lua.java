@@ -8,17 +8,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * One run of a script: its globals, its call stack and its budget. Not thread-safe.
  *
- * <p>Each statement takes a step, and so do 64 bytes that are copied or compared. Steps are taken
- * before memory is allocated, so they also bound the memory. A time limit bounds the remaining
- * work.
+ * <p>Each statement costs one step, as do every 64 bytes copied or compared. Steps are charged
+ * before memory is allocated, so they also bound the memory. A time limit bounds all other work.
  */
 public final class Lua {
   /** Lua's {@code nil}. */
   public static final Object NIL = new Object();
 
   /**
-   * The stack that a thread needs for scripts at the nesting limits. An overflow must not be relied
-   * on: if it interrupts the initialization of a class, the JVM never loads that class.
+   * The thread stack size needed for scripts at the nesting limits. Catching a stack overflow is
+   * not enough: if it interrupts a class initializer, the class stays unusable in this JVM.
    */
   public static final long STACK_BYTES = 16 << 20;
 
@@ -27,15 +26,15 @@ public final class Lua {
   private static final int BYTES_PER_STEP = 64;
   private static final int MAX_DEPTH = 400;
 
-  /** Blocks and expressions that are in progress, in all running functions together. */
+  /** The limit on nested blocks and expressions, summed over all running functions. */
   private static final int MAX_NESTING = 10_000;
 
-  /** A function that is running. */
+  /** An entry of the call stack. */
   private static final class Activation {
-    /** The line that it executes; 0 for a function of the library. */
+    /** The line being executed; 0 for a library function. */
     private int line;
 
-    /** Whether it has replaced its caller by a tail call. */
+    /** Whether this function replaced its caller's frame through a tail call. */
     private boolean isTail;
   }
 
@@ -63,7 +62,7 @@ public final class Lua {
     return nth(call(script.main(), List.of()), 0);
   }
 
-  /** Takes steps from the budget. */
+  /** Charges steps to the budget, and throws if the step or time limit is exceeded. */
   public void take(long count) {
     steps += count;
     if (steps > MAX_STEPS
@@ -129,7 +128,7 @@ public final class Lua {
     stack.get(stack.size() - 1).isTail = true;
   }
 
-  /** Returns the position of the function so many calls up, as a prefix for a message. */
+  /** Returns the source position {@code level} frames up the call stack, as a message prefix. */
   String where(long level) {
     long left = level;
     for (int i = stack.size() - 1; i >= 0 && left >= 0; i--) {
@@ -146,7 +145,7 @@ public final class Lua {
     return LuaError.of(where(0) + message);
   }
 
-  /** Returns the error for something that Redis has and this interpreter lacks. */
+  /** Returns the error for a feature that Redis has and this interpreter lacks. */
   LuaError unsupported(int level, String what) {
     return LuaError.fatal(where(level) + what + " is not supported");
   }
@@ -160,7 +159,7 @@ public final class Lua {
     return length;
   }
 
-  /** Returns a number, or a string converted to one; else null. */
+  /** Converts a number or a numeric string to a number; returns null for any other value. */
   @Nullable Double toNumber(Object value) {
     if (value instanceof String text) {
       takeForBytes(text.length());

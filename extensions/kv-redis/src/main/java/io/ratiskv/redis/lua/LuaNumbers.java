@@ -26,7 +26,7 @@ public final class LuaNumbers {
 
   private LuaNumbers() {}
 
-  /** Parses as {@code strtod}; null if the text is not a number. */
+  /** Parses like {@code strtod}; returns null if the text is not a number. */
   static @Nullable Double parse(String text) {
     Matcher parts = NUMBER.matcher(text);
     if (!parts.matches()) {
@@ -41,7 +41,7 @@ public final class LuaNumbers {
     return parts.group(1).equals("-") ? -value : value;
   }
 
-  /** Parses as {@code strtoul}, which saturates at 64 bits and wraps negative numbers. */
+  /** Parses like {@code strtoul}, which saturates at 64 bits and wraps negative numbers. */
   static @Nullable Double parse(String text, int base) {
     Matcher parts = INTEGER.matcher(text);
     if (!parts.matches()) {
@@ -59,7 +59,7 @@ public final class LuaNumbers {
     return (parts.group(1).equals("-") ? value.negate().and(MAX_UNSIGNED) : value).doubleValue();
   }
 
-  /** Truncates as a C cast does, which gives the smallest value if the number does not fit. */
+  /** Truncates like a C cast, which yields {@code Long.MIN_VALUE} if the number is out of range. */
   public static long toLong(double number) {
     return Math.abs(number) < 0x1p63 ? (long) number : Long.MIN_VALUE;
   }

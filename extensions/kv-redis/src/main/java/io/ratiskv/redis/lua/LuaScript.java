@@ -21,7 +21,7 @@ public final class LuaScript {
     return new Code.Closure(main, new Code.Cell[0]);
   }
 
-  /** Returns the prefix of a message about a line. */
+  /** Returns the error message prefix for a source line. */
   static String position(int line) {
     return "user_script:" + line + ": ";
   }

@@ -13,26 +13,28 @@ import org.jspecify.annotations.Nullable;
  * and then the others in the order of their first insertion.
  */
 public final class LuaTable {
-  /** The values of the keys from 1 on; some may be nil. */
+  /** The values of the keys 1, 2, …; some may be nil. */
   private final List<Object> array = new ArrayList<>();
 
-  /** Other keys and their values, in turns. A removed key stays, so that traversal can continue. */
+  /**
+   * All other keys and their values, alternating. A removed key stays, so traversal can continue.
+   */
   private final List<Object> pairs = new ArrayList<>();
 
   private final Map<Object, Integer> positions = new HashMap<>();
 
-  /** The keys 1 to this have values, and the next has none. */
+  /** The largest n such that the keys 1 to n all have values. */
   private int border;
 
-  /** How many positive integers have values. */
+  /** The number of positive integer keys that have values. */
   private int positives;
 
-  /** The size of the array that Redis has for this table; 0 if it is unknown. */
+  /** The size that this table's array part would have in Redis; 0 if it is unknown. */
   private int capacity;
 
   @Nullable LuaTable metatable;
 
-  /** Creates a table with these values at the keys from 1 on. */
+  /** Creates a table with these values at the keys 1, 2, …. */
   public static LuaTable of(List<?> values) {
     LuaTable table = new LuaTable();
     table.setList(values, 0);
@@ -43,7 +45,7 @@ public final class LuaTable {
     metatable = table;
   }
 
-  /** Stores the list part of a constructor, from an index of the list on. */
+  /** Stores the positional elements of a constructor, starting at index {@code from}. */
   void setList(List<?> values, int from) {
     for (int i = from; i < values.size(); i++) {
       set(i + 1.0, values.get(i));
@@ -55,7 +57,7 @@ public final class LuaTable {
     return this;
   }
 
-  /** Notes an assignment. A new key outside the array can make Redis resize the array. */
+  /** Records an assignment. A new key outside the array can make Redis resize the array. */
   void assigning(Object key) {
     if (capacity > 0 && (index(key) == 0 || index(key) > capacity) && get(key) == NIL) {
       capacity = 0;
@@ -97,7 +99,7 @@ public final class LuaTable {
     return this;
   }
 
-  /** Also moves the keys that now continue the array into it. */
+  /** Appends to the array, and moves any keys that now directly follow it into the array too. */
   private void append(Object value) {
     array.add(value);
     for (Object next = get(array.size() + 1.0); next != NIL; next = get(array.size() + 1.0)) {
@@ -120,7 +122,7 @@ public final class LuaTable {
     if (get((double) capacity) != NIL) {
       return get(capacity + 1.0) == NIL ? capacity : -1;
     }
-    // Lua bisects the array, so it finds any one of the borders.
+    // Like Lua, bisect the array. This finds an arbitrary border: a value followed by nil.
     int present = 0;
     int absent = capacity;
     while (absent - present > 1) {
@@ -166,7 +168,7 @@ public final class LuaTable {
         : 0;
   }
 
-  /** Negative zero is the same key as zero. */
+  /** Normalizes a key: negative zero is the same key as zero. */
   private static Object normal(Object key) {
     return key instanceof Double number && number == 0 ? (Object) 0.0 : key;
   }

@@ -3,7 +3,7 @@ package io.ratiskv.redis.lua;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** The functions of {@code math}. */
+/** Lua's {@code math} library. */
 final class MathLibrary {
   private MathLibrary() {}
 
@@ -28,7 +28,7 @@ final class MathLibrary {
         .set("pi", Math.PI);
   }
 
-  /** Compares as C does, so a NaN wins only if it comes first. */
+  /** Returns the maximum or minimum. As in C, the result is NaN only if the first argument is. */
   private static double extreme(Arguments in, int sign) {
     double best = in.number(1);
     for (int i = 2; i <= in.size(); i++) {

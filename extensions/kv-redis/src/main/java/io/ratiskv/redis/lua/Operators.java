@@ -50,7 +50,7 @@ final class Operators {
     throw lua.error("attempt to get length of a " + Lua.type(value) + " value");
   }
 
-  /** Unlike Java, C defines these powers of 1 and -1 as 1. */
+  /** Computes a power as C does: unlike in Java, 1 to any power and -1 to an infinite one are 1. */
   static double power(double base, double exponent) {
     return base == 1 || (base == -1 && Double.isInfinite(exponent)) ? 1 : Math.pow(base, exponent);
   }
@@ -84,7 +84,7 @@ final class Operators {
     return Lua.nth(lua.call(handler, List.of(left, right)), 0);
   }
 
-  /** Returns a string, or a number converted to one; else null. */
+  /** Converts a string or a number to a string; returns null for any other value. */
   static @Nullable String toText(Object value) {
     if (value instanceof Double number) {
       return LuaNumbers.toText(number);
@@ -128,7 +128,7 @@ final class Operators {
     return !isGreater;
   }
 
-  /** Returns null unless both operands have the same metamethod. */
+  /** Calls a comparison metamethod; returns null unless both operands have the same one. */
   private static @Nullable Boolean compare(Lua lua, String event, Object left, Object right) {
     Object handler = metamethod(left, event);
     if (handler == NIL || !handler.equals(metamethod(right, event))) {

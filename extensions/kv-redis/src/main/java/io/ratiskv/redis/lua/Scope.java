@@ -14,7 +14,7 @@ final class Scope {
   /** Whether the body of this function has the expression {@code ...}. */
   boolean usesVarargs;
 
-  /** How many loops of this function enclose the current statement. */
+  /** The number of loops in this function that enclose the current statement. */
   int loops;
 
   /** Creates the scope of a function that is defined where these variables are visible. */
@@ -45,7 +45,7 @@ final class Scope {
     return names.size();
   }
 
-  /** Ends the scope of the variables that were declared since it had this size. */
+  /** Removes the variables that were declared since the scope had the given size. */
   void truncate(int size) {
     names.subList(size, size()).clear();
   }

@@ -61,7 +61,10 @@ final class StatementParser {
     return new Definition(scope.captured(), parameters.size(), scope.slots(), body);
   }
 
-  /** The local {@code arg} holds the variable arguments, or nil if the body uses {@code ...}. */
+  /**
+   * Compiles the body of a vararg function. The local {@code arg} holds the variable arguments, or
+   * nil if the body uses {@code ...}.
+   */
   private Statement blockWithArg() {
     int slot = scope.declare(List.of("arg"));
     Statement block = block();

@@ -3,7 +3,7 @@ package io.ratiskv.redis.lua;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** The functions of {@code string}. They work on bytes, and change the case of ASCII only. */
+/** Lua's {@code string} library. It works on bytes, and case conversion affects only ASCII. */
 final class StringLibrary {
   private StringLibrary() {}
 
@@ -27,7 +27,7 @@ final class StringLibrary {
     };
   }
 
-  /** Replaces the 26 letters from one on with those from another on. */
+  /** Converts case by mapping the 26 letters starting at {@code from} to those at {@code to}. */
   private static String shift(String text, char from, char to) {
     char[] chars = text.toCharArray();
     for (int i = 0; i < chars.length; i++) {
@@ -38,7 +38,7 @@ final class StringLibrary {
     return new String(chars);
   }
 
-  /** Both positions are inclusive; negative ones count from the end. */
+  /** Returns a substring. Both positions are inclusive; negative ones count from the end. */
   private static String part(Lua lua, String text, long from, long to) {
     long first = Math.max(1, from < 0 ? from + text.length() + 1 : from);
     long last = Math.min(text.length(), to < 0 ? to + text.length() + 1 : to);
