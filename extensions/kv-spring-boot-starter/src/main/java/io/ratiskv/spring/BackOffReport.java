@@ -12,15 +12,15 @@ import org.springframework.boot.autoconfigure.condition.ConditionEvaluationRepor
 import org.springframework.boot.autoconfigure.condition.ConditionEvaluationReport.ConditionAndOutcomes;
 
 /**
- * Logs at startup each part of the starter that has backed off, with the condition that failed. It
- * names the configurations as text, because their libraries may be missing.
+ * Logs at startup each feature of the starter that has backed off, with the condition that failed.
+ * It refers to the configuration classes by name, because their libraries may be missing.
  */
 record BackOffReport(ConfigurableListableBeanFactory beans) implements SmartInitializingSingleton {
   private static final Logger LOG = LoggerFactory.getLogger(BackOffReport.class);
   private static final String FRAMEWORKS = "io.ratiskv.spring.KvFrameworksAutoConfiguration";
   private static final String COORDINATION = "io.ratiskv.spring.KvCoordinationAutoConfiguration";
 
-  /** By the class or method that has the part's conditions. */
+  /** The description of each feature, by the class or method that declares its conditions. */
   private static final Map<String, String> PARTS =
       new TreeMap<>(
           Map.of(
@@ -42,7 +42,7 @@ record BackOffReport(ConfigurableListableBeanFactory beans) implements SmartInit
     PARTS.forEach((source, part) -> report(part, outcomes.get(source)));
   }
 
-  /** Returns whether a condition has failed. */
+  /** Logs the first condition that did not match, and returns whether there was one. */
   private static boolean report(String part, @Nullable ConditionAndOutcomes conditions) {
     if (conditions != null) {
       for (ConditionAndOutcome condition : conditions) {

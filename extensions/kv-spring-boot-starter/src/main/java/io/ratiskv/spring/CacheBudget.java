@@ -23,8 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps all caches of an application, over all its instances, within a number of bytes.
- * Thread-safe.
+ * Enforces a size limit on all caches of an application, across all its instances. Thread-safe.
  *
  * <p>Every write adds its size to a counter in the store, and applies only if the counter stays
  * within the budget. Expiry and eviction subtract nothing, so the counter is an upper bound. When
@@ -33,7 +32,7 @@ import org.slf4j.LoggerFactory;
 final class CacheBudget implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CacheBudget.class);
 
-  /** What the store counts for each key, in addition to key and value. */
+  /** The bytes that the store charges for each key, in addition to the key and value. */
   private static final int KEY_OVERHEAD_BYTES = 100;
 
   /** The default budget while the limit of the store is unknown. */
@@ -46,13 +45,13 @@ final class CacheBudget implements AutoCloseable {
   private static final double SWEEP_DOWN_TO = 0.7;
   private static final Duration PERIOD = Duration.ofSeconds(10);
 
-  /** How long the first write waits for the limit of the store. */
+  /** How long the first write waits to learn the store's size limit. */
   private static final Duration FIRST_CHECK = Duration.ofSeconds(3);
 
   /** The result of a write. */
   enum Result {
     STORED,
-    /** A condition of the write itself did not hold. */
+    /** A condition of the write itself failed, because of a concurrent write. */
     CONFLICT,
     TOO_LARGE,
     FULL
@@ -62,7 +61,10 @@ final class CacheBudget implements AutoCloseable {
   private final String prefix;
   private final String counter;
 
-  /** Its version changes with each correction, so that two instances do not both apply one. */
+  /**
+   * The key whose version changes with each counter correction, so that two instances cannot both
+   * apply the same correction.
+   */
   private final String corrections;
 
   private final @Nullable Long configuredBytes;
@@ -77,15 +79,20 @@ final class CacheBudget implements AutoCloseable {
   private volatile long limitBytes;
   private volatile long usedBytes;
 
-  /** From a server's status or a "store is full" error; 0 while it is unknown. */
+  /** The store's size limit, from a server's status or a "store is full" error; 0 if unknown. */
   private volatile long storeLimitBytes;
 
-  /** False if the servers are of release 0.1.0. Then the budget is enforced by sweeps alone. */
+  /**
+   * False if the servers run release 0.1.0, which lacks numeric conditions. Sweeps alone then
+   * enforce the budget.
+   */
   private volatile boolean hasNumberConditions = true;
 
   /**
-   * @param prefix of all caches
-   * @param configuredBytes null for a share of the store
+   * Creates a budget.
+   *
+   * @param prefix the common key prefix of all caches
+   * @param configuredBytes the size limit; null for a share of the store
    */
   CacheBudget(
       KvClient kv,
@@ -104,7 +111,7 @@ final class CacheBudget implements AutoCloseable {
         new ScheduledThreadPoolExecutor(1, threads, new ThreadPoolExecutor.DiscardPolicy());
   }
 
-  /** Returns what a key adds to the size of the store. */
+  /** Returns the bytes that a key and its value add to the size of the store. */
   static long size(byte[] key, byte[] value) {
     return (long) KEY_OVERHEAD_BYTES + key.length + value.length;
   }
@@ -123,11 +130,11 @@ final class CacheBudget implements AutoCloseable {
     return evictions.sum();
   }
 
-  /** Commits a write if the budget and the store have room for it. */
+  /** Commits a write if it fits into both the budget and the store. */
   Result commit(CacheEntries.Write write) {
     start();
     long limit = limitBytes;
-    // A sweep would not make room for it.
+    // Even a sweep would not free enough space for this write.
     if (write.bytes() > limit * (1 - SWEEP_DOWN_TO)) {
       return Result.FULL;
     }
@@ -174,7 +181,9 @@ final class CacheBudget implements AutoCloseable {
     return Long.parseLong(counter.valueAsString("0"));
   }
 
-  /** Starts with the first write, so that an application starts without its cluster. */
+  /**
+   * Starts the periodic check at the first write, so the application can boot without a cluster.
+   */
   private void start() {
     try {
       if (started.compareAndSet(false, true)) {
@@ -207,7 +216,7 @@ final class CacheBudget implements AutoCloseable {
       usedBytes = counted;
       limitBytes = budget(counted);
       firstCheck.countDown();
-      // Without a counter, there may still be entries of release 0.2.0.
+      // If the counter is missing, release 0.2.0 may have left entries that must be measured.
       boolean mustSweep = sweepRequested.getAndSet(false) || !state.get(0).found();
       if (mustSweep || counted > limitBytes * SWEEP_ABOVE) {
         sweep(counted, state.get(1).version());
@@ -222,7 +231,7 @@ final class CacheBudget implements AutoCloseable {
     }
   }
 
-  /** Leaves at least half of the space that other data does not use yet to that data. */
+  /** Computes the budget. Caches get at most half of the space that other data leaves free. */
   private long budget(long cacheBytes) {
     boolean wasFull = storeWasFull.getAndSet(false);
     StoreUsage.Bytes store = usage.read().orElse(null);
@@ -243,7 +252,7 @@ final class CacheBudget implements AutoCloseable {
     CacheSweep.Result swept =
         new CacheSweep(kv, prefix).trimTo((long) (limitBytes * SWEEP_DOWN_TO));
     evictions.add(swept.evictedKeys());
-    // Relative, because writes since the counter was read must stay counted.
+    // Correct by a delta, so that writes made since the counter was read stay counted.
     var unused =
         kv.commit(
             new Transaction()

@@ -27,7 +27,7 @@ import org.springframework.cache.support.NullValue;
  *   <caption>Keys after the cache's prefix</caption>
  *   <tr><th>Key<th>Value, in Java serialization
  *   <tr><td>The {@code toString()} of the cache key, or its digest if that is too long
- *       <td>A {@code Map.Entry} of cache key and value. Unequal keys can print alike, so a reader
+ *       <td>A {@code Map.Entry} of cache key and value. Unequal keys can collide, so a reader
  *           compares the key
  *   <tr><td>{@code index:} and the digest of a text of a {@link KeyFingerprint}
  *       <td>A list of the store keys of the entries with this fingerprint
@@ -38,24 +38,24 @@ import org.springframework.cache.support.NullValue;
  * release 0.2.0, which has no index, still updates and evicts them in a rolling deployment.
  */
 record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objects) {
-  /** The most unequal keys with one fingerprint that are cached at a time. */
+  /** The maximum number of distinct keys with the same fingerprint that are cached at a time. */
   private static final int MAX_INDEXED = 16;
 
   /**
-   * What the store holds for a cache key.
+   * The stored state of one cache key.
    *
    * @param value null if there is no readable entry
-   * @param versions of the store keys that every write for this cache key changes: its indexes, or
-   *     else its entry
+   * @param versions the versions of the store keys that every write for this cache key changes: its
+   *     indexes, or else its entry
    * @param replaced the indexed entries that a write or an eviction deletes
-   * @param others for each index, the entries of unequal keys that stay in it
+   * @param others for each index, the entries of other cache keys that stay in it
    */
   record Lookup(
       @Nullable Object value,
       Map<String, Long> versions,
       Set<String> replaced,
       Map<String, List<String>> others) {
-    /** For a write that does not depend on what is there. */
+    /** The lookup for a blind write, which does not depend on the stored state. */
     static final Lookup NONE = new Lookup(null, Map.of(), Set.of(), Map.of());
 
     void addTo(Transaction transaction) {
@@ -65,10 +65,10 @@ record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objec
   }
 
   /**
-   * The write of an entry.
+   * A pending write of a cache entry.
    *
-   * @param parts adds its conditions and operations to a transaction
-   * @param bytes the most that it adds to the size of the store
+   * @param parts adds the write's conditions and operations to a transaction
+   * @param bytes an upper bound on what the write adds to the size of the store
    */
   record Write(Consumer<Transaction> parts, long bytes) {}
 
@@ -120,7 +120,7 @@ record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objec
     return byKey;
   }
 
-  /** Returns what an unconditional write or an eviction must know; reads only for an index. */
+  /** Returns the lookup for a blind write or an eviction. Reads only if the key is indexed. */
   Lookup prepare(Object key) {
     List<String> indexes = indexes(key);
     return indexes.isEmpty() ? Lookup.NONE : findIndexed(key, indexes);
@@ -195,7 +195,7 @@ record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objec
         .toList();
   }
 
-  /** Returns a modifiable list, oldest entry first. */
+  /** Returns the store keys that an index lists, as a modifiable list with the oldest first. */
   private List<String> names(GetResult index) {
     List<String> names = new ArrayList<>();
     if (index.found() && objects.read(index.value()) instanceof List<?> stored) {

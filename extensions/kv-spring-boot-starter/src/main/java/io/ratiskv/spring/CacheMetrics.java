@@ -7,7 +7,7 @@ import io.micrometer.core.instrument.Tags;
 import io.ratiskv.spring.KvCache.Event;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Publishes the metrics of the caches, under Spring Boot's names and tags where it has some. */
+/** Publishes the cache metrics, using Spring Boot's names and tags where it defines them. */
 record CacheMetrics(MeterRegistry registry) {
   void bind(KvCacheManager manager) {
     CacheBudget budget = manager.budget();

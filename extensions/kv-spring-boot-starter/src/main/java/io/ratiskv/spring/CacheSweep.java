@@ -12,11 +12,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Measures the caches under a prefix, and evicts the entries that were written longest ago. Its
- * memory does not depend on the number of entries. For one use by one thread.
+ * Measures the caches under a prefix, and evicts the least recently written entries. Its memory use
+ * does not depend on the number of entries. Single-use, and not thread-safe.
  */
 final class CacheSweep {
-  /** Starts the keys that are not entries. A cache's name is URL-encoded, so it cannot. */
+  /** The prefix of internal keys. Cache names are URL-encoded, so none can start with it. */
   static final String BOOKKEEPING = "!";
 
   private static final int MAX_AGE_GROUPS = 4_096;
@@ -25,13 +25,15 @@ final class CacheSweep {
   private final KvClient kv;
   private final String prefix;
 
-  /** The bytes of the entries, by their version without its lowest {@link #shift} bits. */
+  /** A histogram of entry sizes by age. Its key is the version shifted right by {@link #shift}. */
   private NavigableMap<Long, Long> bytesByAge = new TreeMap<>();
 
   private int shift;
 
   /**
-   * @param bytes the size of the remaining entries, without those written during the sweep
+   * The result of a sweep.
+   *
+   * @param bytes the size of the remaining entries, excluding those written during the sweep
    */
   record Result(long bytes, long evictedKeys) {}
 

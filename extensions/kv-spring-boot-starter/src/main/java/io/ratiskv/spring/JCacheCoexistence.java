@@ -6,8 +6,8 @@ import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProce
 import org.springframework.beans.factory.support.RootBeanDefinition;
 
 /**
- * Defines our {@code cacheManager} after Spring Boot's cache configuration has run, and in place of
- * Spring Boot's. That configuration also provides the {@code javax.cache.CacheManager}, which
+ * Defines our {@code cacheManager} after Spring Boot's cache configuration has run, replacing
+ * Spring Boot's bean. That configuration also provides the {@code javax.cache.CacheManager}, which
  * Hibernate's second-level cache uses, but only if it finds no Spring cache manager.
  */
 final class JCacheCoexistence implements BeanDefinitionRegistryPostProcessor {

@@ -28,7 +28,9 @@ final class JavaObjects {
   private final @Nullable ClassLoader loader;
   private final @Nullable KvSerializer custom;
 
-  /** After a deployment, thousands of entries can be unreadable for the same reason. */
+  /**
+   * Suppresses repeats: after a deployment, thousands of entries can be unreadable for one reason.
+   */
   private volatile String lastWarning = "";
 
   JavaObjects(List<String> packages, @Nullable ClassLoader loader) {
@@ -36,7 +38,9 @@ final class JavaObjects {
   }
 
   /**
-   * @param packages trusted, with their subpackages
+   * Creates a serializer.
+   *
+   * @param packages additional trusted packages, including their subpackages
    */
   JavaObjects(List<String> packages, @Nullable ClassLoader loader, @Nullable KvSerializer custom) {
     this.trusted = new TrustedClasses(packages);
@@ -44,11 +48,11 @@ final class JavaObjects {
     this.custom = custom;
   }
 
-  /** A value in the format of the custom serializer. Its name is part of the stored format. */
+  /** A value in the custom serializer's format. This class name is part of the stored format. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Custom(byte[] bytes) implements Serializable {}
 
-  /** Returns what to put into an entry or a session in the place of an application's value. */
+  /** Returns the object that represents an application's value inside a cache entry or session. */
   Object wrap(Object value) {
     return custom == null ? value : new Custom(custom.serialize(value));
   }
@@ -72,7 +76,7 @@ final class JavaObjects {
   }
 
   /**
-   * Returns the object as bytes.
+   * Serializes an object.
    *
    * @throws IllegalArgumentException if it cannot be serialized, or could not be read back
    */
@@ -80,7 +84,7 @@ final class JavaObjects {
     return write(object, copy -> {});
   }
 
-  /** Also passes the object, as it was read back, to a check that may throw. */
+  /** Serializes an object, and passes a deserialized copy to a check that may throw. */
   byte[] write(Object object, Consumer<Object> check) {
     try {
       ByteArrayOutputStream buffer = new ByteArrayOutputStream();
@@ -95,7 +99,7 @@ final class JavaObjects {
     }
   }
 
-  /** Returns the object; null if it cannot be read, for example because its class has changed. */
+  /** Deserializes an object; returns null if that fails, for example because its class changed. */
   @Nullable Object read(byte[] bytes) {
     try {
       return deserialize(bytes);

@@ -23,19 +23,19 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Identifies equal cache keys across JVMs. Neither {@code toString()} nor {@code hashCode()} does:
+ * Identifies equal cache keys across JVMs. Neither {@code toString()} nor {@code hashCode()} can:
  * sets print in any order, and the hash code of an enum differs between JVMs. Unequal keys may have
  * the same fingerprint.
  *
- * <p>Nothing tells which fields a custom {@code equals()} compares, so there are two texts, and
- * equal keys share at least one unless their class both ignores fields and hashes an enum.
+ * <p>The fields that a custom {@code equals()} compares are unknown, so a fingerprint has two
+ * texts. Equal keys share at least one, unless their class both ignores fields and hashes an enum.
  *
  * @param byFields describes an object with a custom {@code equals()} by its fields
  * @param byHash describes such an object by its hash code
  * @param printsAlike whether equal keys are known to have the same {@code toString()}
  */
 record KeyFingerprint(String byFields, String byHash, boolean printsAlike) {
-  /** Ends the walk over a cyclic or huge object graph. */
+  /** Bounds the traversal of a cyclic or huge object graph. */
   private static final int MAX_OBJECT_DEPTH = 3;
 
   private static final Set<Class<?>> VALUE_TYPES =
@@ -60,7 +60,7 @@ record KeyFingerprint(String byFields, String byHash, boolean printsAlike) {
     if (key == null || isValue(key.getClass())) {
       return new KeyFingerprint(String.valueOf(key), String.valueOf(key), true);
     }
-    // Other collections inside an object may be lazy ones of JPA, which must not be loaded.
+    // A non-JDK collection inside an object may be a lazy JPA collection, which must not be loaded.
     if (depth > 0 && !key.getClass().isArray() && !key.getClass().getName().startsWith("java.")) {
       return ofObject(key, depth);
     }
@@ -108,7 +108,7 @@ record KeyFingerprint(String byFields, String byHash, boolean printsAlike) {
         isOpaque ? hash : join(each(fields, depth + 1), false).byFields, hash, false);
   }
 
-  /** The compiler declares the methods that it generates for a record final. */
+  /** Returns whether the compiler generated this record method; it declares such methods final. */
   private static boolean isGenerated(Class<?> type, String method, Class<?>... parameters) {
     return type.isRecord()
         && Modifier.isFinal(ClassUtils.getMethod(type, method, parameters).getModifiers());

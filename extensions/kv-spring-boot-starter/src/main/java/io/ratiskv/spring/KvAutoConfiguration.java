@@ -24,7 +24,7 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration
 @EnableConfigurationProperties(KvProperties.class)
 public class KvAutoConfiguration {
-  /** A new builder for each client that the application makes, with the settings and metrics. */
+  /** Provides a new builder for each injection, preconfigured with the settings and metrics. */
   @Bean
   @Scope("prototype")
   @ConditionalOnMissingBean
@@ -41,7 +41,7 @@ public class KvAutoConfiguration {
     return builder.build();
   }
 
-  /** The settings name the client's servers unless the application configures it in code. */
+  /** Reports the store's usage, unless the application sets the client's endpoints in code. */
   @Bean
   @ConditionalOnMissingBean
   StoreUsage ratiskvStoreUsage(
@@ -63,7 +63,7 @@ public class KvAutoConfiguration {
     return new BackOffReport(beans);
   }
 
-  /** The same client, which closes only once. */
+  /** Provides the client's asynchronous view. Only the {@code KvClient} bean closes the client. */
   @Bean(destroyMethod = "")
   @ConditionalOnMissingBean
   @ConditionalOnSingleCandidate(KvClient.class)

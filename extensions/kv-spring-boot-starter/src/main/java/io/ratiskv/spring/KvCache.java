@@ -25,7 +25,7 @@ import org.springframework.cache.support.AbstractValueAdaptingCache;
 final class KvCache extends AbstractValueAdaptingCache {
   private static final Logger LOG = LoggerFactory.getLogger(KvCache.class);
 
-  /** What the metrics count. */
+  /** The events that the cache metrics count. */
   enum Event {
     HIT,
     MISS,
@@ -44,10 +44,12 @@ final class KvCache extends AbstractValueAdaptingCache {
   private final Map<Event, LongAdder> counts = new EnumMap<>(Event.class);
   private final Set<Event> logged = ConcurrentHashMap.newKeySet();
 
-  /** The asynchronous loads in progress. Later callers share them, and need no thread. */
+  /** The asynchronous loads in progress. Later callers share them without occupying a thread. */
   private final Map<Object, CompletableFuture<@Nullable Object>> loads = new ConcurrentHashMap<>();
 
   /**
+   * Creates a cache.
+   *
    * @param executor runs the blocking calls of the asynchronous methods
    */
   KvCache(
@@ -84,7 +86,7 @@ final class KvCache extends AbstractValueAdaptingCache {
     return value;
   }
 
-  /** Loads a missing value once for all instances. */
+  /** Returns the cached value. A missing value is loaded once for all application instances. */
   @Override
   @SuppressWarnings("unchecked")
   public <T> @Nullable T get(Object key, Callable<T> loader) {
@@ -119,7 +121,7 @@ final class KvCache extends AbstractValueAdaptingCache {
     return CompletableFuture.supplyAsync(() -> get(key), executor);
   }
 
-  /** If the loader's future fails, the returned one fails with the same exception. */
+  /** Returns the cached value or loads it. A loader's failure is passed on unchanged. */
   @Override
   @SuppressWarnings("unchecked")
   public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
@@ -185,7 +187,7 @@ final class KvCache extends AbstractValueAdaptingCache {
     return toValueWrapper(write(key, value, true));
   }
 
-  /** Returns the existing value if that prevented the write. */
+  /** Writes an entry. Returns the existing value if it prevented the write, otherwise null. */
   private @Nullable Object write(Object key, @Nullable Object value, boolean onlyIfAbsent) {
     while (true) {
       CacheEntries.Lookup before = onlyIfAbsent ? entries.find(key) : entries.prepare(key);
@@ -203,7 +205,7 @@ final class KvCache extends AbstractValueAdaptingCache {
     }
   }
 
-  /** Returns null if a concurrent write interfered. */
+  /** Tries one write, and returns the event to count; null if a concurrent write conflicted. */
   private @Nullable Event attempt(Object key, @Nullable Object value, CacheEntries.Lookup before) {
     byte[] entry;
     try {

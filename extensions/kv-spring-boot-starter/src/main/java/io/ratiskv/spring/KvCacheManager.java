@@ -16,9 +16,9 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.support.AbstractCacheManager;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
-/** The caches that all instances of an application share. Each is created on first use. */
+/** Manages the caches that all instances of an application share. Each is created on first use. */
 final class KvCacheManager extends AbstractCacheManager implements DisposableBean {
-  /** For each of the two executors. Beyond the queue's capacity, callers do the work. */
+  /** The thread limit of each executor. When its queue is full, the caller runs the task. */
   private static final int MAX_THREADS = 64;
 
   private static final int MAX_QUEUED = 10_000;
@@ -29,10 +29,10 @@ final class KvCacheManager extends AbstractCacheManager implements DisposableBea
   private final JavaObjects objects;
   private final CacheBudget budget;
 
-  /** Not the common pool, which the application may saturate. */
+  /** Runs blocking calls. The common pool is avoided, because the application may saturate it. */
   private final ThreadPoolExecutor calls = executor("kv-cache-");
 
-  /** Separate, because the holder of a lock needs a thread to release it. */
+  /** Waits for load locks. It is separate so that waiters cannot starve a holder of its thread. */
   private final ThreadPoolExecutor lockWaits = executor("kv-cache-lock-");
 
   private volatile Consumer<KvCache> onCreation = cache -> {};
@@ -81,7 +81,7 @@ final class KvCacheManager extends AbstractCacheManager implements DisposableBea
     return budget;
   }
 
-  /** Sets the action that receives each cache that is created from now on. */
+  /** Sets the callback that receives each cache created from now on. */
   void onCreation(Consumer<KvCache> action) {
     onCreation = action;
   }

@@ -25,7 +25,7 @@ import org.springframework.integration.support.locks.LockRegistry;
  */
 @AutoConfiguration(after = KvFrameworksAutoConfiguration.class)
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
-// An application that excludes that configuration excludes this one too.
+// Excluding KvFrameworksAutoConfiguration also excludes this configuration.
 @ConditionalOnBean(KvFrameworksAutoConfiguration.class)
 class KvCoordinationAutoConfiguration {
   @Configuration(proxyBeanMethods = false)
@@ -49,7 +49,7 @@ class KvCoordinationAutoConfiguration {
       return new KvLockRegistry(kv, parts.activate("locks", "Spring Integration's locks"));
     }
 
-    /** Spring Integration finds this bean by its name. */
+    /** Provides the metadata store. Spring Integration looks this bean up by its name. */
     @Bean
     @ConditionalOnProperty(name = "ratiskv.metadata.enabled", matchIfMissing = true)
     @ConditionalOnMissingBean(value = MetadataStore.class, name = "metadataStore")

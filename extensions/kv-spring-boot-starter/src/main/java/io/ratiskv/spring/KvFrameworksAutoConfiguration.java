@@ -29,12 +29,13 @@ import org.springframework.session.SessionRepository;
 import org.springframework.session.config.annotation.web.http.EnableSpringHttpSession;
 
 /**
- * Stores caches and web sessions in the cluster. Like every provider of them, it has to run before
- * Spring Boot's configurations; among such providers it runs last, and so backs off from them.
+ * Stores caches and web sessions in the cluster. Like every cache or session provider, it must run
+ * before Spring Boot's own configurations. It runs last among the providers, so that it backs off
+ * if another one is present.
  */
 @AutoConfiguration(
     after = KvAutoConfiguration.class,
-    // Those of Spring Boot 3 and 4.
+    // The class names in Spring Boot 3 and in Spring Boot 4.
     beforeName = {
       "org.springframework.boot.autoconfigure.cache.CacheAutoConfiguration",
       "org.springframework.boot.autoconfigure.session.SessionAutoConfiguration",
@@ -76,7 +77,7 @@ class KvFrameworksAutoConfiguration {
       return new JCacheCoexistence();
     }
 
-    /** With JCache, {@link JCacheCoexistence} defines the bean from this method. */
+    /** Provides the cache manager. With JCache, {@link JCacheCoexistence} registers it instead. */
     @Bean
     @ConditionalOnMissingClass(JCACHE)
     CacheManager cacheManager(
@@ -106,7 +107,8 @@ class KvFrameworksAutoConfiguration {
       value = SessionRepository.class,
       type = "org.springframework.session.ReactiveSessionRepository",
       name = "sessionRepository")
-  // These are configured by or after Spring Boot's session configuration.
+  // These repositories are configured too late for the bean condition: by or after Spring Boot's
+  // session configuration.
   @ConditionalOnMissingClass({
     "com.hazelcast.spring.session.HazelcastIndexedSessionRepository",
     "org.mongodb.spring.session.MongoIndexedSessionRepository",

@@ -25,7 +25,7 @@ record KvHealth(boolean isUp, Map<String, Object> details, @Nullable KvException
     return new KvHealth(failure == null, details, failure);
   }
 
-  /** Loaded only if the application has the optional library. */
+  /** A separate class, so that it is loaded only if the optional kv-embedded library is present. */
   private static final class Members {
     @SuppressWarnings("ReferenceEquality")
     static boolean areReady(KvClient kv, ListableBeanFactory beans, Map<String, Object> details) {

@@ -28,7 +28,7 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnClass({HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class})
 @ConditionalOnEnabledHealthIndicator("ratiskv")
 public class KvHealthAutoConfiguration {
-  /** Declared as a {@link HealthIndicator}, so that applications can inject it as one. */
+  /** Provides the indicator as a {@link HealthIndicator}, so applications can inject that type. */
   @Bean
   @ConditionalOnSingleCandidate(KvClient.class)
   @ConditionalOnMissingBean(name = {"ratiskvHealthIndicator", "ratiskvHealthContributor"})
@@ -63,7 +63,10 @@ public class KvHealthAutoConfiguration {
     };
   }
 
-  /** Actuator shows every client; code that injects the indicator checks the primary one. */
+  /**
+   * A contributor that shows every client in Actuator, but checks only the primary one when
+   * application code calls it as an indicator.
+   */
   private record PrimaryAndOthers(HealthIndicator primary, CompositeHealthContributor all)
       implements HealthIndicator, CompositeHealthContributor {
     @Override

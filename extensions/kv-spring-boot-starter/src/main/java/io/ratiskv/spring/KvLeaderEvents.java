@@ -13,8 +13,8 @@ import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.integration.leader.event.OnRevokedEvent;
 
 /**
- * Stands for election in some roles while the application runs, and publishes Spring Integration's
- * events. These also start and stop the endpoints of a role.
+ * Runs a leader election for each configured role while the application is running, and publishes
+ * Spring Integration's leadership events. These also start and stop the role's endpoints.
  */
 final class KvLeaderEvents implements SmartLifecycle {
   private static final Duration TTL = Duration.ofSeconds(10);
@@ -59,7 +59,7 @@ final class KvLeaderEvents implements SmartLifecycle {
   private final class Candidate implements LeaderElection.Listener, Context {
     private final String role;
 
-    /** The first event can come before {@code join} has returned. */
+    /** A future, because the first event can arrive before {@code join} has returned. */
     private final CompletableFuture<LeaderElection> election = new CompletableFuture<>();
 
     private volatile boolean isLeader;

@@ -15,9 +15,9 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.Utils;
 
 /**
- * ShedLock's locks. Each is a key that names the machine, and exists for the time that the job
- * says, not for as long as a process lives: a job that was quick stays locked for machines whose
- * clocks are late.
+ * Provides ShedLock's locks. Each lock is a key that holds the host name. It expires after the time
+ * that the job specifies, not when its process exits, so a short job stays locked against machines
+ * whose clocks are behind.
  */
 record KvLockProvider(KvClient kv, String prefix) implements ExtensibleLockProvider {
   @Override
@@ -25,7 +25,7 @@ record KvLockProvider(KvClient kv, String prefix) implements ExtensibleLockProvi
     return put(lock, lock.getLockAtMostUntil(), If.absent());
   }
 
-  /** Returns the lock as it is from now on; empty if the condition doesn't hold. */
+  /** Writes the lock key with a new expiry; returns empty if the condition does not hold. */
   private Optional<SimpleLock> put(LockConfiguration lock, Instant end, If condition) {
     long millis = Math.max(1, Duration.between(ClockProvider.now(), end).toMillis());
     Expiry expiry = Expiry.after(Duration.ofMillis(millis));
@@ -34,7 +34,7 @@ record KvLockProvider(KvClient kv, String prefix) implements ExtensibleLockProvi
   }
 
   private final class Held extends AbstractSimpleLock {
-    /** Whether nobody else has taken the lock meanwhile. */
+    /** The condition that no other holder has taken the lock in the meantime. */
     private final If isOurs;
 
     Held(LockConfiguration lock, long version) {

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /**
- * Spring Integration's locks, each a {@link KvReentrantLock}. There may be any number of them, so
- * only those are in memory that threads hold or wait for.
+ * Provides Spring Integration's locks, each a {@link KvReentrantLock}. The number of lock names is
+ * unbounded, so a lock stays in memory only while a thread holds it or waits for it.
  */
 final class KvLockRegistry implements LockRegistry {
   private static final Duration TTL = Duration.ofSeconds(10);
 
-  /** Stands for what a lock appends to its name in its keys. */
+  /** Reserves space in a key for the suffix that a lock appends to its name. */
   private static final String LOCK_SUFFIX = "#".repeat(128);
 
   private final KvClient kv;
@@ -32,11 +32,11 @@ final class KvLockRegistry implements LockRegistry {
     this.prefix = prefix;
   }
 
-  /** A lock while threads hold it or wait for it. */
+  /** The reference-counted state of a lock that threads hold or wait for. */
   private static final class Use {
     final KvReentrantLock lock;
 
-    /** The holds and the waiting threads. Guarded by the map's entry. */
+    /** The number of holds plus waiting threads. Guarded by the lock of the map entry. */
     int count;
 
     /** Null while no thread of this process holds the lock. Changed only by the holder. */
@@ -48,7 +48,10 @@ final class KvLockRegistry implements LockRegistry {
       this.lock = lock;
     }
 
-    /** Spring's leader initiator ends its thread without unlocking a lock that it has lost. */
+    /**
+     * Returns whether the holder thread has exited. Spring's leader initiator exits without
+     * unlocking a lock that it has lost.
+     */
     boolean isAbandoned() {
       Thread thread = holder;
       return thread != null && !thread.isAlive();
@@ -66,15 +69,15 @@ final class KvLockRegistry implements LockRegistry {
     return new NamedLock(prefix + StoreKeys.fit(prefix + LOCK_SUFFIX, name));
   }
 
-  private Use begin(String name, @Nullable Use known) {
+  private Use retain(String name, @Nullable Use known) {
     Use use =
         known == null || known.isAbandoned() ? new Use(new KvReentrantLock(kv, name, TTL)) : known;
     use.count++;
     return use;
   }
 
-  @SuppressWarnings("ReferenceEquality") // An abandoned use may have been replaced.
-  private void end(String name, Use use) {
+  @SuppressWarnings("ReferenceEquality") // An abandoned entry may have been replaced.
+  private void release(String name, Use use) {
     uses.computeIfPresent(name, (same, known) -> known == use && --use.count == 0 ? null : known);
   }
 
@@ -86,7 +89,7 @@ final class KvLockRegistry implements LockRegistry {
     }
 
     private <E extends Exception> boolean attempt(Attempt<E> attempt) throws E {
-      Use use = uses.compute(name, KvLockRegistry.this::begin);
+      Use use = uses.compute(name, KvLockRegistry.this::retain);
       boolean locked = false;
       try {
         locked = attempt.locks(use.lock);
@@ -96,7 +99,7 @@ final class KvLockRegistry implements LockRegistry {
           use.holds++;
           use.holder = Thread.currentThread();
         } else {
-          end(name, use);
+          release(name, use);
         }
       }
     }
@@ -141,7 +144,7 @@ final class KvLockRegistry implements LockRegistry {
       try {
         use.lock.unlock();
       } finally {
-        end(name, use);
+        release(name, use);
       }
     }
 

@@ -16,7 +16,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Makes the application a member of the cluster, whose client is that of the application. */
+/** Runs an embedded cluster member, and provides its client as the application's client. */
 @AutoConfiguration(before = KvAutoConfiguration.class)
 @ConditionalOnProperty("ratiskv.member.id")
 class KvMemberAutoConfiguration {
@@ -25,7 +25,7 @@ class KvMemberAutoConfiguration {
   @ConditionalOnProperty(name = "ratiskv.member.enabled", matchIfMissing = true)
   @EnableConfigurationProperties(KvMemberProperties.class)
   static class Member {
-    /** Starts in the background, also while the other members are away. */
+    /** Starts the member in the background, even while the other members are down. */
     @Bean
     @ConditionalOnMissingBean
     KvMember kvMember(KvMemberProperties member, KvProperties client, KvClientBuilder builder)
@@ -64,7 +64,7 @@ class KvMemberAutoConfiguration {
       return () -> prometheus.ifUnique(registry -> registry.register(member.metrics()));
     }
 
-    /** Closed by the member. */
+    /** Provides the member's client. The member closes it. */
     @Bean(destroyMethod = "")
     @ConditionalOnMissingBean
     KvClient kvClient(KvMember member) {

@@ -37,19 +37,19 @@ public record KvProperties(
     @DefaultValue("64MB") DataSize maxPendingBytes,
     @DefaultValue("health") String healthKey,
     @Nullable TlsFiles tls) {
-  /** Of a health check: more than the cluster needs to find another leader. */
-  private static final Duration LONGEST = Duration.ofSeconds(5);
+  /** The longest timeout of a health check; long enough for a leader failover. */
+  private static final Duration MAX_HEALTH_TIMEOUT = Duration.ofSeconds(5);
 
   /** Removes whitespace around the health key, including invisible characters. */
   public KvProperties {
     healthKey = clean("health-key", healthKey);
   }
 
-  /** Reads the health key. Empty if a majority of the servers answers. */
+  /** Reads the health key, and returns the failure; empty if a quorum served the read. */
   Optional<KvException> failure(KvClient kv) {
     try {
       var unused =
-          kv.withTimeout(timeout.compareTo(LONGEST) < 0 ? timeout : LONGEST).get(healthKey);
+          kv.withTimeout(timeout.compareTo(MAX_HEALTH_TIMEOUT) < 0 ? timeout : MAX_HEALTH_TIMEOUT).get(healthKey);
       return Optional.empty();
     } catch (KvException e) {
       return Optional.of(e);

@@ -26,8 +26,8 @@ record KvReactiveSessionRepository(AsyncKvClient kv, SessionFormat format)
     implements ReactiveSessionRepository<KvSession>,
         ReactiveFindByIndexNameSessionRepository<KvSession> {
   /**
-   * How long a session that could not be saved fails without another attempt. WebFlux saves it
-   * again for the error response, which would wait for a second timeout.
+   * How long saves of a session fail fast after one has failed. WebFlux saves the session again for
+   * the error response, which would otherwise wait for a second timeout.
    */
   private static final Duration OUTAGE_MEMORY = Duration.ofSeconds(1);
 
@@ -116,7 +116,7 @@ record KvReactiveSessionRepository(AsyncKvClient kv, SessionFormat format)
     return call(() -> kv.commit(transaction));
   }
 
-  /** A cancelled subscription does not withdraw the call, which may be a logout. */
+  /** Wraps a call. Cancelling the subscription does not cancel the call, which may be a logout. */
   private static <T> Mono<T> call(Supplier<CompletableFuture<T>> call) {
     return Mono.fromFuture(call, true).publishOn(Schedulers.parallel());
   }

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.session.MapSession;
 import org.springframework.session.Session;
 
-/** A web session as one request sees it, and what the request has changed. Not thread-safe. */
+/** A web session as one request sees it, with that request's changes. Not thread-safe. */
 final class KvSession implements Session {
   /**
-   * How the cluster has the session.
+   * The identity of the session as stored in the cluster.
    *
    * @param version 0 if it has not been written yet
    * @param indexKey null if no user is logged in
@@ -22,7 +22,7 @@ final class KvSession implements Session {
 
   private final MapSession session;
 
-  /** The value is null for an attribute that was removed. */
+  /** The attributes that this request changed; a null value marks a removed attribute. */
   private final Map<String, @Nullable Object> changes = new HashMap<>();
 
   private Stored stored;
@@ -78,12 +78,12 @@ final class KvSession implements Session {
     outageNanos = System.nanoTime();
   }
 
-  /** Returns the failure that was recorded at most that long ago; null if there is none. */
+  /** Returns the last outage failure if it is at most {@code age} old, otherwise null. */
   @Nullable Throwable outageWithin(Duration age) {
     return System.nanoTime() - outageNanos <= age.toNanos() ? outage : null;
   }
 
-  /** Applies this request's changes to what a concurrent request has written. */
+  /** Reapplies this request's changes on top of the session that a concurrent request wrote. */
   void merge(KvSession theirs) {
     stored = theirs.stored;
     if (!isTimeoutChanged) {
@@ -109,7 +109,7 @@ final class KvSession implements Session {
   }
 
   @Override
-  @SuppressWarnings("TypeParameterUnusedInFormals") // as in the interface
+  @SuppressWarnings("TypeParameterUnusedInFormals") // inherited from the interface
   public <T> @Nullable T getAttribute(String name) {
     return session.getAttribute(name);
   }

@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.session.FindByIndexNameSessionRepository;
 
 /**
- * The web sessions of a servlet application. Within a request, no call follows one that has found
- * the cluster unavailable; see {@link SessionOutageFilter}. Thread-safe.
+ * Stores the web sessions of a servlet application. Once a call finds the cluster unavailable, the
+ * same request makes no further calls; see {@link SessionOutageFilter}. Thread-safe.
  */
 record KvSessionRepository(KvClient kv, SessionFormat format)
     implements FindByIndexNameSessionRepository<KvSession> {
   @Override
   public KvSession createSession() {
-    // The cookie of a new session would replace that of the session that could not be read.
+    // Fail during an outage: a new session's cookie would replace that of the unreadable session.
     SessionOutageFilter.rethrowOutage();
     return format.create();
   }
@@ -79,7 +79,7 @@ record KvSessionRepository(KvClient kv, SessionFormat format)
       try {
         var unused = call(() -> kv.commit(repair));
       } catch (LimitExceededException e) {
-        // The session works without its index key.
+        // The store is full. The session still works without its index key.
       }
     }
   }

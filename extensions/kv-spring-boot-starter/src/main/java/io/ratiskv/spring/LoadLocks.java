@@ -9,23 +9,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * The cluster-wide locks of {@code @Cacheable(sync = true)}. They only save work, so a caller that
- * cannot get one loads the value anyway.
+ * The cluster-wide locks of {@code @Cacheable(sync = true)}. They only avoid duplicate work, so a
+ * caller that cannot get one loads the value anyway.
  *
- * @param waits provides the threads that wait for asynchronous callers
+ * @param waits provides the threads that wait for a lock on behalf of asynchronous callers
  */
 record LoadLocks(KvClient kv, String prefix, Executor waits) {
-  /** How soon another instance loads a value if the instance that was loading it dies. */
+  /** How soon another instance takes over a load if the loading instance dies. */
   private static final Duration TTL = Duration.ofSeconds(10);
 
-  /** Also resolves loaders that wait for each other. */
+  /** The longest wait for a lock. It also breaks deadlocks between loaders. */
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
   CompletableFuture<Runnable> acquireAsync(String cache, Object key) {
     return CompletableFuture.supplyAsync(() -> acquire(cache, key), waits);
   }
 
-  /** Waits for the lock of a cache key, and returns the action that releases it on any thread. */
+  /** Waits for a cache key's lock, and returns a release action that any thread may run. */
   Runnable acquire(String cache, Object key) {
     String name = prefix + StoreKeys.digest(cache + "/" + key);
     try {

@@ -4,7 +4,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives each active part of the starter the prefix of its keys, and logs it. Thread-safe. */
+/** Assigns each active feature of the starter its key prefix, and logs it. Thread-safe. */
 final class Parts {
   private static final Logger LOG = LoggerFactory.getLogger(KvFrameworksAutoConfiguration.class);
 
@@ -14,14 +14,16 @@ final class Parts {
   private final AtomicBoolean isWarningDue;
 
   /**
-   * @param isShared whether the prefix is the default of all applications without a name
+   * Creates the registry of features.
+   *
+   * @param isShared whether the prefix is the default that all unnamed applications share
    */
   Parts(String prefix, boolean isShared) {
     this.prefix = prefix;
     this.isWarningDue = new AtomicBoolean(isShared);
   }
 
-  /** Logs that a part is active, and returns the prefix of its keys. */
+  /** Logs that a feature is active, and returns its key prefix. */
   String activate(String part, String what) {
     String keys = prefix + part + "/";
     LOG.info(

@@ -37,7 +37,7 @@ import org.springframework.session.events.SessionExpiredEvent;
 final class SessionEvents implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(SessionEvents.class);
 
-  /** How long the application's start waits for the watch, so that its first sessions count. */
+  /** How long startup waits for the watch, so that the first sessions produce events too. */
   private static final Duration START_WAIT = Duration.ofSeconds(2);
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
@@ -49,8 +49,8 @@ final class SessionEvents implements SmartLifecycle {
   /** Guarded by this object. */
   private @Nullable Thread follower;
 
-  /** Whether the log's last word is that events are missing. */
-  private volatile boolean isInterrupted;
+  /** Whether a warning about missed events was logged and the watch has not recovered yet. */
+  private volatile boolean isMissingEvents;
 
   SessionEvents(AsyncKvClient kv, SessionFormat format, ApplicationEventPublisher events) {
     this.kv = kv;
@@ -60,12 +60,12 @@ final class SessionEvents implements SmartLifecycle {
 
   @Override
   public synchronized void start() {
-    CountDownLatch answered = new CountDownLatch(1);
-    follower = new Thread(() -> follow(answered), "kv-session-events");
+    CountDownLatch responded = new CountDownLatch(1);
+    follower = new Thread(() -> follow(responded), "kv-session-events");
     follower.setDaemon(true);
     follower.start();
     try {
-      boolean unused = answered.await(START_WAIT.toMillis(), MILLISECONDS);
+      boolean unused = responded.await(START_WAIT.toMillis(), MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -91,16 +91,16 @@ final class SessionEvents implements SmartLifecycle {
   }
 
   /** Keeps a watch open until the thread is interrupted or the client is closed. */
-  private void follow(CountDownLatch answered) {
+  private void follow(CountDownLatch responded) {
     try {
       while (true) {
-        Listener listener = new Listener(answered);
+        Listener listener = new Listener(responded);
         KvException why = watchUntilEnd(listener);
         if (why instanceof ClientClosedException) {
           return;
         }
-        if (!isInterrupted) {
-          isInterrupted = true;
+        if (!isMissingEvents) {
+          isMissingEvents = true;
           LOG.warn(
               "This instance misses session events until it watches {} again: {}",
               format.prefix(),
@@ -123,12 +123,12 @@ final class SessionEvents implements SmartLifecycle {
   }
 
   private final class Listener implements BackgroundWatchListener {
-    private final CountDownLatch answered;
+    private final CountDownLatch responded;
     private final BlockingQueue<KvException> end = new ArrayBlockingQueue<>(1);
     private volatile boolean hasStarted;
 
-    Listener(CountDownLatch answered) {
-      this.answered = answered;
+    Listener(CountDownLatch responded) {
+      this.responded = responded;
     }
 
     @Override
@@ -150,21 +150,24 @@ final class SessionEvents implements SmartLifecycle {
     @Override
     public void reached(long version) {
       hasStarted = true;
-      answered.countDown();
-      if (isInterrupted) {
-        isInterrupted = false;
+      responded.countDown();
+      if (isMissingEvents) {
+        isMissingEvents = false;
         LOG.info("This instance receives session events again");
       }
     }
 
     @Override
     public void ended(KvException why) {
-      answered.countDown();
+      responded.countDown();
       end.add(why);
     }
   }
 
-  /** A deletion together with a creation is a change of the id, or any write of release 0.2.0. */
+  /**
+   * Returns whether a transaction replaces a session rather than creating or deleting one. A
+   * deletion paired with a creation is an id change, or any write by release 0.2.0.
+   */
   private static boolean replacesSession(List<Change> transaction) {
     return transaction.size() == 2 && transaction.get(0).deleted() != transaction.get(1).deleted();
   }
@@ -176,7 +179,7 @@ final class SessionEvents implements SmartLifecycle {
   private void publish(Change change) {
     MapSession stored =
         format.decode(change.deleted() ? change.previous().value() : change.value());
-    // The id alone suffices to close the session's WebSockets.
+    // If the session is unreadable, its id is enough for listeners to close its WebSockets.
     MapSession session = stored == null ? new MapSession(id(change)) : stored;
     AbstractSessionEvent event;
     if (!change.deleted()) {

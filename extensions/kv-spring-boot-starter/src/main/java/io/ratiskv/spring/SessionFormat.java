@@ -18,13 +18,13 @@ import org.springframework.session.PrincipalNameIndexResolver;
 import org.springframework.session.Session;
 
 /**
- * The keys, values and transactions of web sessions, for the blocking and the reactive repository.
- * It makes no calls.
+ * Defines the keys, values and transactions of web sessions, for the blocking and the reactive
+ * repository. It does not call the cluster.
  *
- * <p>Each session is in a key that expires when the session is idle. Concurrent requests keep each
- * other's changes, and none of them revives a deleted session or an earlier timeout. The session of
- * a logged-in user also has an empty index key with the same TTL: {@code by-user/}, the digest of
- * the user's name, a slash and the session id.
+ * <p>Each session is stored in a key that expires when the session is idle. Concurrent requests
+ * preserve each other's changes, and none of them revives a deleted session or an earlier timeout.
+ * The session of a logged-in user also has an empty index key with the same TTL: {@code by-user/},
+ * the digest of the user's name, a slash and the session id.
  */
 record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
   private static final String INDEX = "by-user/";
@@ -46,12 +46,12 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
     return prefix + id;
   }
 
-  /** An id comes from a cookie, so it can be any text. */
+  /** Returns whether the text can be a session id. It comes from a cookie, so it is untrusted. */
   boolean isPossibleId(String id) {
     return !id.startsWith(INDEX) && StoreKeys.isValid(key(id));
   }
 
-  /** Returns null if the value cannot be read. */
+  /** Deserializes a session; returns null if it or one of its attributes cannot be read. */
   @Nullable MapSession decode(byte[] value) {
     if (!(objects.read(value) instanceof MapSession session)) {
       return null;
@@ -93,7 +93,10 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
     return found.expiresAfter().filter(left -> left.compareTo(longest) <= 0).isPresent();
   }
 
-  /** It does nothing if another request has written the session, and thereby renewed it. */
+  /**
+   * Returns the transaction that renews the session's TTL. It does nothing if another request has
+   * written the session, since that write renewed it.
+   */
   Transaction renewal(KvSession session) {
     Stored stored = session.stored();
     String key = key(stored.id());
@@ -107,7 +110,7 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
 
   /**
    * Returns the transaction that adds the index key to a session of release 0.2.0; null if the
-   * renewal shows that none is missing. If the store is full, the next request tries again.
+   * renewal shows that none is missing. If the store is full, the next request retries.
    */
   @Nullable Transaction indexRepair(KvSession session, TransactionResult renewal) {
     String indexKey = session.stored().indexKey();
@@ -116,7 +119,7 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
         : null;
   }
 
-  /** One attempt to write a session as it is now. */
+  /** One attempt to write the current state of a session. */
   final class Write {
     private final KvSession session;
     private final String id;
@@ -130,7 +133,10 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
       this.indexKey = indexKey(session);
     }
 
-    /** A change of the id is one transaction, by which {@link SessionEvents} recognizes it. */
+    /**
+     * Builds the write. An id change is a single transaction, which is how {@link SessionEvents}
+     * recognizes it.
+     */
     Transaction transaction() {
       MapSession value = new MapSession(session);
       for (String name : value.getAttributeNames()) {
@@ -152,7 +158,7 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
       return transaction;
     }
 
-    /** Returns false if another request has changed or deleted the session. */
+    /** Records the result; returns false if another request changed or deleted the session. */
     boolean complete(TransactionResult result) {
       if (result.applied()) {
         session.written(new Stored(id, result.version(), indexKey), revision);
@@ -177,7 +183,7 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
     return limit.isNegative() ? Expiry.never() : Expiry.after(limit.plus(MIN_TTL));
   }
 
-  /** Returns null if no user is logged in. */
+  /** Returns the session's key in the user index; null if no user is logged in. */
   private @Nullable String indexKey(Session session) {
     Object user = session.getAttribute(PRINCIPAL_NAME_INDEX_NAME);
     if (user == null && session.getAttribute(SECURITY_CONTEXT) != null) {
@@ -186,17 +192,20 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
     return user == null ? null : indexPrefix(user.toString()) + session.getId();
   }
 
-  /** Returns what precedes the session id in each index key of the user. */
+  /** Returns the prefix of a user's index keys. The session id follows it. */
   String indexPrefix(String user) {
     return prefix + INDEX + StoreKeys.digest(user) + "/";
   }
 
-  /** An index key may be outdated, because release 0.2.0 does not maintain it. */
+  /**
+   * Returns whether the session belongs to the user. An index key alone may be stale, because
+   * release 0.2.0 does not maintain the index.
+   */
   boolean belongsTo(String user, KvSession session) {
     return (indexPrefix(user) + session.getId()).equals(session.stored().indexKey());
   }
 
-  /** Returns whether a further call would probably wait for its whole timeout, too. */
+  /** Returns whether the failure indicates an outage, so that another call would also time out. */
   static boolean isOutage(Throwable failure) {
     return failure instanceof UnavailableException || failure instanceof DeadlineExceededException;
   }

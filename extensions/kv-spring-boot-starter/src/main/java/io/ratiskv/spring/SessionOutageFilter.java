@@ -29,7 +29,7 @@ final class SessionOutageFilter extends OncePerRequestFilter implements Ordered 
     }
   }
 
-  /** Remembers the failure for the rest of this thread's request, if it has one. */
+  /** Records the failure for the rest of the current thread's request, if there is one. */
   static void record(KvException failure) {
     Dispatch dispatch = CURRENT.get();
     if (dispatch != null) {

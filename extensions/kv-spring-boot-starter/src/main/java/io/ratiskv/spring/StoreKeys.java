@@ -8,7 +8,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Turns an application's names, which can be any text, into keys of the store. */
+/** Converts application-supplied names, which can be any text, to valid store keys. */
 final class StoreKeys {
   private StoreKeys() {}
 
@@ -24,7 +24,7 @@ final class StoreKeys {
     return isValid(prefix + name) ? name : digest(name);
   }
 
-  /** Returns a short name that differs for different texts. */
+  /** Returns a fixed-length SHA-256 digest of the text. */
   static String digest(String text) {
     // UTF-16, because UTF-8 cannot represent unpaired surrogates.
     ByteBuffer bytes = ByteBuffer.allocate(Character.BYTES * text.length());

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /** Reports how full the store is. */
 @FunctionalInterface
 interface StoreUsage {
-  /** For an application that configures its own client, whose servers we do not know. */
+  /** Reports nothing. Used if the application builds its own client, whose servers are unknown. */
   StoreUsage UNKNOWN = Optional::empty;
 
   /** The size of all data and its limit, as {@code max-data} counts them. */
@@ -23,7 +23,7 @@ interface StoreUsage {
   /** Returns the current figures; empty if no server reports them. May block for some seconds. */
   Optional<Bytes> read();
 
-  /** Asks the first of these servers that is ready. */
+  /** Returns a source that queries the first ready server among the endpoints. */
   static StoreUsage of(List<String> endpoints, @Nullable Tls tls) {
     Logger log = LoggerFactory.getLogger(StoreUsage.class);
     return () -> {

@@ -29,7 +29,7 @@ final class TestClusterRegistrar implements ImportBeanDefinitionRegistrar {
     }
   }
 
-  /** Runs while configuration classes are parsed, so that conditions see the properties. */
+  /** Starts the cluster during configuration parsing, so that conditions see its properties. */
   private void start() {
     TestCluster cluster = TestCluster.start();
     beans.registerSingleton(BEAN, cluster);

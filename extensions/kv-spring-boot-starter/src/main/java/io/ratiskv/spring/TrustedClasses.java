@@ -10,17 +10,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deserialization filter for caches and sessions. Whoever can write to the cluster could
+ * The deserialization filter for caches and sessions. Anyone who can write to the cluster could
  * otherwise run code in the application, so the filter allows data classes only. In particular it
  * allows no proxies, no reflection types, and nothing of Spring's AOP or Hibernate's engine.
  */
 final class TrustedClasses {
   private static final int MAX_DEPTH = 400;
 
-  /** The sum over all arrays and hash tables, which are allocated before their content is read. */
+  /** The limit on all arrays and hash tables together, which are allocated before they are read. */
   private static final long MAX_ARRAY_ELEMENTS = 4 << 20;
 
-  /** In the syntax of {@link ObjectInputFilter.Config#createFilter}. */
+  /** The trusted classes, in the syntax of {@link ObjectInputFilter.Config#createFilter}. */
   private static final List<String> PATTERNS =
       List.of(
           "io.ratiskv.spring.JavaObjects$Custom",
@@ -70,7 +70,10 @@ final class TrustedClasses {
           "org.springframework.web.servlet.FlashMap",
           "org.springframework.web.util.HttpSessionMutexListener$Mutex");
 
-  /** Spring Security keeps the exception of a failed login in the session, with its causes. */
+  /**
+   * The packages of trusted exceptions. Spring Security stores the exception of a failed login,
+   * with its causes, in the session.
+   */
   private static final List<String> EXCEPTION_PACKAGES =
       List.of(
           "java.",
@@ -83,7 +86,9 @@ final class TrustedClasses {
   private final ObjectInputFilter classes;
 
   /**
-   * @param packages also trusted, with their subpackages
+   * Creates the filter.
+   *
+   * @param packages additional trusted packages, including their subpackages
    */
   TrustedClasses(List<String> packages) {
     classes =
@@ -92,7 +97,7 @@ final class TrustedClasses {
                 .collect(joining(";", "", ";!*")));
   }
 
-  /** The reason why an object is not accepted. It never contains stored data. */
+  /** Thrown when an object is rejected. The message never contains stored data. */
   static final class Rejection extends RuntimeException {
     private static final long serialVersionUID = 1;
 

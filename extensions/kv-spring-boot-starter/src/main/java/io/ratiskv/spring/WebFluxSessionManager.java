@@ -30,8 +30,9 @@ final class WebFluxSessionManager {
   }
 
   /**
-   * Spring Boot 4 defines its default manager among the first auto-configurations. Running before
-   * it would also put our other parts before the providers that they must back off from.
+   * Replaces the in-memory store of Spring Boot 4's default session manager. That manager is
+   * defined by an early auto-configuration. Running before it would also order the starter's other
+   * features before the providers that they must back off from.
    */
   @Bean
   SmartInitializingSingleton ratiskvWebSessionStore(

@@ -19,12 +19,12 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** A whole application with a cluster, as in the manual. */
+/** Tests a complete application against a cluster, as the manual shows it. */
 @SpringBootTest
 @AutoConfigureKvCluster
 @ExtendWith(OutputCaptureExtension.class)
 class ApplicationTest {
-  /** Doesn't search its package, which is that of the starter. */
+  /** An application without component scanning, because its package is the starter's own. */
   @SpringBootConfiguration
   @EnableAutoConfiguration
   static class Application {}
@@ -53,14 +53,13 @@ class ApplicationTest {
   }
 
   @Test
-  void theServersOfATestLogNothing(CapturedOutput output) {
+  void theTestClusterProducesNoRatisLogOutput(CapturedOutput output) {
     cluster.killLeader();
     cluster.leader();
-    // Before the application starts, the configuration of these tests names a level for Ratis.
+    // Ignore output from before the application started: the test configuration enables Ratis logs.
     String logged = output.toString();
     logged = logged.substring(logged.indexOf(":: Spring Boot ::"));
-    // Logback says so if a server had something to log while Spring Boot replaced its
-    // configuration.
+    // Logback prints this if a server logs while Spring Boot replaces the logging configuration.
     logged = logged.replaceAll(".*No appenders present in context.*", "");
     assertThat(logged).doesNotContain("org.apache.ratis").doesNotContain("o.a.r.");
   }

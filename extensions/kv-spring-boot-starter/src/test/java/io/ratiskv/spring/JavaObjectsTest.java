@@ -62,12 +62,12 @@ class JavaObjectsTest {
 
   @ParameterizedTest
   @MethodSource("ordinaryObjects")
-  void whatSpringOrdinarilyStoresNeedsNoSetting(Object object) {
+  void commonSpringObjectsAreTrustedByDefault(Object object) {
     assertThat(defaults.read(defaults.write(object))).hasSameClassAs(object);
   }
 
   @Test
-  void objectsOfOtherPackagesAndProxiesAreNeitherWrittenNorRead() {
+  void untrustedClassesAndProxiesAreNeitherWrittenNorRead() {
     assertThatThrownBy(() -> defaults.write(List.of(new PriceV1())))
         .hasMessageContainingAll("PriceV1", "ratiskv.trusted-packages");
     assertThat(defaults.read(trusting.write(new PriceV1()))).isNull();
@@ -77,13 +77,13 @@ class JavaObjectsTest {
   }
 
   @Test
-  void anObjectWhoseFieldChangedItsTypeIsAbsent() {
+  void anObjectWhoseFieldTypeChangedIsTreatedAsAbsent() {
     String stored = new String(trusting.write(new PriceV1()), ISO_8859_1);
     assertThat(trusting.read(stored.replace("PriceV1", "PriceV2").getBytes(ISO_8859_1))).isNull();
   }
 
   @Test
-  void depthAndSizeAreBounded() {
+  void serializedObjectsAreBoundedInDepthAndSize() {
     Object nested = "core";
     for (int i = 0; i < 401; i++) {
       nested = new Object[] {nested};
@@ -95,7 +95,7 @@ class JavaObjectsTest {
   }
 
   @Test
-  void theFilterOfTheJvmStillRejectsItsClasses() throws IOException {
+  void theJvmWideDeserializationFilterStillApplies() throws IOException {
     byte[] bytes = defaults.write(new Timestamp(0));
     ObjectInputFilter jvm = ObjectInputFilter.Config.createFilter("!java.sql.*");
     try (ObjectInputStream in = new ObjectInputStream(new ByteArrayInputStream(bytes))) {

@@ -53,7 +53,7 @@ class KvAutoConfigurationTest {
   }
 
   @Test
-  void anApplicationCanMakeItsOwnClient() {
+  void anApplicationCanDefineItsOwnClient() {
     try (KvClient own = KvClient.builder().endpoints("kv1:7001").build()) {
       runner
           .withBean("own", KvClient.class, () -> own)
@@ -65,8 +65,8 @@ class KvAutoConfigurationTest {
   void anApplicationMayHaveSeveralClientsAndTheHealthShowsEach() {
     runner
         .withPropertyValues("ratiskv.timeout=200ms")
-        .withBean("orders", KvClient.class, KvAutoConfigurationTest::toNowhere)
-        .withBean("carts", KvClient.class, KvAutoConfigurationTest::toNowhere)
+        .withBean("orders", KvClient.class, KvAutoConfigurationTest::unreachableClient)
+        .withBean("carts", KvClient.class, KvAutoConfigurationTest::unreachableClient)
         .run(
             context -> {
               assertThat(context).doesNotHaveBean(AsyncKvClient.class);
@@ -79,21 +79,21 @@ class KvAutoConfigurationTest {
   }
 
   @Test
-  void withAPrimaryClientTheHealthIsAnIndicatorAndStillShowsEach() {
+  void withAPrimaryClientTheHealthBeanIsAnIndicatorAndStillListsEveryClient() {
     runner
         .withBean(
             "orders",
             KvClient.class,
-            KvAutoConfigurationTest::toNowhere,
+            KvAutoConfigurationTest::unreachableClient,
             bean -> bean.setPrimary(true))
-        .withBean("carts", KvClient.class, KvAutoConfigurationTest::toNowhere)
+        .withBean("carts", KvClient.class, KvAutoConfigurationTest::unreachableClient)
         .run(
             context ->
                 assertThat((CompositeHealthContributor) context.getBean(HealthIndicator.class))
                     .hasSize(2));
   }
 
-  private static KvClient toNowhere() {
+  private static KvClient unreachableClient() {
     return KvClient.builder().endpoints("127.0.0.1:1").build();
   }
 
@@ -112,9 +112,9 @@ class KvAutoConfigurationTest {
         .run(context -> assertThat(context).hasSingleBean(KvClient.class));
   }
 
-  /** Nothing in the starter waits, and a mirror needs not to. */
+  /** Neither the starter nor an asynchronous mirror waits for the cluster at startup. */
   @Test
-  void anApplicationWithAMirrorStartsWhileTheClusterIsAway() {
+  void anApplicationWithAMirrorStartsWhileTheClusterIsDown() {
     runner
         .withPropertyValues("ratiskv.endpoints=127.0.0.1:1", "ratiskv.timeout=1h")
         .withUserConfiguration(LiveSettings.class)
@@ -130,7 +130,7 @@ class KvAutoConfigurationTest {
   }
 
   @Test
-  void blanksThatWerePastedWithASettingAreTakenAwayAndNamedInside() {
+  void invisibleCharactersAreTrimmedAroundASettingAndRejectedInsideIt() {
     runner
         .withPropertyValues(
             "ratiskv.endpoints=\u00a0kv1:7001\u200b,\ufeffkv2:7001",
@@ -156,7 +156,7 @@ class KvAutoConfigurationTest {
   }
 
   @Test
-  void theHealthIsDownWhereNoServerAnswers() {
+  void theHealthIsDownWhenNoServerResponds() {
     runner
         .withPropertyValues("ratiskv.endpoints=127.0.0.1:1", "ratiskv.timeout=2s")
         .run(
@@ -168,7 +168,7 @@ class KvAutoConfigurationTest {
   }
 
   @Test
-  void theHealthCanBeSwitchedOff() {
+  void theHealthIndicatorCanBeDisabled() {
     runner
         .withPropertyValues("management.health.ratiskv.enabled=false")
         .run(context -> assertThat(context).doesNotHaveBean(HealthIndicator.class));
@@ -176,7 +176,7 @@ class KvAutoConfigurationTest {
 
   @Slow
   @Test
-  void anApplicationCanBeAMemberOfTheClusterItself(@TempDir Path data) throws IOException {
+  void anApplicationCanEmbedAClusterMember(@TempDir Path data) throws IOException {
     String members;
     try (ServerSocket clients = new ServerSocket(0);
         ServerSocket servers = new ServerSocket(0)) {

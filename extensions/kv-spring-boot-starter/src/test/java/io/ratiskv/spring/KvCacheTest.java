@@ -42,7 +42,7 @@ import org.springframework.cache.interceptor.SimpleKey;
 class KvCacheTest {
   private static KvClient kv;
 
-  /** Of two instances of an application. */
+  /** The two managers stand for two instances of one application. */
   private final KvCacheManager here = manager();
 
   private final Cache cache = here.getCache("products");
@@ -82,7 +82,7 @@ class KvCacheTest {
   }
 
   @Test
-  void allInstancesShareWhatIsCachedAlsoNull() {
+  void allInstancesShareCachedValuesIncludingNull() {
     cache.put(7, new Product("pears", 3));
     cache.put(8, null);
     assertThat(there.get(7, Product.class)).isEqualTo(new Product("pears", 3));
@@ -95,7 +95,7 @@ class KvCacheTest {
   }
 
   @Test
-  void anEntryLivesAsLongAsItsCacheSays() {
+  void anEntryHasTheTtlConfiguredForItsCache() {
     cache.put("a", 1);
     here.getCache("short").put("a", 1);
     assertThat(kv.get("cache/products/a").expiresAfter().orElseThrow())
@@ -105,7 +105,7 @@ class KvCacheTest {
   }
 
   @Test
-  void keysWithTheSameTextAreDifferentKeys() {
+  void unequalKeysWithTheSameToStringAreNotConfused() {
     cache.put(new SimpleKey("a, b", "c"), "first");
     assertThat(cache.get(new SimpleKey("a", "b, c"))).isNull();
     assertThat(cache.putIfAbsent(new SimpleKey("a", "b, c"), "second")).isNull();
@@ -118,7 +118,7 @@ class KvCacheTest {
 
   record Filter(Size size, Set<String> tags) implements Serializable {}
 
-  /** Equal by id alone, and all ids have the same hash code. */
+  /** A key whose equality depends only on the id, and whose hash codes all collide. */
   record User(int id, String nickname, Size size) implements Serializable {
     @Override
     public boolean equals(Object other) {
@@ -144,7 +144,7 @@ class KvCacheTest {
 
   @ParameterizedTest
   @MethodSource("equalKeysThatPrintDifferently")
-  void equalKeysAreOneKeyHoweverTheyPrint(Object one, Object other) {
+  void equalKeysShareAnEntryEvenIfTheirToStringDiffers(Object one, Object other) {
     cache.put(one, "old");
     assertThat(there.get(other, String.class)).isEqualTo("old");
     there.put(other, "new");
@@ -154,7 +154,7 @@ class KvCacheTest {
   }
 
   @Test
-  void unequalKeysWithOneHashCodeAreCachedSideBySide() {
+  void unequalKeysWithTheSameHashCodeAreBothCached() {
     cache.put(new User(1, "anna", Size.SMALL), 1);
     cache.put(new User(2, "ben", Size.SMALL), 2);
     cache.evict(new User(3, "cleo", Size.SMALL));
@@ -162,9 +162,9 @@ class KvCacheTest {
     assertThat(cache.get(new User(2, "ben", Size.SMALL), Integer.class)).isEqualTo(2);
   }
 
-  /** Release 0.2.0 evicts by deleting the key's text. */
+  /** Release 0.2.0 evicts by deleting only the entry at the key's {@code toString()}. */
   @Test
-  void anEvictionByAnInstanceOfTheLastReleaseTakesEffect() {
+  void anEvictionByAnInstanceOfAnOlderReleaseTakesEffect() {
     Set<String> key = new LinkedHashSet<>(List.of("b", "a"));
     cache.put(key, "old");
     kv.delete("cache/products/[b, a]");
@@ -218,7 +218,7 @@ class KvCacheTest {
   }
 
   @Test
-  void cachesGiveWayToOtherData() {
+  void cacheEntriesAreEvictedWhenOtherDataFillsTheStore() {
     KvCacheManager before = manager("crowded/", StoreUsage.UNKNOWN);
     before.getCache("blobs").put("old", new byte[50_000]);
     before.destroy();
@@ -232,7 +232,7 @@ class KvCacheTest {
   }
 
   @Test
-  void aFailedFutureKeepsItsException() {
+  void aFailedAsynchronousLoadPropagatesItsException() {
     assertThat(cache.retrieve("a", () -> CompletableFuture.failedFuture(new IOException())))
         .failsWithin(Duration.ofMinutes(1))
         .withThrowableThat()
@@ -263,7 +263,7 @@ class KvCacheTest {
   }
 
   @Test
-  void whoPutsIfAbsentLearnsWhatIsThere() {
+  void putIfAbsentReturnsTheExistingValue() {
     assertThat(cache.putIfAbsent("a", null)).isNull();
     assertThat(there.putIfAbsent("a", 2).get()).isNull();
   }
@@ -283,7 +283,7 @@ class KvCacheTest {
   }
 
   @Test
-  void aFailedLoadLeavesNothing() {
+  void aFailedLoadCachesNothing() {
     assertThatThrownBy(
             () ->
                 cache.get(

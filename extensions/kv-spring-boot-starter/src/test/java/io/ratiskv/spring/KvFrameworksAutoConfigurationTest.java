@@ -69,7 +69,7 @@ class KvFrameworksAutoConfigurationTest {
           .withPropertyValues(settings);
 
   @Test
-  void anApplicationWithAllPartsStartsWhileTheClusterIsAway() {
+  void anApplicationWithAllFeaturesStartsWhileTheClusterIsDown() {
     runner
         .withPropertyValues("ratiskv.cache.time-to-live=1m", "ratiskv.sessions.events=true")
         .run(
@@ -92,7 +92,7 @@ class KvFrameworksAutoConfigurationTest {
   }
 
   @Test
-  void aPartWhoseLibraryOrSettingIsMissingIsNotThere() {
+  void aFeatureIsNotConfiguredIfItsLibraryOrSettingIsMissing() {
     runner
         .withClassLoader(
             new FilteredClassLoader(
@@ -107,7 +107,7 @@ class KvFrameworksAutoConfigurationTest {
   }
 
   @Test
-  void eachPartCanBeSwitchedOff() {
+  void eachFeatureCanBeDisabled() {
     runner
         .withPropertyValues("ratiskv.cache.time-to-live=1m")
         .withPropertyValues(
@@ -133,7 +133,7 @@ class KvFrameworksAutoConfigurationTest {
   }
 
   @Test
-  void eachPartThatBacksOffIsLoggedWithTheReason() {
+  void eachFeatureThatBacksOffIsLoggedWithTheReason() {
     runner
         .withPropertyValues("spring.cache.type=none", "ratiskv.shedlock.enabled=false")
         .withBean("ownLocks", LockRegistry.class, DefaultLockRegistry::new)
@@ -149,7 +149,7 @@ class KvFrameworksAutoConfigurationTest {
   }
 
   @Test
-  void severalClientsWithoutAPrimaryOneAreLoggedAsTheReason() {
+  void theStarterLogsThatItBacksOffIfNoClientOfSeveralIsPrimary() {
     runner
         .withBean("orders", KvClient.class, () -> server.client().build())
         .withBean("billing", KvClient.class, () -> server.client().build())
@@ -241,7 +241,7 @@ class KvFrameworksAutoConfigurationTest {
   }
 
   @Test
-  void whatTheApplicationMakesItselfGoesFirst() {
+  void anApplicationsOwnBeanTakesPrecedence() {
     MetadataStore own = new SimpleMetadataStore();
     runner
         .withBean("own", MetadataStore.class, () -> own)

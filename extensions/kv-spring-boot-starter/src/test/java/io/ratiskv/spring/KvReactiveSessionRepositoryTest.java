@@ -104,7 +104,7 @@ class KvReactiveSessionRepositoryTest {
   }
 
   @Test
-  void anOversizedCookieIsNoSession() {
+  void anOversizedCookieMatchesNoSession() {
     assertThat(find("x".repeat(5_000))).isNull();
     sessions.deleteById("x".repeat(5_000)).block();
   }

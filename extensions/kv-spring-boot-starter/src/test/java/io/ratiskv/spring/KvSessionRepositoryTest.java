@@ -34,7 +34,7 @@ class KvSessionRepositoryTest {
   }
 
   /** Returns the id of a new session. */
-  private static String begin() {
+  private static String newSession() {
     KvSession session = sessions.createSession();
     session.setAttribute("user", "anna");
     sessions.save(session);
@@ -42,8 +42,8 @@ class KvSessionRepositoryTest {
   }
 
   @Test
-  void requestsAtTheSameTimeKeepEachOthersChanges() {
-    String id = begin();
+  void concurrentRequestsKeepEachOthersChanges() {
+    String id = newSession();
     KvSession one = sessions.findById(id);
     KvSession two = sessions.findById(id);
     one.setAttribute("cart", "pears");
@@ -58,8 +58,8 @@ class KvSessionRepositoryTest {
   }
 
   @Test
-  void aSessionThatWasEndedStaysEnded() {
-    String id = begin();
+  void aDeletedSessionIsNotRevivedByLateRequests() {
+    String id = newSession();
     KvSession late = sessions.findById(id);
     KvSession reader = sessions.findById(id);
     sessions.deleteById(id);
@@ -71,8 +71,8 @@ class KvSessionRepositoryTest {
   }
 
   @Test
-  void theIdChangesAtALogin() {
-    String id = begin();
+  void aSessionKeepsItsAttributesWhenItsIdChanges() {
+    String id = newSession();
     KvSession session = sessions.findById(id);
     String changed = session.changeSessionId();
     sessions.save(session);
@@ -84,8 +84,8 @@ class KvSessionRepositoryTest {
   }
 
   @Test
-  void eachRequestBeginsTheTimeOfASessionAnew() {
-    String id = begin();
+  void eachRequestResetsTheSessionsIdleTimeout() {
+    String id = newSession();
     kv.expire("sessions/" + id, Expiry.after(Duration.ofMinutes(10)));
     KvSession session = sessions.findById(id);
     assertThat(session.getLastAccessedTime())
@@ -102,7 +102,7 @@ class KvSessionRepositoryTest {
 
   @Test
   void concurrentRequestsDoNotReviveAShortenedTimeout() {
-    String id = begin();
+    String id = newSession();
     KvSession reader = sessions.findById(id);
     KvSession writer = sessions.findById(id);
     KvSession shortener = sessions.findById(id);
@@ -117,8 +117,8 @@ class KvSessionRepositoryTest {
   }
 
   @Test
-  void aTimeoutThatTheLastReleaseRevivedIsNotHonoured() {
-    KvSession session = sessions.findById(begin());
+  void aSessionTimesOutEvenIfAnOlderReleaseRenewedItWithAnOutdatedTtl() {
+    KvSession session = sessions.findById(newSession());
     session.setMaxInactiveInterval(Duration.ofMinutes(5));
     session.setLastAccessedTime(Instant.now().minus(Duration.ofMinutes(6)));
     sessions.save(session);
@@ -127,7 +127,7 @@ class KvSessionRepositoryTest {
   }
 
   @Test
-  void anOversizedCookieIsNoSession() {
+  void anOversizedCookieMatchesNoSession() {
     assertThat(sessions.findById("x".repeat(5_000))).isNull();
     sessions.deleteById("x".repeat(5_000));
   }
@@ -148,7 +148,7 @@ class KvSessionRepositoryTest {
     assertThat(sessions.findByPrincipalName("dora")).isEmpty();
     assertThat(kv.count(KeyRange.prefix("sessions/by-user/"))).isOne();
 
-    // As for a session of release 0.2.0: the next request creates the index key.
+    // Simulate a session of release 0.2.0, which has no index key. The next request creates it.
     KvSession old = sessions.findByPrincipalName("dora/b").values().iterator().next();
     kv.deleteRange(KeyRange.prefix("sessions/by-user/"));
     old.setLastAccessedTime(Instant.now());
@@ -194,7 +194,7 @@ class KvSessionRepositoryTest {
   }
 
   @Test
-  void aSessionMayLiveForEver() {
+  void aSessionWithANegativeTimeoutNeverExpires() {
     KvSession session = sessions.createSession();
     session.setMaxInactiveInterval(Duration.ofSeconds(-1));
     sessions.save(session);

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
-/** Collects what the starter logs, as the level, a space and the message. */
+/** Collects the starter's log output, each line as "LEVEL message". */
 final class LogLines extends AppenderBase<ILoggingEvent> implements AutoCloseable {
   private final Logger logger = (Logger) LoggerFactory.getLogger("io.ratiskv.spring");
   private final Level level = logger.getLevel();

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 
-/** If it runs in the JVM of {@link ApplicationTest}, it shares that context and its cluster. */
+/** Shares the context and cluster of {@link ApplicationTest} if both run in the same JVM. */
 @Slow
 @SpringBootTest
 @AutoConfigureKvCluster

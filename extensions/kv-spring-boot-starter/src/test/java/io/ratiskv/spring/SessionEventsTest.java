@@ -62,7 +62,7 @@ class SessionEventsTest {
     awaitEvents();
   }
 
-  /** Waits until the watch works, and discards the events up to then. */
+  /** Waits until the watch delivers events, and discards all events so far. */
   private void awaitEvents() {
     published.clear();
     await()
@@ -100,7 +100,7 @@ class SessionEventsTest {
     next(SessionCreatedEvent.class, session.getId());
     session.setMaxInactiveInterval(Duration.ofMillis(50));
     sessions.save(session);
-    // A request that finds the session overdue must not turn its expiry into a deletion.
+    // A request that finds the session timed out must not turn the expiry event into a deletion.
     await()
         .pollInterval(Duration.ofMillis(5))
         .until(() -> sessions.findById(session.getId()) == null);
@@ -108,7 +108,7 @@ class SessionEventsTest {
   }
 
   @Test
-  void onlyTheCreationAndTheLogoutOfASessionAreEvents() throws Exception {
+  void sessionCreationAndLogoutPublishEventsButUpdatesDoNot() throws Exception {
     KvSession session = logIn();
     next(SessionCreatedEvent.class, session.getId());
 
@@ -116,7 +116,7 @@ class SessionEventsTest {
     sessions.save(session);
     String id = session.changeSessionId();
     sessions.save(session);
-    // As release 0.2.0 writes.
+    // Rewrite the session as release 0.2.0 does: a delete and a put in one transaction.
     String key = format.key(id);
     kv.commit(new Transaction().delete(key).put(key, kv.get(key).value()));
 

@@ -115,7 +115,7 @@ class SessionOutageTest {
   }
 
   @Test
-  void theNextRequestTriesAgain() {
+  void theNextRequestRetriesAfterAnOutage() {
     failToReadTheSession();
     request = new MockHttpServletRequest();
     failToReadTheSession();

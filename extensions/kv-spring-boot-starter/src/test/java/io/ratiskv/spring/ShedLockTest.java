@@ -45,7 +45,7 @@ class ShedLockTest {
   }
 
   @Test
-  void aQuickJobStaysLockedForMachinesWhoseClocksAreLate() {
+  void aShortJobStaysLockedForItsMinimumDuration() {
     lock("quick", MINUTE, Duration.ofSeconds(30)).orElseThrow().unlock();
     assertThat(lock("quick", MINUTE, Duration.ZERO)).isEmpty();
     assertThat(kv.get("shedlock/quick").expiresAfter().orElseThrow())
@@ -65,11 +65,11 @@ class ShedLockTest {
   }
 
   @Test
-  void whoHasLostALockNeitherExtendsNorReleasesTheNextOne() {
+  void aFormerHolderCannotExtendOrReleaseItsSuccessorsLock() {
     SimpleLock late = lock("lost", MINUTE, Duration.ZERO).orElseThrow();
     SimpleLock later = lock("lost, too", MINUTE, Duration.ZERO).orElseThrow();
     for (String job : new String[] {"lost", "lost, too"}) {
-      kv.delete("shedlock/" + job); // as if its time had passed
+      kv.delete("shedlock/" + job); // simulates expiry
       assertThat(lock(job, MINUTE, Duration.ZERO)).isPresent();
     }
     assertThat(late.extend(MINUTE, Duration.ZERO)).isEmpty();
@@ -79,7 +79,7 @@ class ShedLockTest {
   }
 
   @Test
-  void ofManyThreadsThatRunAJobOneAtATimeDoes() {
+  void concurrentThreadsRunAJobOneAtATime() {
     AtomicInteger running = new AtomicInteger();
     AtomicInteger runs = new AtomicInteger();
     DefaultLockingTaskExecutor executor = new DefaultLockingTaskExecutor(locks);

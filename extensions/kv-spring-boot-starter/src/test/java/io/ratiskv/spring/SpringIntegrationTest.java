@@ -42,30 +42,30 @@ class SpringIntegrationTest {
     try {
       assertThat(here.obtain("order #1").tryLock()).isTrue();
       here.obtain("order #1").unlock();
-      assertThat(elsewhere(here, "order #1")).isFalse();
-      assertThat(elsewhere(new KvLockRegistry(kv, "locks/"), "order #1")).isFalse();
-      assertThat(elsewhere(here, "order %231")).isTrue();
+      assertThat(canLockOnAnotherThread(here, "order #1")).isFalse();
+      assertThat(canLockOnAnotherThread(new KvLockRegistry(kv, "locks/"), "order #1")).isFalse();
+      assertThat(canLockOnAnotherThread(here, "order %231")).isTrue();
     } finally {
       lock.unlock();
     }
-    assertThat(elsewhere(here, "order #1")).isTrue();
+    assertThat(canLockOnAnotherThread(here, "order #1")).isTrue();
     assertThatThrownBy(lock::unlock).isInstanceOf(IllegalMonitorStateException.class);
   }
 
   /** Spring's leader initiator does not unlock a lock that it has lost. */
   @Test
-  void aLostLockOfAThreadThatHasEndedBlocksNobody() throws InterruptedException {
+  void aLostLockOfAnExitedThreadDoesNotBlockOtherThreads() throws InterruptedException {
     LockRegistry registry = new KvLockRegistry(kv, "abandoned/");
     Thread initiator = new Thread(registry.obtain("leader")::lock);
     initiator.start();
     initiator.join();
-    assertThat(elsewhere(registry, "leader")).isFalse();
+    assertThat(canLockOnAnotherThread(registry, "leader")).isFalse();
     kv.deleteRange(KeyRange.prefix("abandoned/"));
-    assertThat(elsewhere(registry, "leader")).isTrue();
+    assertThat(canLockOnAnotherThread(registry, "leader")).isTrue();
   }
 
-  /** Whether another thread gets the lock; it releases it again. */
-  private static boolean elsewhere(LockRegistry registry, String key) {
+  /** Returns whether another thread can take the lock. That thread releases it immediately. */
+  private static boolean canLockOnAnotherThread(LockRegistry registry, String key) {
     return CompletableFuture.supplyAsync(
             () -> {
               Lock lock = registry.obtain(key);
@@ -79,7 +79,7 @@ class SpringIntegrationTest {
   }
 
   @Test
-  void metadataAreReplacedOnlyByWhoKnowsThem() {
+  void metadataIsReplacedOnlyIfTheExpectedValueMatches() {
     KvMetadataStore store = new KvMetadataStore(kv, "metadata/");
     assertThat(store.get("file")).isNull();
     assertThat(store.putIfAbsent("file", "seen")).isNull();
@@ -98,7 +98,7 @@ class SpringIntegrationTest {
   }
 
   @Test
-  void anInstanceIsToldWhenItLeadsAndWhenItNoLongerDoes() throws Exception {
+  void anInstanceIsNotifiedWhenItGainsAndLosesLeadership() throws Exception {
     BlockingQueue<Object> events = new LinkedBlockingQueue<>();
     KvLeaderEvents one = new KvLeaderEvents(kv, "leaders/", List.of("reports"), events::add);
     one.start();

@@ -28,7 +28,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.grpc.server.lifecycle.GrpcServerLifecycle;
 
-/** Each of the three brings a gRPC or a protobuf, and in other versions. */
+/** Runs the client alongside jetcd and Spring gRPC, which use other gRPC and protobuf versions. */
 @Slow
 @ExtendWith(KvClusterExtension.class)
 class OneClassPathTest {
@@ -40,7 +40,7 @@ class OneClassPathTest {
     }
   }
 
-  /** As much of etcd as its client needs to put and to get, kept in the store. */
+  /** A minimal etcd service, with only put and get, that stores its data in Ratis KV. */
   static final class Etcd extends KVImplBase {
     private final KvClient kv;
 
@@ -49,14 +49,14 @@ class OneClassPathTest {
     }
 
     @Override
-    public void put(PutRequest request, StreamObserver<PutResponse> answer) {
+    public void put(PutRequest request, StreamObserver<PutResponse> observer) {
       kv.put(request.getKey().toStringUtf8(), request.getValue().toStringUtf8());
-      answer.onNext(PutResponse.getDefaultInstance());
-      answer.onCompleted();
+      observer.onNext(PutResponse.getDefaultInstance());
+      observer.onCompleted();
     }
 
     @Override
-    public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
+    public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
       Optional<String> value =
           Optional.ofNullable(kv.get(request.getKey().toStringUtf8()).valueAsString());
       RangeResponse.Builder response = RangeResponse.newBuilder();
@@ -66,13 +66,13 @@ class OneClassPathTest {
                   KeyValue.newBuilder()
                       .setKey(request.getKey())
                       .setValue(ByteString.copyFromUtf8(text))));
-      answer.onNext(response.build());
-      answer.onCompleted();
+      observer.onNext(response.build());
+      observer.onCompleted();
     }
   }
 
   @Test
-  void anApplicationTalksToEtcdByJetcdServesGrpcBySpringAndKeepsItsDataHere(TestCluster cluster)
+  void theClientCoexistsWithJetcdAndSpringGrpcOnOneClassPath(TestCluster cluster)
       throws Exception {
     try (ConfigurableApplicationContext application =
             new SpringApplicationBuilder(Application.class)

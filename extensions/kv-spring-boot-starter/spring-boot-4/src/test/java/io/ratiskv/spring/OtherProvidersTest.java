@@ -20,7 +20,7 @@ import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.web.server.WebSession;
 import org.springframework.web.server.session.DefaultWebSessionManager;
 
-/** Spring Boot's own cache manager and WebFlux session manager, together with the starter. */
+/** Tests the starter together with Spring Boot's own cache manager and WebFlux session manager. */
 @Slow
 @ExtendWith(KvClusterExtension.class)
 class OtherProvidersTest {

@@ -17,9 +17,9 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
-/** The test kit with Spring Boot's JUnit, which is older than the one of the other modules. */
+/** Tests the test kit with Spring Boot's JUnit version, which is older than the other modules'. */
 @Slow
-class ClusterOfAClassTest {
+class ClassScopedClusterTest {
   private static TestCluster cluster;
 
   @ExtendWith(KvClusterExtension.class)
@@ -34,7 +34,7 @@ class ClusterOfAClassTest {
   }
 
   @Test
-  void aClusterEndsWithItsTestClass() {
+  void aSharedClusterStopsWhenItsTestClassFinishes() {
     SummaryGeneratingListener listener = new SummaryGeneratingListener();
     LauncherFactory.create()
         .execute(

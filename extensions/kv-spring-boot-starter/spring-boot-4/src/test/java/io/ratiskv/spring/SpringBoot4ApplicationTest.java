@@ -29,12 +29,12 @@ import org.springframework.integration.metadata.MetadataStore;
 import org.springframework.integration.support.locks.LockRegistry;
 
 @ExtendWith(KvClusterExtension.class)
-class ApplicationOfSpringBoot4Test {
+class SpringBoot4ApplicationTest {
   @EnableAutoConfiguration
   static class Application {}
 
   @Test
-  void theStarterGivesAnApplicationOfSpringBoot4AClientItsMetricsAndItsHealth(TestCluster cluster) {
+  void aSpringBoot4ApplicationGetsAClientMetricsAndAHealthIndicator(TestCluster cluster) {
     assertThat(SpringBootVersion.getVersion()).startsWith("4.");
     try (ConfigurableApplicationContext application =
         new SpringApplicationBuilder(Application.class)
@@ -56,7 +56,7 @@ class ApplicationOfSpringBoot4Test {
 
   @Slow
   @Test
-  void theLibrariesOfSpringBoot4ShareLocksAndCachesInTheCluster(TestCluster cluster)
+  void springBoot4LibrariesStoreLocksCachesAndMetadataInTheCluster(TestCluster cluster)
       throws InterruptedException {
     try (ConfigurableApplicationContext application =
         new SpringApplicationBuilder(Application.class)
