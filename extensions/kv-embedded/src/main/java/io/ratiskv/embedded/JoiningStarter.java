@@ -21,13 +21,13 @@ import org.slf4j.LoggerFactory;
  * Starts the server of a member. If the member is new to a running cluster, this does what an
  * operator does for a standalone server: {@code kv server --join}, then {@code kv member add}.
  *
- * @param config for a member that bootstraps a cluster or already belongs to one
+ * @param config the configuration for a member that bootstraps a cluster or already belongs to one
  * @param joining the same for a member that joins
  */
 record JoiningStarter(ServerConfig config, ServerConfig joining, Membership membership)
     implements Supervisor.Starter {
   private static final Logger LOG = LoggerFactory.getLogger(JoiningStarter.class);
-  private static final Duration PAUSE = Duration.ofMillis(250);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   @Override
   public KvServer start(Fatal fatal, Consumer<String> status) throws IOException {
@@ -60,7 +60,8 @@ record JoiningStarter(ServerConfig config, ServerConfig joining, Membership memb
     try {
       return KvServer.start(joins ? joining : config, fatal, other -> true, status);
     } catch (IOException e) {
-      // The cluster had no leader to ask at first, and the server took itself for a lost member.
+      // No leader was reachable at first, so this new server mistook itself for a member that has
+      // lost its data.
       if (!joins && Rejoin.isDataLost(e) && isNew()) {
         return KvServer.start(joining, fatal, other -> true, status);
       }
@@ -81,7 +82,9 @@ record JoiningStarter(ServerConfig config, ServerConfig joining, Membership memb
     return membership.standingOf(config.id()) == Membership.Standing.NEW;
   }
 
-  /** Also completes a join that an earlier run did not finish. */
+  /**
+   * Waits until the server is a member. Also completes a join that an earlier run did not finish.
+   */
   private void awaitMembership(
       KvServer server, Fatal fatal, BooleanSupplier failed, Consumer<String> status)
       throws InterruptedException {
@@ -96,7 +99,7 @@ record JoiningStarter(ServerConfig config, ServerConfig joining, Membership memb
           fatal.halt(Fatal.Reason.REMOVED, message, new IllegalStateException(message));
         }
       }
-      Thread.sleep(PAUSE.toMillis());
+      Thread.sleep(POLL_INTERVAL.toMillis());
     }
   }
 

@@ -181,10 +181,10 @@ public final class KvMember implements AutoCloseable {
 
   /** The settings of a member. Not thread-safe. */
   public static final class Builder {
-    /** The application needs most of the heap for itself. */
+    /** A member uses a quarter of the heap, because the application needs most of it. */
     private static final int SHARES_OF_HEAP = 4;
 
-    /** A server needs three times its data: for garbage collection and for snapshots. */
+    /** A server needs a heap of three times its data, for garbage collection and snapshots. */
     private static final int HEAP_PER_DATA = 3 * SHARES_OF_HEAP;
 
     private final String id;
@@ -268,7 +268,7 @@ public final class KvMember implements AutoCloseable {
       return this;
     }
 
-    /** Sets other options of the client, such as its timeout. The member sets the endpoints. */
+    /** Sets further client options, such as the timeout. The member sets the endpoints. */
     public Builder client(KvClientBuilder settings) {
       client = requireNonNull(settings, "settings");
       return this;

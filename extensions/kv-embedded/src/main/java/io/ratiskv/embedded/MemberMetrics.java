@@ -8,7 +8,7 @@ import io.ratiskv.service.monitor.StatusReport;
 
 /** The metrics of a member's current server, without those of the JVM. */
 record MemberMetrics(Supervisor supervisor) implements MultiCollector {
-  /** The application is still scraped, so only this gauge can trigger an alert. */
+  /** Reported while the member is stopped. Scrapes still succeed, so alerts need this gauge. */
   private static final MetricSnapshots STOPPED =
       MetricSnapshots.of(
           GaugeSnapshot.builder()

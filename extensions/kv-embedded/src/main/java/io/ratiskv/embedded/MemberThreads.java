@@ -9,26 +9,27 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads of all members in this application: their own, and those that Ratis and gRPC start
- * for them. gRPC and Netty keep some for a second or two after their last use. The end of the last
- * member waits for them, so that the class loader of the application may be closed afterwards.
+ * Tracks the threads of all members in this application, including those that Ratis and gRPC start
+ * for them. gRPC and Netty keep some threads for a second or two after their last use. Closing the
+ * last member waits for them, so that the application's class loader can be closed afterwards.
  */
 final class MemberThreads {
-  /** How long that may take on a busy machine. */
+  /** How long to wait for the threads to exit; enough for a busy machine. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  private static final Duration PAUSE = Duration.ofMillis(20);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
-  /** A thread belongs to the group of the one that made it. */
+  /** Contains all member threads, since a new thread inherits the group of its creator. */
   private static final ThreadGroup GROUP = new ThreadGroup("kv-members");
 
-  /** Guarded by this class. */
+  /** The number of open members. Guarded by the class lock. */
   private static int members;
 
   static {
-    // Java makes its thread for delays when somebody first needs it, and never ends it. Made by a
-    // member, it would keep the application's class loader; so a thread of Java's own makes it.
-    // On two processors, that has to be said: futures then make new threads.
+    // CompletableFuture starts its delay thread on first use and never stops it. If a member's
+    // thread started it, it would retain the application's class loader, so start it from the
+    // common pool. Name that pool explicitly: on two cores, the default executor creates new
+    // threads.
     CompletableFuture<Void> start = new CompletableFuture<>();
     var unused =
         start.thenRunAsync(() -> {}, CompletableFuture.delayedExecutor(1, TimeUnit.NANOSECONDS));
@@ -37,7 +38,9 @@ final class MemberThreads {
 
   private MemberThreads() {}
 
-  /** Makes the thread of a member, which has to {@link #leave} once. */
+  /**
+   * Registers a member and creates its thread. The member must call {@link #leave} exactly once.
+   */
   static synchronized Thread join(String name, Runnable task) {
     members++;
     Thread thread = new Thread(GROUP, task, name);
@@ -45,25 +48,27 @@ final class MemberThreads {
     return thread;
   }
 
-  /** Returns whether there is no member any more. Then {@link #awaitEnd} is to be called. */
+  /**
+   * Unregisters a member. Returns true for the last one, which must then call {@link #awaitEnd}.
+   */
   static synchronized boolean leave() {
     members--;
     return members == 0;
   }
 
-  /** Waits for all other threads. */
+  /** Waits until all other member threads have exited, or the timeout elapses. */
   static void awaitEnd() throws InterruptedException {
     long end = System.nanoTime() + TIMEOUT.toNanos();
-    for (List<Thread> left = left(); !left.isEmpty() && System.nanoTime() < end; left = left()) {
-      // Not sooner, because the others may still make new ones.
-      if (left.stream().allMatch(thread -> thread.getName().startsWith("timer"))) {
+    for (List<Thread> remaining = remaining(); !remaining.isEmpty() && System.nanoTime() < end; remaining = remaining()) {
+      // Stop the Ratis timers last, because other threads could still start new ones.
+      if (remaining.stream().allMatch(thread -> thread.getName().startsWith("timer"))) {
         RatisTimers.end();
       }
-      Thread.sleep(PAUSE.toMillis());
+      Thread.sleep(POLL_INTERVAL.toMillis());
     }
   }
 
-  private static List<Thread> left() {
+  private static List<Thread> remaining() {
     Thread[] threads = new Thread[GROUP.activeCount() + 1];
     int unused = GROUP.enumerate(threads);
     return Arrays.stream(threads)

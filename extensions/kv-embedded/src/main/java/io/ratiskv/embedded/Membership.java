@@ -20,17 +20,20 @@ import org.jspecify.annotations.Nullable;
  * Reads and changes the members of a cluster with the calls that {@code kv member} uses.
  * Thread-safe.
  *
- * @param configured the members in the application's settings, which are asked for the leader
+ * @param configured the members in the application's settings, which are queried to find the leader
  */
 record Membership(String cluster, List<Member> configured, @Nullable Tls tls) {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Adding a member includes copying the data. The leader continues after this timeout. */
+  /**
+   * The timeout of a membership change. Adding a member includes copying the data, which the leader
+   * continues after the timeout.
+   */
   private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final Duration PAUSE = Duration.ofMillis(200);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
-  /** What the leader knows about a server id. */
+  /** The membership status of a server id, according to the leader. */
   enum Standing {
     /** The cluster has never had such a member. */
     NEW,
@@ -58,7 +61,7 @@ record Membership(String cluster, List<Member> configured, @Nullable Tls tls) {
   }
 
   /**
-   * Tries once to add a running server, and waits until it votes.
+   * Tries once to add a running server, and waits until it is a voting member.
    *
    * @return false if there is no leader
    */
@@ -69,7 +72,7 @@ record Membership(String cluster, List<Member> configured, @Nullable Tls tls) {
     return askLeader((admin, leader) -> admin.addMember(leader, added)).isPresent();
   }
 
-  /** Names the configured members that are not among the actual ones; empty if there are none. */
+  /** Describes the configured members that are missing from the cluster; empty if none is. */
   Optional<String> describeMissing(List<Peer> actual) {
     List<String> missing =
         configured.stream()
@@ -101,21 +104,21 @@ record Membership(String cluster, List<Member> configured, @Nullable Tls tls) {
     return members.members().stream().map(ClusterMembers.Member::id);
   }
 
-  /** Repeats a call during an election or another membership change. */
+  /** Retries a call while an election or another membership change is in progress. */
   private ClusterMembers retry(BiFunction<KvAdmin, String, ClusterMembers> call)
       throws InterruptedException {
     long start = System.nanoTime();
     while (true) {
       boolean isLastAttempt = System.nanoTime() - start > CHANGE_TIMEOUT.toNanos();
       try (KvAdmin admin = KvAdmin.withTimeout(CHANGE_TIMEOUT, tls)) {
-        // Without a leader, any server's error explains the situation.
+        // If no leader is known, call any server: its error explains the situation.
         return call.apply(admin, leader().orElse(configured.get(0).client().toString()));
       } catch (UnavailableException e) {
         if (isLastAttempt) {
           throw e;
         }
       }
-      Thread.sleep(PAUSE.toMillis());
+      Thread.sleep(RETRY_DELAY.toMillis());
     }
   }
 
@@ -132,7 +135,8 @@ record Membership(String cluster, List<Member> configured, @Nullable Tls tls) {
   }
 
   /**
-   * Returns the leader that a member names, or that member as a relay if the address is useless.
+   * Returns the leader's address according to a member. If that address is unreachable or belongs
+   * to another cluster, returns the member itself, which relays calls to the leader.
    */
   private Optional<String> leaderVia(String member) {
     return status(member)

@@ -18,24 +18,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the server of a member on a thread of its own, and starts it again after a failure, as a
- * service manager does with the process of a server.
+ * Runs a member's server on a dedicated thread and restarts it after a failure, as a service
+ * manager does for a standalone server.
  */
 final class Supervisor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
 
-  /** Before the next start. */
-  private static final Duration PAUSE = Duration.ofSeconds(5);
+  /** The delay before a restart. */
+  private static final Duration RESTART_DELAY = Duration.ofSeconds(5);
 
-  /** How long a close waits; a disk may hang. */
-  private static final Duration STOP = Duration.ofSeconds(30);
+  /** How long {@link #close} waits for the server. It is bounded because a disk may hang. */
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
-  /** A server does not announce changes of its readiness. */
+  /** Readiness is polled, because a server does not announce changes to it. */
   private static final Duration READINESS_POLL = Duration.ofMillis(20);
 
   /** Starts a server, as {@link KvServer} does. */
   interface Starter {
-    /** Returns once the server runs; tells {@code status} meanwhile what it waits for. */
+    /** Returns once the server is running. Until then, reports its progress to {@code status}. */
     KvServer start(Fatal fatal, Consumer<String> status) throws IOException;
   }
 
@@ -50,15 +50,17 @@ final class Supervisor implements AutoCloseable {
   private final Consumer<MemberFailure> listener;
   private final Thread thread;
 
-  /** The last failure since the server ran. Used by the thread alone. */
-  private String told = "";
+  /**
+   * The last failure message reported since the server last ran. Confined to the member's thread.
+   */
+  private String lastReported = "";
 
-  /** Guarded by this object, as all below. */
+  /** Guarded by this object, as are all fields below. */
   private State state = State.STOPPED;
 
   private String status = "starting";
 
-  /** Of the running server; null while there is none. */
+  /** The status source of the running server; null while no server is running. */
   private @Nullable StatusReport report;
 
   private boolean closed;
@@ -81,23 +83,25 @@ final class Supervisor implements AutoCloseable {
       MemberFailure failure = runServer();
       while (!failure.isFinal()) {
         become(State.STOPPED, failure.message());
-        tell(failure);
-        Thread.sleep(PAUSE.toMillis());
+        notifyListener(failure);
+        Thread.sleep(RESTART_DELAY.toMillis());
         failure = runServer();
       }
       become(State.ENDED, failure.message());
-      tell(failure);
+      notifyListener(failure);
     } catch (InterruptedException e) {
       become(State.ENDED, "closed");
     }
   }
 
-  /** Tells the listener, but only once what prevents each start: a disk may be full for hours. */
-  private void tell(MemberFailure failure) {
-    if (failure.message().equals(told)) {
+  /**
+   * Notifies the listener, unless the failure repeats the last one: a disk may be full for hours.
+   */
+  private void notifyListener(MemberFailure failure) {
+    if (failure.message().equals(lastReported)) {
       return;
     }
-    told = failure.message();
+    lastReported = failure.message();
     try {
       listener.accept(failure);
     } catch (RuntimeException e) {
@@ -108,10 +112,10 @@ final class Supervisor implements AutoCloseable {
   /**
    * Runs a server until it fails.
    *
-   * @throws InterruptedException if this was closed
+   * @throws InterruptedException if the supervisor was closed
    */
   private MemberFailure runServer() throws InterruptedException {
-    // Has room for the first one, which is the cause of all others.
+    // Keep only the first failure, which is the cause of all later ones.
     BlockingQueue<MemberFailure> failures = new ArrayBlockingQueue<>(1);
     KvServer server;
     try {
@@ -121,7 +125,7 @@ final class Supervisor implements AutoCloseable {
                   failures.offer(
                       new MemberFailure(
                           id, message, cause, reason == Fatal.Reason.REMOVED || isFinal(cause))),
-              words -> become(State.STOPPED, words));
+              description -> become(State.STOPPED, description));
     } catch (IOException | RuntimeException | Error e) {
       checkOpen();
       String message = e.getMessage() == null ? e.toString() : e.getMessage();
@@ -131,7 +135,7 @@ final class Supervisor implements AutoCloseable {
     try {
       checkOpen();
       becomeRunning(server.status());
-      told = "";
+      lastReported = "";
       MemberFailure failure = failures.take();
       become(State.STOPPED, failure.message());
       stop(server::kill);
@@ -145,7 +149,7 @@ final class Supervisor implements AutoCloseable {
     }
   }
 
-  /** Whether another start would fail too, or harm the application, whose heap may be full. */
+  /** Returns whether a restart would fail too, or harm an application whose heap may be full. */
   private static boolean isFinal(Throwable cause) {
     return cause instanceof Error
         || cause instanceof IllegalArgumentException
@@ -160,16 +164,16 @@ final class Supervisor implements AutoCloseable {
     }
   }
 
-  /** An interrupt alone doesn't tell: a start may swallow it. */
+  /** Throws if closed. The interrupt alone is unreliable, because a server start may swallow it. */
   private synchronized void checkOpen() throws InterruptedException {
     if (closed) {
       throw new InterruptedException("closed");
     }
   }
 
-  private synchronized void become(State next, String words) {
+  private synchronized void become(State next, String description) {
     state = next;
-    status = words;
+    status = description;
     report = null;
     notifyAll();
   }
@@ -184,7 +188,7 @@ final class Supervisor implements AutoCloseable {
     return Optional.ofNullable(report);
   }
 
-  /** Returns whether a server runs and is ready, by the rule of {@code /readyz}. */
+  /** Returns whether a server is running and ready, by the same rule as {@code /readyz}. */
   boolean isRunning() {
     return report().filter(server -> server.now().getReady()).isPresent();
   }
@@ -206,7 +210,7 @@ final class Supervisor implements AutoCloseable {
     return true;
   }
 
-  /** Stops the server and waits for that, unless a listener calls this on the member's thread. */
+  /** Stops the server and waits for it, unless a listener calls this on the member's thread. */
   @Override
   public void close() {
     synchronized (this) {
@@ -224,7 +228,7 @@ final class Supervisor implements AutoCloseable {
 
   /** Waits even if the calling thread is interrupted, and keeps its interrupt status. */
   private void awaitStop(boolean isLast) {
-    long end = System.nanoTime() + STOP.toNanos();
+    long end = System.nanoTime() + STOP_TIMEOUT.toNanos();
     boolean interrupted = false;
     while (true) {
       try {

@@ -33,11 +33,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members as an application has them. */
+/** Tests embedded members through the public API, as an application uses them. */
 class KvMemberTest {
-  private static final Duration AMPLE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final List<KvMember> running = new ArrayList<>();
 
@@ -47,12 +47,12 @@ class KvMemberTest {
   }
 
   @Test
-  void threeMembersFormAClusterWhichGoesOnWithoutOneAndWithItAgain() throws Exception {
+  void aThreeMemberClusterStaysAvailableWhileOneMemberStopsAndRestarts() throws Exception {
     String members = members("n1", "n2", "n3");
     KvMember first = start("n1", members);
     KvMember second = start("n2", members);
     KvMember third = start("n3", members);
-    // At once: the client waits for the cluster.
+    // No need to wait for startup: the client waits for a leader.
     first.client().put("greeting", "hello");
     assertThat(second.client().get("greeting").valueAsString()).isEqualTo("hello");
 
@@ -60,7 +60,7 @@ class KvMemberTest {
     assertThat(third.isRunning()).isFalse();
     first.client().put("greeting", "hello again");
 
-    assertThat(start("n3", members).awaitRunning(AMPLE)).isTrue();
+    assertThat(start("n3", members).awaitRunning(TIMEOUT)).isTrue();
     second.close();
     assertThat(first.client().get("greeting").valueAsString()).isEqualTo("hello again");
   }
@@ -74,23 +74,24 @@ class KvMemberTest {
       alone.client().put("k", "v");
     }
 
-    // This one starts before there is a leader to ask.
+    // n2 starts while there is no leader that could add it.
     KvMember second = start("n2", three);
-    await().atMost(AMPLE).until(() -> second.status().contains("n1"));
+    await().atMost(TIMEOUT).until(() -> second.status().contains("n1"));
     KvMember first = start("n1", three);
-    assertThat(second.awaitRunning(AMPLE)).isTrue();
+    assertThat(second.awaitRunning(TIMEOUT)).isTrue();
     await()
-        .atMost(AMPLE)
+        .atMost(TIMEOUT)
         .until(first::status, status -> status.contains("n3 (copies of the data: 2)"));
 
     KvMember third = start("n3", three);
     KvMember fourth = start("n4", String.join(",", all));
     KvMember fifth = start("n5", String.join(",", all));
     for (KvMember member : List.of(third, fourth, fifth)) {
-      assertThat(member.awaitRunning(AMPLE)).as(member::status).isTrue();
+      assertThat(member.awaitRunning(TIMEOUT)).as(member::status).isTrue();
     }
     assertThat(fifth.members().members()).hasSize(5);
-    // The leader has metrics for each follower, and Spring Boot's library wants each name once.
+    // The leader has metrics per follower, but Spring Boot's Prometheus library rejects duplicate
+    // names.
     for (KvMember member : List.of(first, second, third, fourth, fifth)) {
       assertThat(member.metrics().collect())
           .extracting(metric -> metric.getMetadata().getName())
@@ -101,7 +102,7 @@ class KvMemberTest {
     assertThat(fifth.removeMember("n2").members())
         .extracting(ClusterMembers.Member::id)
         .containsExactly("n3", "n4", "n5");
-    await().atMost(AMPLE).until(() -> !first.isRunning() && !second.isRunning());
+    await().atMost(TIMEOUT).until(() -> !first.isRunning() && !second.isRunning());
     third.close();
     assertThat(fifth.client().get("k").valueAsString()).isEqualTo("v");
   }
@@ -115,14 +116,14 @@ class KvMemberTest {
     PrometheusRegistry registry = new PrometheusRegistry();
     registry.register(first.metrics());
     await()
-        .atMost(AMPLE)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(Metrics.text(registry)).contains("\nratiskv_ready 1"));
     assertThat(Metrics.text(registry))
         .contains("ratiskv_data_bytes_limit", "ratis_log_worker_sync_seconds_bucket")
         .doesNotContain("jvm_");
 
     second.close();
-    await().atMost(AMPLE).until(() -> !first.isRunning() && first.status().startsWith("not ready"));
+    await().atMost(TIMEOUT).until(() -> !first.isRunning() && first.status().startsWith("not ready"));
     first.close();
     assertThat(Metrics.text(registry)).contains("ratiskv_ready 0");
   }
@@ -132,15 +133,15 @@ class KvMemberTest {
   void closingOnAnInterruptedThreadFreesThePortsAndTheDefaultLimitIsATwelfthOfTheHeap()
       throws Exception {
     String http = "127.0.0.1:" + FreePorts.next();
-    KvMember.Builder settings = KvMember.builder("n1", members("n1"), folder).http(http);
+    KvMember.Builder settings = KvMember.builder("n1", members("n1"), directory).http(http);
     KvMember member = start(settings);
-    assertThat(member.awaitRunning(AMPLE)).isTrue();
+    assertThat(member.awaitRunning(TIMEOUT)).isTrue();
     Thread.currentThread().interrupt();
     member.close();
     assertThat(Thread.interrupted()).isTrue();
     assertThat(member.status()).isEqualTo("closed");
 
-    assertThat(start(settings).awaitRunning(AMPLE)).isTrue();
+    assertThat(start(settings).awaitRunning(TIMEOUT)).isTrue();
     try (InputStream status = URI.create("http://" + http + "/status").toURL().openStream()) {
       assertThat(new String(status.readAllBytes(), UTF_8))
           .contains("\"dataBytesLimit\":" + Runtime.getRuntime().maxMemory() / 12);
@@ -149,7 +150,7 @@ class KvMemberTest {
 
   @Slow
   @Test
-  void anApplicationThatIsNoMemberConnectsWithTheSameList() throws Exception {
+  void aNonMemberApplicationConnectsWithTheSameMemberList() throws Exception {
     String members = members("n1");
     start("n1", members);
     try (KvClient client = KvClient.builder().endpoints(KvMember.endpoints(members)).build()) {
@@ -161,10 +162,10 @@ class KvMemberTest {
 
   @Slow
   @Test
-  void membersOfTwoClustersLiveInOneProcess() throws Exception {
+  void membersOfTwoClustersCanRunInOneProcess() throws Exception {
     KvMember orders =
-        start(KvMember.builder("n1", members("n1"), folder.resolve("a")).cluster("a"));
-    KvMember stock = start(KvMember.builder("n1", members("n1"), folder.resolve("b")).cluster("b"));
+        start(KvMember.builder("n1", members("n1"), directory.resolve("a")).cluster("a"));
+    KvMember stock = start(KvMember.builder("n1", members("n1"), directory.resolve("b")).cluster("b"));
     orders.client().put("k", "orders");
     stock.client().put("k", "stock");
     assertThat(orders.client().get("k").valueAsString()).isEqualTo("orders");
@@ -174,42 +175,42 @@ class KvMemberTest {
 
   @Slow
   @Test
-  void aMemberSaysWhomItWaitsForAndCanBeClosedMeanwhile() throws Exception {
+  void aMemberReportsWhichPeersItWaitsForAndCanBeClosedMeanwhile() throws Exception {
     KvMember alone = start("n1", members("n1", "n2"));
-    await().atMost(AMPLE).until(() -> alone.status().contains("waits for n2"));
+    await().atMost(TIMEOUT).until(() -> alone.status().contains("waits for n2"));
     assertThat(alone.awaitRunning(Duration.ofMillis(1))).isFalse();
     alone.close();
-    assertThat(alone.awaitRunning(AMPLE)).isFalse();
+    assertThat(alone.awaitRunning(TIMEOUT)).isFalse();
     assertThat(alone.status()).isEqualTo("closed");
   }
 
   @Slow
   @Test
-  void aMemberWhoseFolderWasLostComesBackWithTheData() throws Exception {
+  void aMemberRejoinsAndRecoversTheDataAfterLosingItsDataDirectory() throws Exception {
     String members = members("n1", "n2", "n3");
     start("n1", members);
     start("n2", members);
     KvMember third = start("n3", members);
     third.client().put("k", "v");
     third.close();
-    Files.move(folder.resolve("n3"), folder.resolve("lost"));
+    Files.move(directory.resolve("n3"), directory.resolve("lost"));
 
     KvMember back = start("n3", members);
-    assertThat(back.awaitRunning(AMPLE)).isTrue();
+    assertThat(back.awaitRunning(TIMEOUT)).isTrue();
     assertThat(back.client().get("k").valueAsString()).isEqualTo("v");
   }
 
   @Slow
   @Test
-  void aMemberThatWasRemovedSaysSoAndItsClientGoesOn() throws Exception {
+  void aRemovedMemberReportsItsRemovalAndItsClientKeepsWorking() throws Exception {
     String members = members("n1", "n2", "n3");
     BlockingQueue<MemberFailure> failures = new LinkedBlockingQueue<>();
     start("n1", members);
     start("n2", members);
     KvMember third =
-        start(KvMember.builder("n3", members, folder.resolve("n3")).onFailure(failures::add));
+        start(KvMember.builder("n3", members, directory.resolve("n3")).onFailure(failures::add));
     third.client().put("k", "v");
-    try (KvAdmin admin = KvAdmin.withTimeout(AMPLE)) {
+    try (KvAdmin admin = KvAdmin.withTimeout(TIMEOUT)) {
       String leader =
           KvMember.endpoints(members).stream()
               .filter(endpoint -> admin.status(endpoint).raft().role().name().equals("LEADER"))
@@ -217,10 +218,10 @@ class KvMemberTest {
               .orElseThrow();
       admin.removeMember(leader, "n3");
     }
-    // Its Raft may end before it has heard of the change. Then it learns at the next start.
+    // Its Raft server may stop before it learns of the removal. It then finds out at the restart.
     MemberFailure end;
     do {
-      end = failures.poll(AMPLE.toSeconds(), TimeUnit.SECONDS);
+      end = failures.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       assertThat(end).isNotNull();
     } while (!end.isFinal());
     assertThat(end.toString())
@@ -231,15 +232,15 @@ class KvMemberTest {
 
     third.close();
     KvMember restarted = start("n3", members);
-    assertThat(restarted.awaitRunning(AMPLE)).isFalse();
+    assertThat(restarted.awaitRunning(TIMEOUT)).isFalse();
     assertThat(restarted.status()).doesNotContain("joining", "not ready");
 
-    // As a StatefulSet that grows again does, with a new volume.
+    // Reuse the id with an empty volume, as a StatefulSet does when it scales up again.
     restarted.close();
     for (boolean autoRejoin : List.of(true, false)) {
-      Path empty = folder.resolve("empty-" + autoRejoin);
+      Path empty = directory.resolve("empty-" + autoRejoin);
       try (KvMember reused = start(KvMember.builder("n3", members, empty).autoRejoin(autoRejoin))) {
-        assertThat(reused.awaitRunning(AMPLE)).isFalse();
+        assertThat(reused.awaitRunning(TIMEOUT)).isFalse();
         assertThat(reused.status()).contains("n3", "Its id is retired and cannot be reused");
       }
     }
@@ -248,24 +249,24 @@ class KvMemberTest {
   @Slow
   @Test
   void withTlsAMemberAndItsClientUseOneCertificate() throws Exception {
-    Path ca = folder.resolve("ca.crt");
-    Path certificate = folder.resolve("n1.crt");
-    Path key = folder.resolve("n1.key");
+    Path ca = directory.resolve("ca.crt");
+    Path certificate = directory.resolve("n1.crt");
+    Path key = directory.resolve("n1.key");
     Authority authority = Authority.create("ours");
-    authority.own().write(ca, folder.resolve("ca.key"));
+    authority.own().write(ca, directory.resolve("ca.key"));
     authority
         .certify("n1", "ratiskv:peer/n1", List.of("127.0.0.1"), Duration.ofHours(1))
         .write(certificate, key);
     KvMember member =
         start(
-            KvMember.builder("n1", members("n1"), folder.resolve("n1"))
+            KvMember.builder("n1", members("n1"), directory.resolve("n1"))
                 .tls(Tls.trusting(ca).with(certificate, key)));
     member.client().put("k", "v");
     assertThat(member.client().get("k").valueAsString()).isEqualTo("v");
   }
 
   @Test
-  void whatIsWrongIsSaidAtOnce() throws IOException {
+  void invalidSettingsFailImmediatelyAtStart() throws IOException {
     assertThatThrownBy(() -> start("n4", members("n1", "n2")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("n4");
@@ -284,11 +285,11 @@ class KvMemberTest {
   }
 
   private KvMember start(String id, String members) throws IOException {
-    return start(KvMember.builder(id, members, folder.resolve(id)));
+    return start(KvMember.builder(id, members, directory.resolve(id)));
   }
 
   private KvMember start(KvMember.Builder settings) throws IOException {
-    KvMember member = settings.client(KvClient.builder().timeout(AMPLE)).start();
+    KvMember member = settings.client(KvClient.builder().timeout(TIMEOUT)).start();
     running.add(member);
     return member;
   }

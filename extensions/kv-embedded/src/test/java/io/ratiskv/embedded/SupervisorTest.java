@@ -19,53 +19,53 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of a member whose server fails. */
+/** Tests how a member handles failures of its server. */
 @Slow
 class SupervisorTest {
-  private static final Duration AMPLE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final BlockingQueue<MemberFailure> failures = new LinkedBlockingQueue<>();
   private final BlockingQueue<Fatal> servers = new LinkedBlockingQueue<>();
 
   @Test
-  void aServerThatFailsStartsAgainAndTheApplicationIsTold() throws Exception {
+  void aFailedServerRestartsAndTheApplicationIsNotified() throws Exception {
     try (Supervisor member = Supervisor.start("n1", starter(), failures::add)) {
-      assertThat(member.awaitRunning(AMPLE)).isTrue();
+      assertThat(member.awaitRunning(TIMEOUT)).isTrue();
       fail(Fatal.Reason.LOG_FAILED, "the disk is full", new IOException());
-      assertThat(failures.poll(AMPLE.toSeconds(), TimeUnit.SECONDS))
+      assertThat(failures.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
           .hasToString("member n1 stopped and will restart: the disk is full");
       assertThat(member.status()).isEqualTo("the disk is full");
-      assertThat(member.awaitRunning(AMPLE)).isTrue();
+      assertThat(member.awaitRunning(TIMEOUT)).isTrue();
       assertThat(member.status()).isEqualTo("running");
 
       fail(Fatal.Reason.LOG_FAILED, "the disk is full", new IOException());
-      assertThat(failures.poll(AMPLE.toSeconds(), TimeUnit.SECONDS)).isNotNull();
+      assertThat(failures.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isNotNull();
     }
   }
 
   @Test
-  void aMemberThatLacksMemoryLeavesItToTheApplication() throws Exception {
+  void aMemberStopsPermanentlyAfterAnOutOfMemoryError() throws Exception {
     try (Supervisor member = Supervisor.start("n1", starter(), failures::add)) {
-      assertThat(member.awaitRunning(AMPLE)).isTrue();
+      assertThat(member.awaitRunning(TIMEOUT)).isTrue();
       fail(Fatal.Reason.APPLY_FAILED, "no heap", new OutOfMemoryError());
-      assertThat(failures.poll(AMPLE.toSeconds(), TimeUnit.SECONDS))
+      assertThat(failures.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
           .hasToString("member n1 stopped permanently: no heap");
-      assertThat(member.awaitRunning(AMPLE)).isFalse();
+      assertThat(member.awaitRunning(TIMEOUT)).isFalse();
     }
   }
 
-  /** As when the disk is full before it has received all data. */
+  /** Simulates a disk that fills up before the server has received all data. */
   @Test
-  void ofAServerThatFailsWhileItStartsTheApplicationHearsTheCause() throws Exception {
+  void theApplicationReceivesTheRootCauseOfAFailureDuringStartup() throws Exception {
     Supervisor.Starter full =
         (fatal, status) -> {
           fatal.halt(Fatal.Reason.LOG_FAILED, "the disk is full", new IOException());
           throw new IOException("n1 failed before it had all data");
         };
     try (Supervisor member = Supervisor.start("n1", full, failures::add)) {
-      assertThat(failures.poll(AMPLE.toSeconds(), TimeUnit.SECONDS))
+      assertThat(failures.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
           .hasToString("member n1 stopped and will restart: the disk is full");
       assertThat(member.isRunning()).isFalse();
       assertThat(member.status()).isEqualTo("the disk is full");
@@ -73,25 +73,25 @@ class SupervisorTest {
   }
 
   @Test
-  void theApplicationMayCloseItsMemberWhenItIsTold() {
+  void theFailureListenerMayCloseItsMember() {
     CompletableFuture<Supervisor> member = new CompletableFuture<>();
     Supervisor.Starter broken =
         (fatal, status) -> {
           throw new IOException("no disk");
         };
     member.complete(Supervisor.start("n1", broken, failure -> member.join().close()));
-    // Sooner than it would start again.
+    // The timeout is shorter than the restart delay.
     await().atMost(Duration.ofSeconds(4)).until(() -> member.join().status().equals("closed"));
   }
 
   private void fail(Fatal.Reason reason, String message, Throwable cause)
       throws InterruptedException {
-    servers.poll(AMPLE.toSeconds(), TimeUnit.SECONDS).halt(reason, message, cause);
+    servers.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS).halt(reason, message, cause);
   }
 
   private Supervisor.Starter starter() {
     Member self = Member.parse(KvMemberTest.members("n1"));
-    ServerConfig config = ServerConfig.builder("kv", "n1", List.of(self), folder).build();
+    ServerConfig config = ServerConfig.builder("kv", "n1", List.of(self), directory).build();
     return (fatal, status) -> {
       servers.add(fatal);
       return KvServer.start(config, fatal, other -> true, status);

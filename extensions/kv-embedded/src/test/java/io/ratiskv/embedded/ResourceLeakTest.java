@@ -22,17 +22,19 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An application that is loaded, closed and loaded again, as in a servlet container. */
+/**
+ * Checks for leaks when an application is loaded, closed and reloaded, as in a servlet container.
+ */
 @Slow
-class LeftoversTest {
-  /** When Netty's native code is unloaded, it also ends that of the system's class loader. */
+class ResourceLeakTest {
+  /** Disables Netty's native library: unloading it also breaks the system class loader's copy. */
   private static final String NO_NATIVE = "org.apache.ratis.thirdparty.io.netty.transport.noNative";
 
-  /** Threads of Java itself, which stay. */
+  /** The JVM's own threads, which never exit. */
   private static final Set<String> JAVA =
       Set.of("CompletableFutureDelayScheduler", "Attach Listener", "Common-Cleaner");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final ClassLoader own = Thread.currentThread().getContextClassLoader();
 
@@ -48,18 +50,18 @@ class LeftoversTest {
   }
 
   @Test
-  void closedMembersLeaveNoThreadNoHandlerNoPropertyAndNoClassLoader() throws Exception {
+  void closedMembersLeakNoThreadHandlerPropertyOrClassLoader() throws Exception {
     Set<Thread> before = new HashSet<>(Thread.getAllStackTraces().keySet());
     Thread.UncaughtExceptionHandler handler = Thread.getDefaultUncaughtExceptionHandler();
     Set<String> properties = properties();
     List<WeakReference<ClassLoader>> loaders = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
       loaders.add(new WeakReference<>(runAndUnload(i)));
-      assertThat(threadsBeside(before)).isEmpty();
+      assertThat(threadsExcept(before)).isEmpty();
     }
     assertThat(Thread.getDefaultUncaughtExceptionHandler()).isSameAs(handler);
     assertThat(properties()).isEqualTo(properties);
-    // Java itself keeps the last loader that has compared records (ObjectMethods).
+    // The JDK retains the last class loader that compared records (in ObjectMethods).
     await()
         .atMost(Duration.ofSeconds(60))
         .until(
@@ -69,14 +71,17 @@ class LeftoversTest {
             });
   }
 
-  /** Without those of Ratis's own copy of gRPC, and one that Java sets when it needs it. */
+  /**
+   * Returns the system property names, except those of Ratis's shaded gRPC and the time zone, which
+   * the JDK sets lazily.
+   */
   private static Set<String> properties() {
     return System.getProperties().stringPropertyNames().stream()
         .filter(name -> !name.startsWith("org.apache.ratis.") && !name.equals("user.timezone"))
         .collect(Collectors.toSet());
   }
 
-  private static Set<String> threadsBeside(Set<Thread> before) {
+  private static Set<String> threadsExcept(Set<Thread> before) {
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> !before.contains(thread))
         .map(Thread::getName)
@@ -87,7 +92,7 @@ class LeftoversTest {
   private ClassLoader runAndUnload(int number) throws Exception {
     URL[] path =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-            .map(LeftoversTest::url)
+            .map(ResourceLeakTest::url)
             .toArray(URL[]::new);
     try (URLClassLoader loader = new URLClassLoader(path, ClassLoader.getPlatformClassLoader())) {
       Thread.currentThread().setContextClassLoader(loader);
@@ -95,7 +100,7 @@ class LeftoversTest {
               loader
                   .loadClass(Application.class.getName())
                   .getConstructor(Path.class)
-                  .newInstance(folder.resolve("" + number)))
+                  .newInstance(directory.resolve("" + number)))
           .run();
       Thread.currentThread().setContextClassLoader(own);
       return loader;
@@ -110,19 +115,19 @@ class LeftoversTest {
     }
   }
 
-  /** Two members, so that one leads another. */
+  /** Runs two members, so that there is both a leader and a follower. */
   public static final class Application implements Runnable {
-    private final Path folder;
+    private final Path directory;
 
-    public Application(Path folder) {
-      this.folder = folder;
+    public Application(Path directory) {
+      this.directory = directory;
     }
 
     @Override
     public void run() {
       String members = KvMemberTest.members("n1", "n2");
-      try (KvMember first = KvMember.builder("n1", members, folder.resolve("n1")).start();
-          KvMember second = KvMember.builder("n2", members, folder.resolve("n2")).start()) {
+      try (KvMember first = KvMember.builder("n1", members, directory.resolve("n1")).start();
+          KvMember second = KvMember.builder("n2", members, directory.resolve("n2")).start()) {
         assertThat(first.awaitRunning(Duration.ofSeconds(60))).isTrue();
         assertThat(second.awaitRunning(Duration.ofSeconds(60))).isTrue();
         first.client().put("k", "v");
