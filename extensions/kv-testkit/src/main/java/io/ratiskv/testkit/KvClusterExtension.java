@@ -9,10 +9,10 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Passes a {@link TestCluster}, and a {@link KvClient} for it, to tests as parameters. Needs JUnit
- * 5.10 or newer.
+ * Injects a {@link TestCluster}, and a {@link KvClient} for it, into tests as parameters. Requires
+ * JUnit 5.10 or newer.
  *
- * <p>A test method with such a parameter gets its own cluster, which ends with the test. If a
+ * <p>A test method with such a parameter gets its own cluster, which is closed after the test. If a
  * {@code BeforeAll} method or the constructor has one, all tests of the class share the cluster.
  */
 public final class KvClusterExtension implements ParameterResolver {
@@ -26,7 +26,7 @@ public final class KvClusterExtension implements ParameterResolver {
 
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    // JUnit closes the values of a store, newest first. A store also shows its parents' values.
+    // JUnit closes a store's values, newest first. A lookup also finds the values of parent stores.
     Store store = context.getStore(NAMESPACE);
     TestCluster cluster = resource(store, TestCluster.class, TestCluster::start);
     return parameter.getParameter().getType() == TestCluster.class
@@ -35,12 +35,12 @@ public final class KvClusterExtension implements ParameterResolver {
   }
 
   private static <T extends AutoCloseable> T resource(
-      Store store, Class<T> type, Supplier<T> maker) {
+      Store store, Class<T> type, Supplier<T> factory) {
     return type.cast(
-        store.getOrComputeIfAbsent(type, key -> new Resource(maker.get()), Resource.class).value());
+        store.getOrComputeIfAbsent(type, key -> new Resource(factory.get()), Resource.class).value());
   }
 
-  /** JUnit before 5.13 closes only a {@code CloseableResource}, newer versions any resource. */
+  /** A closeable store value. JUnit before 5.13 closes only a {@code CloseableResource}. */
   @SuppressWarnings({"deprecation", "try"})
   private record Resource(AutoCloseable value) implements AutoCloseable, Store.CloseableResource {
     @Override

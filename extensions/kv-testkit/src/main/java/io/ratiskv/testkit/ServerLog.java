@@ -7,21 +7,21 @@ import java.util.logging.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Silences the servers, unless the user's own configuration names a level for them. They would log
- * hundreds of lines for each test, also errors, about faults that the test wants. What ends a
- * server is logged by {@link TestCluster}.
+ * Silences the servers, unless the user's logging configuration sets a level for them. They would
+ * log hundreds of lines per test, including errors about faults that the test injects.
+ * {@link TestCluster} still logs fatal server failures.
  */
 final class ServerLog {
   private static final List<String> LOGGERS =
       List.of(
           "org.apache.ratis", "io.ratiskv.ratis", "io.ratiskv.service", "io.ratiskv.statemachine");
 
-  /** gRPC logs through these. Java forgets the level of a logger that nobody refers to. */
+  /** The JDK loggers that gRPC uses. The JDK discards the level of an unreferenced logger. */
   private static final List<Logger> JAVA_LOGGERS = LOGGERS.stream().map(Logger::getLogger).toList();
 
   private ServerLog() {}
 
-  /** Must be called before the first server is started. */
+  /** Turns the server loggers off. Must be called before the first server starts. */
   static void silence() {
     for (Logger logger : JAVA_LOGGERS) {
       if (logger.getLevel() == null) {
@@ -29,8 +29,8 @@ final class ServerLog {
       }
     }
     for (String name : LOGGERS) {
-      // Read by slf4j-simple when a logger is made, and by Spring Boot, which sets all levels anew
-      // when an application starts.
+      // slf4j-simple reads the first property when it creates a logger. Spring Boot reads the
+      // second when an application starts, and resets all levels.
       System.getProperties().putIfAbsent("org.slf4j.simpleLogger.log." + name, "off");
       System.getProperties().putIfAbsent("logging.level." + name, "off");
     }
@@ -39,7 +39,7 @@ final class ServerLog {
     }
   }
 
-  /** Loaded only where Logback is. */
+  /** A separate class, so that it is loaded only if Logback is present. */
   static final class Logback {
     private Logback() {}
 

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * A cluster of three real servers in this JVM, on free ports of the loopback interface, with data
  * in a temporary directory.
  *
- * <p>The servers log nothing unless your logging configuration names a level for {@code
- * org.apache.ratis} or {@code io.ratiskv.service}.
+ * <p>The servers log nothing unless your logging configuration sets a level for
+ * {@code org.apache.ratis} or {@code io.ratiskv.service}.
  *
  * <p>Not thread-safe. Methods that wait throw an {@link IllegalStateException} after 30 seconds.
  */
@@ -43,19 +43,19 @@ public final class TestCluster implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TestCluster.class);
   private static final List<String> IDS = List.of("n1", "n2", "n3");
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration PAUSE = Duration.ofMillis(10);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
-  private final Path folder;
+  private final Path directory;
   private final List<Member> members = new ArrayList<>();
   private final Map<String, KvServer> running = new ConcurrentHashMap<>();
   private final KvAdmin admin = KvAdmin.withTimeout(TIMEOUT);
 
-  /** The servers that don't reach the others. */
-  private volatile Set<String> cutOff;
+  /** The servers that are partitioned from the others. */
+  private volatile Set<String> partitioned;
 
-  private TestCluster(Path folder, List<String> cutOff) {
-    this.folder = folder;
-    this.cutOff = Set.copyOf(cutOff);
+  private TestCluster(Path directory, List<String> partitioned) {
+    this.directory = directory;
+    this.partitioned = Set.copyOf(partitioned);
     List<Integer> ports = FreePorts.next(2 * IDS.size());
     for (int i = 0; i < IDS.size(); i++) {
       members.add(
@@ -71,13 +71,13 @@ public final class TestCluster implements AutoCloseable {
     return start(List.of());
   }
 
-  /** As above, with these servers cut off from the others from the beginning. */
-  static TestCluster start(List<String> cutOff) {
+  /** Starts a cluster in which the given servers are initially partitioned from the others. */
+  static TestCluster start(List<String> partitioned) {
     ServerLog.silence();
     try {
-      TestCluster cluster = new TestCluster(Files.createTempDirectory("kv-testkit-"), cutOff);
+      TestCluster cluster = new TestCluster(Files.createTempDirectory("kv-testkit-"), partitioned);
       try {
-        // The servers of a new cluster wait for each other.
+        // Start concurrently, because the servers of a new cluster wait for each other.
         cluster.all(cluster::restart, true, "a server did not start");
         String unused = cluster.leader();
         return cluster;
@@ -106,7 +106,7 @@ public final class TestCluster implements AutoCloseable {
     return members.stream().map(member -> member.client().toString()).toList();
   }
 
-  /** Returns a builder for a client of this cluster. Close the client yourself. */
+  /** Returns a builder for a client of this cluster. The caller must close the client. */
   public KvClientBuilder client() {
     return KvClient.builder().endpoints(endpoints()).cluster(NAME);
   }
@@ -139,9 +139,9 @@ public final class TestCluster implements AutoCloseable {
         .findFirst();
   }
 
-  /** Whether two servers reach each other. */
+  /** Returns whether two servers can reach each other. */
   private boolean connects(String one, String other) {
-    Set<String> now = cutOff;
+    Set<String> now = partitioned;
     return now.contains(one) == now.contains(other);
   }
 
@@ -181,7 +181,7 @@ public final class TestCluster implements AutoCloseable {
     }
   }
 
-  /** Starts a killed server with its data. Does nothing if it runs. */
+  /** Restarts a killed server with its data. Does nothing if the server is running. */
   public void restart(String id) {
     String unused = endpoint(id);
     if (running.containsKey(id)) {
@@ -190,10 +190,11 @@ public final class TestCluster implements AutoCloseable {
     try {
       KvServer server =
           KvServer.start(
-              ServerConfig.builder(NAME, id, members, folder.resolve(id))
+              ServerConfig.builder(NAME, id, members, directory.resolve(id))
                   .limits(ServiceLimits.forEachOf(IDS.size()))
                   .build(),
-              // A server would end its process, but this one belongs to the test.
+              // Only log a fatal failure: a standalone server would exit, but this JVM runs the
+              // test.
               (reason, message, cause) ->
                   LOG.error("Server {} failed ({}): {}", id, reason, message, cause),
               other -> connects(id, other));
@@ -209,7 +210,7 @@ public final class TestCluster implements AutoCloseable {
    */
   public void partition(String... ids) {
     Stream.of(ids).forEach(this::endpoint);
-    cutOff = Set.copyOf(List.of(ids));
+    partitioned = Set.copyOf(List.of(ids));
   }
 
   /**
@@ -225,7 +226,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** Removes the network partition. */
   public void heal() {
-    cutOff = Set.of();
+    partitioned = Set.of();
   }
 
   /** Takes a snapshot on each running server, and waits until all of them are on disk. */
@@ -233,7 +234,7 @@ public final class TestCluster implements AutoCloseable {
     running.keySet().forEach(id -> admin.snapshot(endpoint(id)));
   }
 
-  /** The address of a server for clients, if there is such a server. */
+  /** Returns a server's client address, and throws if the id is unknown. */
   private String endpoint(String id) {
     if (!IDS.contains(id)) {
       throw new IllegalArgumentException("there is no server " + id + "; the servers are " + IDS);
@@ -247,7 +248,7 @@ public final class TestCluster implements AutoCloseable {
           "timed out after " + TIMEOUT.toSeconds() + " s waiting for " + what);
     }
     try {
-      Thread.sleep(PAUSE.toMillis());
+      Thread.sleep(POLL_INTERVAL.toMillis());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while waiting for " + what, e);
@@ -274,15 +275,15 @@ public final class TestCluster implements AutoCloseable {
   }
 
   private void deleteData() {
-    // A snapshot that is being written may still appear in the folder.
+    // Retry, because a snapshot that is still being written can add files to the directory.
     for (long start = System.nanoTime(); !isDeleted(); ) {
-      pause(start, "the deletion of " + folder);
+      pause(start, "the deletion of " + directory);
     }
   }
 
   private boolean isDeleted() {
     try {
-      DurableFiles.deleteTree(folder);
+      DurableFiles.deleteTree(directory);
       return true;
     } catch (IOException e) {
       return false;

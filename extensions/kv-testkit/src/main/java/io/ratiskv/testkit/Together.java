@@ -12,7 +12,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Runs tasks at the same time, each on its own daemon thread. */
+/** Runs tasks concurrently, each on its own daemon thread. */
 final class Together {
   private Together() {}
 
@@ -21,7 +21,7 @@ final class Together {
    *
    * @param depend whether the tasks wait for each other: if one fails, the others are interrupted
    * @throws IllegalStateException if a task failed, with the first failure as the cause; or if the
-   *     timeout passed, when the tasks are interrupted
+   *     timeout elapsed, in which case the tasks are interrupted
    */
   static void run(List<Runnable> tasks, boolean depend, Duration timeout, String message) {
     ExecutorService threads = Executors.newCachedThreadPool(DaemonThreads.named("kv-testkit"));

@@ -11,13 +11,13 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The connections between the servers break again and again, for a moment. */
+/** Repeatedly breaks the connections between the servers for a short time. */
 @Slow
 @ExtendWith(KvClusterExtension.class)
 class BrokenConnectionTest {
   private static final int BREAKS = 30;
 
-  /** The leader needs its only follower's acknowledgement, and Ratis doesn't ask for it again. */
+  /** The leader needs its only follower's acknowledgement, and Ratis does not request it again. */
   @Test
   void aWriteIsCommittedAlthoughItsAcknowledgementWasLost(TestCluster cluster, KvClient kv)
       throws Exception {
@@ -46,7 +46,7 @@ class BrokenConnectionTest {
     try {
       write.get(timeoutMicros, MICROSECONDS);
     } catch (TimeoutException e) {
-      // The connection breaks now.
+      // The write is still in flight, so the caller continues with the fault.
     }
   }
 }

@@ -9,7 +9,7 @@ import org.xml.sax.InputSource;
 
 class DependenciesTest {
   @Test
-  void theTestKitPassesNoJUnitVersionOnToItsUsers() throws XPathExpressionException {
+  void theTestKitHasNoTransitiveJUnitDependency() throws XPathExpressionException {
     String passedOn =
         "//dependency[starts-with(groupId, 'org.junit')][not(scope = 'provided' or scope = 'test')]";
     assertThat(XPathFactory.newInstance().newXPath().evaluate(passedOn, new InputSource("pom.xml")))

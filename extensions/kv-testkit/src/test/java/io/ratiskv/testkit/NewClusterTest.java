@@ -8,10 +8,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A cluster just after its first start. */
+/** Tests a cluster right after bootstrap. */
 @Slow
 class NewClusterTest {
-  /** Ratis doesn't count the vote of a server with an empty log, so new servers have a snapshot. */
+  /** Ratis ignores the vote of a server with an empty log, so new servers start with a snapshot. */
   @Test
   void theFirstLeaderCanFailBeforeAllServersHaveItsEntries() {
     try (TestCluster cluster = TestCluster.start(List.of("n3"));

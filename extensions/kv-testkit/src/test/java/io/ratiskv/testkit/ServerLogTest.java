@@ -10,14 +10,14 @@ class ServerLogTest {
   private final LoggerContext context = new LoggerContext();
 
   @Test
-  void serversAreSilencedAndNothingElse() {
+  void onlyTheServerLoggersAreSilenced() {
     ServerLog.Logback.silence(context);
     assertThat(level("org.apache.ratis.server.RaftServer")).isEqualTo(Level.OFF);
     assertThat(level("com.example.Shop")).isEqualTo(Level.DEBUG);
   }
 
   @Test
-  void aLevelThatTheUserHasSetStays() {
+  void aLogLevelSetByTheUserIsKept() {
     context.getLogger("org.apache.ratis").setLevel(Level.INFO);
     ServerLog.Logback.silence(context);
     assertThat(level("org.apache.ratis.server.RaftServer")).isEqualTo(Level.INFO);

@@ -29,14 +29,14 @@ class TestClusterTest {
   }
 
   @Test
-  void allTestsOfAClassGetItsCluster(TestCluster mine) {
+  void allTestsOfAClassShareOneCluster(TestCluster mine) {
     assertThat(mine).isSameAs(cluster);
     assertThat(cluster.servers()).contains(cluster.leader()).hasSize(3);
     assertThat(cluster.endpoints()).hasSize(3).doesNotHaveDuplicates();
   }
 
   @Test
-  void aKilledServerIsGoneAndComesBackWithItsData(KvClient kv) {
+  void aKilledServerIsUnreachableAndRestartsWithItsData(KvClient kv) {
     kv.put("k", "v");
     String killed = cluster.killLeader();
     assertThat(cluster.leader()).isNotEqualTo(killed);
@@ -52,7 +52,7 @@ class TestClusterTest {
   }
 
   @Test
-  void aKilledServerIsNotTakenForTheLeader(KvClient kv) {
+  void leadershipIsNotTransferredToAKilledServer(KvClient kv) {
     String leader = cluster.leader();
     String dead =
         cluster.servers().stream().filter(id -> !id.equals(leader)).findFirst().orElseThrow();
@@ -66,8 +66,9 @@ class TestClusterTest {
   }
 
   /**
-   * Until it is missed, it is asked, and doesn't take over. That may be clear at once: then the
-   * leader steps down, and another may follow it.
+   * Retries a leadership transfer until it is rejected, and returns the message. Until the leader
+   * notices that the target is down, it attempts the transfer. If that fails immediately, the
+   * leader steps down and another may be elected.
    */
   private static String refusalToTransfer(String to) {
     try (KvAdmin admin = KvAdmin.withTimeout(Duration.ofSeconds(10))) {
@@ -78,7 +79,7 @@ class TestClusterTest {
         } catch (RefusedException e) {
           return String.valueOf(e.getMessage());
         } catch (UnavailableException e) {
-          // Within the first second.
+          // Expected in the first second, before the leader notices that the target is down.
         }
       }
     }
@@ -86,21 +87,21 @@ class TestClusterTest {
   }
 
   @Test
-  void aServerThatIsCutOffTakesNoPartInTheCluster(KvClient kv) {
+  void aPartitionedLeaderIsReplacedAndRejoinsAfterHealing(KvClient kv) {
     kv.put("k", "before");
-    String cutOff = cluster.partitionLeader();
+    String partitioned = cluster.partitionLeader();
     String next = cluster.leader();
-    assertThat(next).isNotEqualTo(cutOff);
+    assertThat(next).isNotEqualTo(partitioned);
     kv.put("k", "after");
-    assertThat(status(cutOff).raft().term()).isLessThan(status(next).raft().term());
+    assertThat(status(partitioned).raft().term()).isLessThan(status(next).raft().term());
     cluster.heal();
     kv.put("k", "healed");
     assertThat(kv.get("k").valueAsString()).isEqualTo("healed");
-    awaitSameTerm(cutOff);
+    awaitSameTerm(partitioned);
   }
 
   @Test
-  void withoutAMajorityNothingIsWritten() {
+  void writesFailWithoutAQuorum() {
     try (KvClient kv = cluster.client().timeout(TIMEOUT).build()) {
       kv.put("k", "v");
       cluster.kill("n1");
@@ -114,9 +115,9 @@ class TestClusterTest {
   }
 
   @Test
-  void aSnapshotIsOnTheDisksOfAllServers(KvClient kv) {
+  void snapshotNowWritesASnapshotOnEveryServer(KvClient kv) {
     long version = kv.put("k", "v").version();
-    // A follower may apply the write only after its first snapshot.
+    // Only the leader is sure to have applied the write before it takes the snapshot.
     String leader = cluster.leader();
     cluster.snapshotNow();
     assertThat(status(leader).raft().snapshotIndex()).isGreaterThanOrEqualTo(version);

@@ -27,7 +27,7 @@ class TogetherTest {
   }
 
   @Test
-  void anIndependentTaskGoesOnWhenAnotherFails() {
+  void anIndependentTaskContinuesWhenAnotherFails() {
     CountDownLatch failed = new CountDownLatch(1);
     boolean[] done = new boolean[1];
     Runnable fails =
@@ -35,18 +35,18 @@ class TogetherTest {
           failed.countDown();
           fail();
         };
-    Runnable goesOn =
+    Runnable continues =
         () -> {
           waitFor(failed);
           done[0] = true;
         };
-    assertThatThrownBy(() -> run(false, LONG, "not ended", fails, goesOn))
+    assertThatThrownBy(() -> run(false, LONG, "not ended", fails, continues))
         .hasRootCauseMessage("a port is taken");
     assertThat(done).containsExactly(true);
   }
 
   @Test
-  void theWaitForTasksEndsAtItsTimeout() {
+  void tasksAreInterruptedAtTheTimeout() {
     assertThatThrownBy(() -> run(true, Duration.ofMillis(10), "not started", this::waitForever))
         .hasMessage("not started in PT0.01S");
     waitFor(interrupted);
