@@ -11,9 +11,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures the calls of a client with timers named {@value #NAME}, tagged with the call's {@code
- * kind} and {@code end}. For {@link io.ratiskv.client.KvClientBuilder#callListener}. Thread-safe,
- * also for several clients.
+ * Measures the calls of a client with timers named {@value #NAME}, tagged with the call's
+ * {@code kind} and {@code end}. Pass it to {@link io.ratiskv.client.KvClientBuilder#callListener}.
+ * Thread-safe; several clients can share one instance.
  */
 public final class MicrometerCallListener implements CallListener {
   /** The name of the timers. */

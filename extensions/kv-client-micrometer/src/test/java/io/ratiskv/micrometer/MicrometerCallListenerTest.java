@@ -18,7 +18,7 @@ class MicrometerCallListenerTest {
       new MicrometerCallListener(registry, "client", "shop");
 
   @Test
-  void callsAreTimedByKindAndEnd() {
+  void callsAreTimedByKindAndResult() {
     listener.ended(Kind.PUT, End.DONE, 2_000_000);
     listener.ended(Kind.PUT, End.DONE, 4_000_000);
     listener.ended(Kind.GET, End.UNKNOWN, 1_000_000);
@@ -39,7 +39,7 @@ class MicrometerCallListenerTest {
             .build()) {
       kv.put("k", "v");
     } catch (KvException e) {
-      // Nobody listens there.
+      // Expected: no server listens on that port.
     }
     assertThat(timer("put", "not_applied").count()).isEqualTo(1);
   }
