@@ -12,8 +12,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
 /**
- * Repeats a step on a dedicated thread until it or the client is closed. It survives outages and
- * anything that the step throws.
+ * Repeats a step on a dedicated thread until this task or the client is closed. It survives outages
+ * and anything that the step throws.
  */
 final class BackgroundTask {
   @FunctionalInterface
@@ -34,7 +34,9 @@ final class BackgroundTask {
   private long loggedNanos = System.nanoTime() - LOG_NANOS;
 
   /**
-   * @param name for the thread and the log
+   * Creates a task that has not started yet.
+   *
+   * @param name identifies the task in the thread name and in log messages
    */
   BackgroundTask(String name, Step step) {
     this.name = name;
@@ -47,17 +49,17 @@ final class BackgroundTask {
     thread.start();
   }
 
-  /** Completes when {@link #close} is called. */
+  /** Returns a future that completes when {@link #close} is called. */
   CompletableFuture<Void> closed() {
     return closed;
   }
 
-  /** Waits until one of the futures is done in any way, or this task is closed. */
+  /** Waits until one of the futures completes, normally or not, or this task is closed. */
   void awaitAny(CompletableFuture<?>... reasons) {
     anyOrClosed(reasons).exceptionally(failure -> closed).join();
   }
 
-  /** As {@link #awaitAny}, but no longer than the delay between retries. */
+  /** Waits like {@link #awaitAny}, but at most for the retry delay. */
   void pause(CompletableFuture<?>... reasons) {
     CompletableFuture<Object> any = anyOrClosed(reasons);
     try {
@@ -74,7 +76,7 @@ final class BackgroundTask {
   }
 
   /**
-   * Starts no further step, and waits uninterruptibly for the current one, unless it is the caller.
+   * Stops the task, and waits uninterruptibly for the current step unless called from that step.
    *
    * @param mayInterrupt whether the step runs no application code and so may be interrupted;
    *     evaluated when no further step can start
@@ -107,7 +109,7 @@ final class BackgroundTask {
       } catch (ClientClosedException e) {
         return;
       } catch (InterruptedException | KvInterruptedException e) {
-        // From the close, or left over from a listener.
+        // The interrupt came from close(), or a listener left it set.
         boolean unused = Thread.interrupted();
       } catch (Throwable e) {
         log(e);
@@ -116,7 +118,7 @@ final class BackgroundTask {
     }
   }
 
-  /** During an outage every step fails in the same way. */
+  /** Logs a failed step. Cluster errors are rate-limited, since an outage fails every step. */
   private void log(Throwable failure) {
     long now = System.nanoTime();
     if (!(failure instanceof KvException)) {

@@ -4,15 +4,17 @@ import io.ratiskv.client.KvClient;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** The end of a wait. Any timeout is valid: a negative one counts as zero. Immutable. */
+/**
+ * The time at which a wait ends. Any timeout is valid: a negative one counts as zero. Immutable.
+ */
 final class Deadline {
-  /** Over a century, and safe to add to. */
+  /** The longest wait: over a century, but small enough that additions cannot overflow. */
   private static final long MAX_NANOS = Long.MAX_VALUE / 2;
 
   /** Even the shortest strict deadline must leave time to connect and to take a free lock. */
   private static final long MIN_CALL_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
-  /** Time for the call that ends the wait. */
+  /** The extra time allowed for the last call of a wait. */
   private static final Duration GRACE = Duration.ofMillis(250);
 
   private final long startNanos = System.nanoTime();
@@ -24,12 +26,12 @@ final class Deadline {
     this.isStrict = isStrict;
   }
 
-  /** Bounds the wait for other holders. Calls to the cluster keep the client's timeout. */
+  /** Returns a deadline for waiting on other holders. Cluster calls keep the client's timeout. */
   static Deadline after(Duration timeout) {
     return new Deadline(TimeUnit.NANOSECONDS.convert(timeout), false);
   }
 
-  /** Also bounds the calls to the cluster. */
+  /** Returns a deadline that also bounds the calls to the cluster. */
   static Deadline strict(long nanos) {
     return new Deadline(nanos, true);
   }
@@ -52,7 +54,7 @@ final class Deadline {
     return new Deadline(Math.min(leftNanos(), timeout.toNanos()), false);
   }
 
-  /** Returns the client for the next call. */
+  /** Returns the client for the next call, with a shortened timeout if the deadline is strict. */
   KvClient client(KvClient kv) {
     if (!isStrict) {
       return kv;

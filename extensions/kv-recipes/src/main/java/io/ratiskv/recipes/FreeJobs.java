@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the changes to a queue, so that an idle worker attempts a claim only while a job is free.
- * Thread-safe.
+ * Watches the changes to a queue, so that an idle worker attempts a claim only while a job is
+ * unclaimed. Thread-safe.
  */
 final class FreeJobs implements BackgroundWatchListener {
   private static final int MAX_TRACKED = 1_000;
@@ -23,13 +23,13 @@ final class FreeJobs implements BackgroundWatchListener {
   /** The version at which each job became free. Guarded by this object, as are all below. */
   private final Map<String, Long> free = new HashMap<>();
 
-  /** Whether a job may be free that is not in the map. */
+  /** Whether there may be a free job that is missing from the map. */
   private boolean isUncertain;
 
   /** Whether the watch starts at an unknown point, so that earlier changes are missed. */
   private boolean hasGap;
 
-  /** Whether the map has had every free job since the watch started. */
+  /** Whether the map has tracked every free job since the watch started. */
   private boolean isComplete = true;
 
   private long emptyAtVersion;
@@ -42,9 +42,9 @@ final class FreeJobs implements BackgroundWatchListener {
   }
 
   /**
-   * Waits until a job has been free for some time, during which another worker can claim it.
+   * Waits until a job has stayed free for a hold-back time, in which another worker can claim it.
    *
-   * @param holdBackNanos that time if one job is free; it is divided among several
+   * @param holdBackNanos the hold-back time if one job is free; divided by the number of free jobs
    * @return false at the deadline, or if the watch ended and a new one is needed
    * @throws KvException if the watch could not be started
    */
@@ -65,7 +65,7 @@ final class FreeJobs implements BackgroundWatchListener {
       TimeUnit.NANOSECONDS.timedWait(this, isIdle ? left : Math.min(left, held));
       idleUntil = isIdle ? System.nanoTime() : idleUntil;
     }
-    // A refusal means that the servers no longer have the changes since the position.
+    // A refusal only means that the servers no longer have the history since the watch position.
     if (!hasStarted && !(end instanceof RefusedException)) {
       end.fillInStackTrace();
       throw end;
@@ -83,7 +83,9 @@ final class FreeJobs implements BackgroundWatchListener {
     return isComplete && !isUncertain && free.keySet().stream().allMatch(job::equals);
   }
 
-  /** Forgets the jobs that became free up to a version at which a claim found none. */
+  /**
+   * Forgets all jobs that became free up to {@code version}, at which a claim found no free job.
+   */
   synchronized void noneAt(long version) {
     emptyAtVersion = Math.max(emptyAtVersion, version);
     free.values().removeIf(since -> since <= emptyAtVersion);

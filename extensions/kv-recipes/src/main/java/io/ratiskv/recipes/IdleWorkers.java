@@ -11,10 +11,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets workers wait for jobs without all of them claiming each one. Of the idle workers that share
- * an instance, one watches the queue and the others line up behind it. Between instances, a watcher
- * that loses a race holds back the next time, and so usually sees the winner's claim first.
- * Thread-safe.
+ * Lets workers wait for jobs without a thundering herd. Of the idle workers that share an instance,
+ * one watches the queue and the others queue up behind it. Between instances, a watcher that loses
+ * a race backs off the next time, and so usually sees the winner's claim first. Thread-safe.
  */
 final class IdleWorkers {
   private static final long MIN_HOLD_BACK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -24,14 +23,15 @@ final class IdleWorkers {
   private final JobKeys keys;
   private final Supplier<Attempt> claims;
 
-  /** Held by the watcher. */
+  /** Held by the worker that watches the queue; the other idle workers wait for it. */
   private final ReentrantLock line = new ReentrantLock(true);
 
   /** Whether the watcher is waiting for a job, so that another attempt would be futile. */
   private volatile boolean isWatching;
 
   /**
-   * Doubles with each lost race, and is reset by a success. Guarded by the lock, as is the next.
+   * The backoff before a claim: doubled by a lost race, reset by a success. Guarded by the lock, as
+   * is the next field.
    */
   private long holdBackNanos;
 
@@ -62,7 +62,7 @@ final class IdleWorkers {
         if (claim != null) {
           return claim;
         }
-        // Also at the deadline: a short wait may end before its watch has started.
+        // Try even if the deadline has passed: a short wait may end before its watch has started.
         attempt = claims.get();
       }
       while (attempt.claim() == null && !deadline.isOver()) {
@@ -78,7 +78,7 @@ final class IdleWorkers {
     }
   }
 
-  /** Returns null at the deadline, or if the watch ends. */
+  /** Watches the queue and claims a job; returns null at the deadline, or if the watch ends. */
   private @Nullable Claim watchAndClaim(String position, Deadline deadline)
       throws InterruptedException {
     FreeJobs free = new FreeJobs(keys, position.isEmpty());
@@ -105,7 +105,7 @@ final class IdleWorkers {
       return null;
     } finally {
       isWatching = false;
-      // Read first: a job that becomes free after this position is seen by the next watch.
+      // Read the position first, so that the next watch sees any job that becomes free after it.
       String reached = watch.position().isEmpty() ? position : watch.position();
       emptyAt = free.hasOnly(claimed) ? reached : "";
       watch.close();

@@ -25,7 +25,7 @@ final class JobClaims {
   /**
    * A claimed job.
    *
-   * @param tries the claims under this key, including this one
+   * @param tries the number of claims under this key, including this one
    * @param closesInTransaction whether the servers can close the lease in a transaction
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared, and too large to copy
@@ -44,21 +44,23 @@ final class JobClaims {
   }
 
   /**
-   * The result of one attempt.
+   * The result of one attempt to claim a job.
    *
    * @param claim null if no job was free
    * @param position where a watch for free jobs starts; empty if unknown
-   * @param version no job was free at this version; 0 if unknown
+   * @param version a version at which no job was free; 0 if unknown
    */
   record Attempt(@Nullable Claim claim, String position, long version) {}
 
-  /** An older library finishes a job without deleting its counter. */
+  /**
+   * The TTL of a job's claim counter, which older libraries do not delete when they finish a job.
+   */
   static final Expiry TRIES_TTL = Expiry.after(Duration.ofDays(7));
 
   private static final int MIN_INLINE_BYTES = 512;
   private static final int MAX_INLINE_BYTES = 48 << 10;
 
-  /** The free jobs that a scan collects; other workers may be quicker with the first. */
+  /** How many free jobs a scan collects, since other workers may claim the first ones sooner. */
   private static final int CHOICE = 16;
 
   private static final int FIRST_PAGE = 128;
@@ -71,7 +73,7 @@ final class JobClaims {
   private final JobKeys keys;
   private final Duration ttl;
 
-  /** Larger payloads take a separate read. Follows the size of the last one. */
+  /** The largest payload returned with a claim; larger ones need a read. Adapts to the last job. */
   private volatile int inlineBytes = MIN_INLINE_BYTES;
 
   JobClaims(KvClient kv, JobKeys keys, Duration ttl) {
@@ -101,7 +103,7 @@ final class JobClaims {
         byte[] payload = job.value().orElseGet(() -> read(job.keyAsString()));
         if (payload != null) {
           inlineBytes = Math.max(MIN_INLINE_BYTES, Math.min(2 * payload.length, MAX_INLINE_BYTES));
-          // The select and the opening of the lease come before the increment.
+          // The increment is operation 2, after the select and the opening of the lease.
           int tries = tries(result.number(2));
           Claim claim = new Claim(job.keyAsString(), payload, result.version(), tries, lease, true);
           pending.keep();
@@ -111,7 +113,7 @@ final class JobClaims {
     }
   }
 
-  /** Returns a guard that withdraws a claim unless it is kept. */
+  /** Returns a guard that withdraws the claim when closed, unless {@code keep()} was called. */
   PendingClaim undelivered(Claim claim) {
     PendingClaim pending = new PendingClaim(kv, keys, claim.lease());
     pending.claimed(claim.key(), claim.token());
@@ -128,7 +130,7 @@ final class JobClaims {
     return (int) Math.min(counter, Character.MAX_VALUE);
   }
 
-  /** Returns null if the job was deleted since it was claimed. */
+  /** Reads a job's payload; returns null if the job was deleted since it was claimed. */
   private byte @Nullable [] read(String job) {
     GetResult result = kv.get(job);
     return result.found() ? result.value() : null;
@@ -137,7 +139,7 @@ final class JobClaims {
   private @Nullable Claim claimByScan() {
     for (List<String> free = scanFree(); !free.isEmpty(); free = scanFree()) {
       if (free.size() > 2) {
-        // Concurrent workers all try the first job, and then different ones.
+        // Concurrent workers all try the first job, and then spread out over the others.
         Collections.shuffle(free.subList(1, free.size()));
       }
       try (PendingClaim pending = new PendingClaim(kv, keys, kv.lease(ttl))) {
@@ -180,7 +182,7 @@ final class JobClaims {
       }
       for (Entry entry : page) {
         last = entry.keyAsString();
-        // A claim follows its job, with at most the counter between them.
+        // In key order, a claim follows its job, with at most the claim counter between them.
         String job = free.isEmpty() ? "" : free.get(free.size() - 1);
         if (last.equals(job + JobKeys.CLAIM)) {
           free.remove(free.size() - 1);

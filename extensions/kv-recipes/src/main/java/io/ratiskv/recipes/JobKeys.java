@@ -25,7 +25,7 @@ final class JobKeys {
   static final String CLAIM = "/worker";
   static final String TRIES = "/tries/worker";
 
-  /** Every TIME until the year 2286 starts with these, and few application keys do. */
+  /** Every TIME until the year 2286 starts with these zeros, and few application keys do. */
   private static final String ZEROS = "000000";
 
   private static final String PATTERN = "?????????????-" + Recipes.UUID_PATTERN;
@@ -34,7 +34,7 @@ final class JobKeys {
   private static final int MAX_ATTEMPTS = 0xffff;
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** Shared by all queues of the process, so that its keys ascend even if the clock steps back. */
+  /** The last timestamp. Shared by all queues, so that keys ascend even if the clock steps back. */
   private static long lastMillis;
 
   private static int sequence;
@@ -88,13 +88,13 @@ final class JobKeys {
         random & 0xffff_ffff_ffffL);
   }
 
-  /** Returns the attempts that were made before the job got this key. */
+  /** Returns the number of attempts made before the job was requeued under this key. */
   int earlierAttempts(String job) {
     String rest = job.substring(prefix.length() + ATTEMPTS_OFFSET);
     return rest.matches("[0-9a-f]{4}-8.*") ? Integer.parseInt(rest.substring(0, 4), 16) : 0;
   }
 
-  /** Returns whether the time in a job's key is still to come, by the local clock. */
+  /** Returns whether the due time in a job's key is in the future, by the local clock. */
   boolean isInFuture(String job) {
     String now = String.format(Locale.ROOT, "%013d", System.currentTimeMillis());
     return job.substring(prefix.length(), prefix.length() + TIME_DIGITS).compareTo(now) > 0;

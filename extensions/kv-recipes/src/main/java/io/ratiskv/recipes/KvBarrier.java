@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  * is a party.
  */
 public final class KvBarrier {
-  /** The conditions and operations of a round go into one transaction. */
-  private static final int MOST_PARTIES = 300;
+  /** Bounded because one transaction holds a condition and an operation for every party. */
+  private static final int MAX_PARTIES = 300;
 
   private static final String WAITS = "waits";
   private static final String PASSED = "passed";
 
   /** A party that is paused for up to this long still learns that its round has passed. */
-  private static final Duration PAUSE = Duration.ofHours(1);
+  private static final Duration PASSED_TTL = Duration.ofHours(1);
 
   private record Party(String key, long token) {}
 
@@ -47,9 +47,9 @@ public final class KvBarrier {
    * @param ttl how long a crashed party still counts; at least 1 second
    */
   public KvBarrier(KvClient kv, String name, int parties, Duration ttl) {
-    if (parties < 1 || parties > MOST_PARTIES) {
+    if (parties < 1 || parties > MAX_PARTIES) {
       throw new IllegalArgumentException(
-          "parties must be between 1 and " + MOST_PARTIES + ", got " + parties);
+          "parties must be between 1 and " + MAX_PARTIES + ", got " + parties);
     }
     this.kv = requireNonNull(kv, "kv");
     this.parties = parties;
@@ -74,16 +74,17 @@ public final class KvBarrier {
         Lease lease = kv.lease(ttl);
         try {
           Party party = new Party(key, kv.put(key, WAITS, lease).version());
-          OptionalLong round = Recipes.await(kv, places.range(), all -> look(party, all), deadline);
+          OptionalLong round = Recipes.await(kv, places.range(), all -> checkRound(party, all), deadline);
           if (round == null) {
             return leave(party);
           }
           if (round.isPresent()) {
             return round;
           }
-          // The party lost its key, and joins again.
+          // This party's key expired or was deleted, so it joins the barrier again.
         } finally {
-          // Once its round has passed, the key no longer belongs to the lease.
+          // Delete the key explicitly: once its round has passed, it is no longer attached to the
+          // lease.
           var unused = kv.async().delete(key);
           Recipes.close(lease, deadline.cleanup());
         }
@@ -93,8 +94,10 @@ public final class KvBarrier {
     }
   }
 
-  /** Null as long as the place has to wait; empty if it is gone. */
-  private @Nullable OptionalLong look(Party place, List<Entry> all) {
+  /**
+   * Returns this party's round once it has passed, null while it waits, empty if its key is gone.
+   */
+  private @Nullable OptionalLong checkRound(Party place, List<Entry> all) {
     for (Entry entry : all) {
       if (entry.keyAsString().equals(place.key())) {
         if (entry.valueAsString().equals(PASSED)) {
@@ -108,8 +111,8 @@ public final class KvBarrier {
   }
 
   /**
-   * Lets the first parties go on if there are enough. That is up to the last of them. If it dies
-   * before, there aren't enough.
+   * Releases the oldest waiting parties if there are enough. Only the last of them to arrive does
+   * this; if it crashes first, there are no longer enough parties.
    */
   private void pass(Party place, List<Entry> all) {
     List<Entry> round =
@@ -121,15 +124,15 @@ public final class KvBarrier {
     if (round.size() == parties && round.get(parties - 1).version() == place.token()) {
       Transaction pass = new Transaction();
       for (Entry party : round) {
-        // No longer of its lease, so that it hears of it also if it is about to lose that.
+        // Detach the key from its lease, so that a party sees the result even if its lease expires.
         pass.when(party.key(), If.version(party.version()))
-            .put(party.keyAsString(), PASSED, Expiry.after(PAUSE));
+            .put(party.keyAsString(), PASSED, Expiry.after(PASSED_TTL));
       }
       var unused = kv.commit(pass);
     }
   }
 
-  /** The others may have counted it at the last moment. */
+  /** Leaves the barrier. Returns the round if the party was counted at the last moment. */
   private OptionalLong leave(Party place) {
     if (kv.delete(place.key(), If.version(place.token())).applied()) {
       return OptionalLong.empty();

@@ -42,7 +42,10 @@ public final class KvGroup implements AutoCloseable {
   private final BackgroundTask task;
   private final List<Runnable> actions = new CopyOnWriteArrayList<>();
 
-  /** Changes for which the actions have not run. The thread that raises it from 0 submits them. */
+  /**
+   * The number of changes that the actions have not seen. The thread that raises it from 0
+   * schedules the actions.
+   */
   private final AtomicInteger pendingChanges = new AtomicInteger();
 
   private volatile String data;
@@ -62,7 +65,7 @@ public final class KvGroup implements AutoCloseable {
     this.ttl = Recipes.ttl(ttl);
     this.leased = new LeasedKeys(kv);
     this.mirror = kv.async().mirror(KeyRange.prefix(prefix));
-    this.task = new BackgroundTask("membership of " + member + " in " + name, this::belong);
+    this.task = new BackgroundTask("membership of " + member + " in " + name, this::maintainMembership);
   }
 
   /**
@@ -141,8 +144,8 @@ public final class KvGroup implements AutoCloseable {
     }
   }
 
-  /** Keeps this member's key for as long as one lease is held. */
-  private void belong() {
+  /** Joins the group under a new lease, and maintains this member's key until the lease is lost. */
+  private void maintainMembership() {
     Lease lease = kv.lease(ttl);
     try {
       while (lease.isHeld() && !task.closed().isDone()) {
@@ -162,7 +165,8 @@ public final class KvGroup implements AutoCloseable {
       CompletableFuture<Void> next = new CompletableFuture<>();
       changed = next;
       if (isMissing(written)) {
-        // A namesake may have written the key meanwhile; it stays.
+        // Another member with the same name may have written the key meanwhile; do not overwrite
+        // it.
         written = kv.put(key, data, lease, If.absent()).version();
       }
       task.awaitAny(next, newData, lease.lost());
@@ -172,7 +176,7 @@ public final class KvGroup implements AutoCloseable {
   /** Returns whether the key was deleted after it was written with this version. */
   private boolean isMissing(long written) {
     try {
-      // Checked here so that members() rarely needs the cluster.
+      // Check the leases now, so that members() rarely needs to call the cluster.
       var unused = leased.filter(mirror.entries());
       return mirror.version() >= written && !mirror.get(key).found();
     } catch (UnavailableException | DeadlineExceededException e) {

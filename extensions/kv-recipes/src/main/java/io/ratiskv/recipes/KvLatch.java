@@ -13,8 +13,8 @@ import java.time.Duration;
 import java.util.function.Predicate;
 
 /**
- * A distributed countdown latch: processes wait until a number of tasks are done. It is for one
- * use; take a new name for the next. Thread-safe.
+ * A distributed countdown latch: processes wait until a number of tasks are done. A latch cannot be
+ * reset; use a new name for each use. Thread-safe.
  */
 public final class KvLatch {
   private final KvClient kv;

@@ -25,13 +25,13 @@ import java.util.concurrent.locks.ReentrantLock;
  * lost key and token, so its fencing checks still fail.
  */
 public final class KvReentrantLock implements Lock {
-  /** One acquisition in the cluster, made when the local lock had this hold count. */
+  /** One acquisition of the distributed lock, with the local hold count at which it was made. */
   private record Section(KvLock.Held held, int holdCount) {}
 
   private final ReentrantLock local = new ReentrantLock(true);
   private final TurnQueue queue;
 
-  /** The innermost comes first; all others were lost. Guarded by the local lock. */
+  /** The acquisitions, innermost first; all but the first were lost. Guarded by the local lock. */
   private final Deque<Section> sections = new ArrayDeque<>();
 
   /**

@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  * such as sending an email, can happen more than once.
  */
 public final class KvWorkQueue {
-  /** After this many crashes in a row a job moves to the end, so that it cannot starve others. */
+  /** After this many consecutive crashes a job is requeued, so that it cannot starve other jobs. */
   private static final int CRASHES_IN_PLACE = 2;
 
   private final KvClient kv;
@@ -173,7 +173,7 @@ public final class KvWorkQueue {
   }
 
   /**
-   * Claims a job to deliver. Crashed workers could not requeue their jobs, so that is done here.
+   * Claims a job to deliver. Also requeues jobs whose workers crashed and could not requeue them.
    */
   private Attempt claim() {
     while (true) {

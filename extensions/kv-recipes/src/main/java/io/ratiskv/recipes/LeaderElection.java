@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaderElection implements AutoCloseable {
   /**
-   * Is notified when its candidate gains or loses the leadership. One thread of the election calls
-   * both methods. They should return quickly, because {@link #ended} cannot be called while {@link
-   * #elected} runs.
+   * Receives notifications when a candidate gains or loses the leadership. One thread of the
+   * election calls both methods. They should return quickly, because {@link #ended} cannot be
+   * called while {@link #elected} runs.
    */
   public interface Listener {
     /**
@@ -39,7 +39,7 @@ public final class LeaderElection implements AutoCloseable {
     default void ended() {}
   }
 
-  /** One term of this candidate; {@code resigned} completes to end it. */
+  /** One leadership term of this candidate. Completing {@code resigned} ends it. */
   private record Term(KvLock.Held held, CompletableFuture<Void> resigned) {}
 
   private final KvClient kv;
@@ -57,7 +57,7 @@ public final class LeaderElection implements AutoCloseable {
     this.kv = kv;
     this.candidates = candidates;
     this.listener = requireNonNull(listener, "listener");
-    this.task = new BackgroundTask("election " + name, this::stand);
+    this.task = new BackgroundTask("election " + name, this::campaign);
   }
 
   /**
@@ -118,7 +118,7 @@ public final class LeaderElection implements AutoCloseable {
     task.close(() -> !isNotifying);
   }
 
-  private void stand() throws InterruptedException {
+  private void campaign() throws InterruptedException {
     KvLock.Held held = candidates.tryAcquire(Deadline.never()).orElseThrow();
     // Set before the check for a close, so that a later close does not interrupt the listener.
     isNotifying = true;
@@ -142,7 +142,10 @@ public final class LeaderElection implements AutoCloseable {
     }
   }
 
-  /** A failed call of the listener, perhaps to another client, must not look like one of ours. */
+  /**
+   * Calls the listener, and wraps its {@link KvException}s. They may come from another client, and
+   * must not be mistaken for failures of the election.
+   */
   private static void notifyListener(Runnable call) {
     try {
       call.run();
@@ -151,7 +154,10 @@ public final class LeaderElection implements AutoCloseable {
     }
   }
 
-  /** If an operator deletes the leader's key, the next candidate is elected: the term is over. */
+  /**
+   * Waits until the term ends. That includes an operator deleting the leader's key, which elects
+   * the next candidate.
+   */
   private void awaitEnd(Term current) {
     KvLock.Held held = current.held();
     while (held.isHeld() && !current.resigned().isDone() && !task.closed().isDone()) {

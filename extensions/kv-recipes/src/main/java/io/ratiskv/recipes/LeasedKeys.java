@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tells the members of a group from application keys under the same prefix: only members are
- * leased. A watch does not report that, so each version of a key is read once. Thread-safe.
+ * Distinguishes a group's members from application keys under the same prefix: only members are
+ * leased. A watch does not report leases, so each version of a key is read once. Thread-safe.
  */
 final class LeasedKeys {
   private record Known(long version, boolean isLeased) {}
@@ -20,12 +20,12 @@ final class LeasedKeys {
   private static final ClientLog LOG = ClientLog.of(LeasedKeys.class);
   private static final int KEYS_PER_READ = 64;
 
-  /** A partitioned process should get its last view, not wait for the client's whole timeout. */
+  /** Short, so that a partitioned process gets its last view without waiting for a full timeout. */
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(2);
 
   private final KvClient kv;
 
-  /** For the entries of the last call. Replaced as a whole, never modified. */
+  /** The lease status of the last call's entries. Replaced as a whole, never modified. */
   private volatile Map<String, Known> known = Map.of();
 
   LeasedKeys(KvClient kv) {

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The threads of one client that are acquiring the same lock or semaphore. They share one watch,
- * because opening a watch costs more than a handover. Their {@linkplain Places places} have the
- * same first half of the UUID, so that the watch receives nothing about other clients' places.
+ * because opening a watch costs more than a lock handover. Their {@linkplain Places queue keys}
+ * share the first half of the UUID, so that the watch receives no events for other clients' keys.
  *
  * <p>An instance and its watch exist only while a thread is acquiring. Thread-safe.
  */
@@ -33,16 +33,16 @@ final class LocalWaiters {
   private final Id id;
   private final Places places;
 
-  /** The common beginning of the keys of all waiters. */
+  /** The common prefix of these waiters' keys. */
   private final String keyPrefix;
 
   /** All waiters by key. Guarded by this object, as is everything below. */
   private final Map<String, Waiter> byKey = new HashMap<>();
 
-  /** The waiters that expect a signal, by the versions of their places. */
+  /** The waiters that expect a handover signal, by the version of their queue key. */
   private final NavigableMap<Long, Waiter> byAge = new TreeMap<>();
 
-  /** Null until a waiter needs it, and after it has failed. */
+  /** The shared watch; null until a waiter needs it, and after it has failed. */
   private @Nullable Changes changes;
 
   private LocalWaiters(Id id, Places places) {
@@ -51,7 +51,7 @@ final class LocalWaiters {
     this.keyPrefix = places.newKeyPrefix();
   }
 
-  /** Registers a waiter. Its place must be written afterwards, so that no signal is missed. */
+  /** Registers a waiter. Its queue key must be written afterwards, so that no signal is missed. */
   static Waiter enter(KvClient kv, Places places, int permits) {
     Id id = new Id(kv, places.prefix(), permits);
     while (true) {
@@ -80,15 +80,15 @@ final class LocalWaiters {
     }
   }
 
-  /** One thread's attempt to acquire. */
+  /** One thread's attempt to acquire the lock or a permit. */
   final class Waiter implements AutoCloseable {
     private final String key;
     private final Semaphore wakeUps = new Semaphore(0);
 
-    /** The version of the place; 0 until it expects a signal. */
+    /** The version of the waiter's queue key; 0 until it expects a handover signal. */
     private long token;
 
-    /** The version at which the waiter last checked its standing. */
+    /** The version at which the waiter last checked its position in the queue. */
     private long checkedVersion;
 
     private long changedVersion;
@@ -99,12 +99,12 @@ final class LocalWaiters {
       this.key = key;
     }
 
-    /** Returns the key for the waiter's place. */
+    /** Returns the waiter's key in the lock queue. */
     String key() {
       return key;
     }
 
-    /** Makes sure that the watch reports everything after the given check of the place. */
+    /** Ensures that the watch reports every change after the given check of the queue position. */
     void expectSignal(long placeVersion, TransactionResult check) {
       synchronized (LocalWaiters.this) {
         token = placeVersion;
@@ -123,21 +123,21 @@ final class LocalWaiters {
       }
     }
 
-    /** Returns whether the turn was signaled, or the last check may be out of date. */
+    /** Returns whether the handover was signaled, or the last position check may be stale. */
     boolean hasNews() {
       synchronized (LocalWaiters.this) {
         return isSignaled || hasLostWatch || changedVersion > checkedVersion;
       }
     }
 
-    /** Returns whether no other waiter of this client comes first. */
+    /** Returns whether this is the client's oldest waiter for the lock. */
     boolean isOldest() {
       synchronized (LocalWaiters.this) {
         return byAge.lowerKey(token) == null;
       }
     }
 
-    /** Returns false at the deadline, and true if any answer above may have changed. */
+    /** Waits for a possible change of this waiter's state; returns false at the deadline. */
     boolean awaitWakeUp(Deadline deadline) throws InterruptedException {
       return wakeUps.tryAcquire(deadline.leftNanos(), TimeUnit.NANOSECONDS);
     }
@@ -161,7 +161,7 @@ final class LocalWaiters {
     }
   }
 
-  /** Passes the changes of one watch to the waiters that they concern. */
+  /** Dispatches the events of one watch to the affected waiters. */
   private final class Changes implements BackgroundWatchListener {
     private final long afterVersion;
     private final Watch watch;

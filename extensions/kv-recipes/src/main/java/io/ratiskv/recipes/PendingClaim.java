@@ -19,29 +19,32 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A claim on a job that no worker has received yet. The claim itself counts the attempt, so that a
- * crash is counted. Unless the claim is kept, closing this object takes that count back and then
+ * crash is counted. Unless the claim is kept, closing this object reverts that count and then
  * releases the job. Not thread-safe.
  */
 final class PendingClaim implements AutoCloseable {
   private static final ClientLog LOG = ClientLog.of(PendingClaim.class);
 
-  /** For each call of a withdrawal; long enough for a failover. */
+  /** The timeout of each call that withdraws a claim; long enough for a failover. */
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** A selector examines 10,000 keys at most, so a job that it has claimed is among the first. */
+  /**
+   * Bounds the search for a claimed job. A selector examines at most 10,000 keys, so the job is
+   * near the start of the queue.
+   */
   private static final int MAX_SEARCHED_KEYS = 50_000;
 
   private final KvClient kv;
   private final JobKeys keys;
   private final Lease lease;
 
-  /** Null while it is not known. */
+  /** The key of the claimed job; null while it is unknown. */
   private @Nullable String job;
 
   /** The version of the claim; 0 while none is known. */
   private long version;
 
-  /** A claim whose outcome is unknown. */
+  /** The id of a claim request whose outcome is unknown; null if there is none. */
   private @Nullable RequestId unresolved;
 
   private boolean isKept;
@@ -57,7 +60,7 @@ final class PendingClaim implements AutoCloseable {
   }
 
   /**
-   * Makes the call that may claim a job.
+   * Sends a request that may claim a job, and records its id if the outcome is unknown.
    *
    * @param candidate the job; null if the servers select it
    */
@@ -77,14 +80,15 @@ final class PendingClaim implements AutoCloseable {
     version = claimVersion;
   }
 
-  /** Passes the claim and its lease on to the caller. */
+  /** Transfers ownership of the claim and its lease to the caller. */
   void keep() {
     isKept = true;
   }
 
   /**
-   * Waits up to {@link Recipes#CLEANUP}, even on an interrupted thread. A withdrawal runs on a
-   * separate thread, so that it survives further interrupts and outlasts a failover.
+   * Withdraws the claim unless it was kept. Waits up to {@link Recipes#CLEANUP}, even on an
+   * interrupted thread. The withdrawal runs on a separate thread, so that it survives further
+   * interrupts and outlasts a failover.
    */
   @Override
   public void close() {
@@ -140,7 +144,7 @@ final class PendingClaim implements AutoCloseable {
     }
   }
 
-  /** Never enlarges the value, so that it works in a full store. */
+  /** Decrements the claim counter. Never enlarges the value, so that it works in a full store. */
   private void uncount(KvClient client, String counter) {
     GetResult count = client.get(counter);
     if (count.version() != version) {

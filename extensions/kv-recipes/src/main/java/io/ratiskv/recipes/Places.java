@@ -14,12 +14,12 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The keys of a lock's holders and waiters. Each has one <i>place</i>: a leased key that consists
- * of the name, {@code #} and a UUID. The versions of the places are their order. Any other key
+ * The keys of a lock's holders and waiters. Each has one <i>place</i> in the lock's queue: a leased
+ * key that consists of the name, {@code #} and a UUID. Places are ordered by version. Any other key
  * under the prefix belongs to the application and is ignored.
  *
  * <p>Every release uses this layout, which is how old and new libraries exclude each other. Old
- * libraries take every key under the prefix for a place, so no other key may be stored there, and a
+ * libraries treat every key under the prefix as a place, so no other key may be stored there, and a
  * place must never be rewritten.
  */
 final class Places {
@@ -60,19 +60,19 @@ final class Places {
     return KeySelector.prefix(prefix).matching(Recipes.UUID_PATTERN).leased();
   }
 
-  /** Returns whether a key has the form of a place. Whether it is leased takes a read. */
+  /** Returns whether a key has the form of a queue key. Checking its lease requires a read. */
   boolean mayBePlace(Entry entry) {
     return Recipes.matches(entry.keyAsString(), prefix, Recipes.UUID_PATTERN);
   }
 
-  /** Scans the keys that have the form of a place, and returns them in the given order. */
+  /** Scans the keys that have the form of a queue key, and returns them in the given order. */
   List<Entry> scan(KvClient kv, Comparator<Entry> order) {
     try (Stream<Entry> all = kv.scan(Scan.of(range()).keysOnly())) {
       return all.filter(this::mayBePlace).sorted(order).toList();
     }
   }
 
-  /** Returns the first {@code limit} candidates that are still places and whose value passes. */
+  /** Returns the first {@code limit} candidates that are still leased and whose value matches. */
   static List<Place> confirm(
       KvClient kv, List<Entry> candidates, Predicate<String> value, int limit) {
     List<Place> places = new ArrayList<>();

@@ -23,7 +23,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** What all recipes share: how they name their keys, wait for changes and close their leases. */
+/** Helpers that all recipes share, for naming keys, waiting for changes and closing leases. */
 final class Recipes {
   static final String UUID_PATTERN = "????????-????-????-????-????????????";
 
@@ -33,7 +33,7 @@ final class Recipes {
   private static final ClientLog LOG = ClientLog.of(Recipes.class);
   private static final Duration MIN_TTL = Duration.ofSeconds(1);
 
-  /** Time alone can end a wait, for example by the loss of a lease. */
+  /** How often a wait rechecks, since it can end without a change, such as when a lease is lost. */
   private static final Duration RECHECK = Duration.ofSeconds(1);
 
   private Recipes() {}
@@ -56,7 +56,7 @@ final class Recipes {
     return ttl;
   }
 
-  /** Matches a key that starts with the prefix as {@link io.ratiskv.client.KeySelector} does. */
+  /** Matches a key against a prefix and a pattern, like {@link io.ratiskv.client.KeySelector}. */
   static boolean matches(String key, String prefix, String pattern) {
     return key.length() == prefix.length() + pattern.length()
         && key.startsWith(prefix)
@@ -108,7 +108,7 @@ final class Recipes {
       throw interrupted(e);
     } catch (UnavailableException e) {
       if (e.getCause() instanceof KvException end) {
-        // The reason why the mirror ended, such as a closed client.
+        // Rethrow the failure that stopped the mirror, such as a closed client.
         end.fillInStackTrace();
         throw end;
       }
@@ -125,8 +125,9 @@ final class Recipes {
   }
 
   /**
-   * Commits a transaction that gives up what a lease holds, and then closes the lease in case the
-   * transaction did not. Works on an interrupted thread, and throws no {@link KvException}.
+   * Commits a transaction that releases the lock or job held under a lease, and then closes the
+   * lease in case the transaction did not. Works on an interrupted thread, and throws no
+   * {@link KvException}.
    */
   static void commitAndClose(KvClient kv, Transaction last, Lease lease) {
     boolean interrupted = Thread.interrupted();

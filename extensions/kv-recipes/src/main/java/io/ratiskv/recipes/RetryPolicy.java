@@ -28,7 +28,7 @@ record RetryPolicy(
           "backoff must satisfy 0 <= first <= max, got first " + first + " and max " + max);
     }
     if (!max.isZero()) {
-      // Fails now rather than at the first retry.
+      // Validate the delay now rather than at the first retry.
       var unused = Expiry.after(max);
     }
     return new RetryPolicy(0, first, max, maxAttempts, deadLetters);

@@ -16,12 +16,12 @@ final class Trigger implements AutoCloseable {
   private final CompletableFuture<Optional<String>> fired = new CompletableFuture<>();
   private final Watch watch;
 
-  /** Fires when a key is absent or is written. */
+  /** Creates a trigger that fires when the key is absent or is written. */
   Trigger(KvClient kv, String key) {
     watch = kv.watch(KeyRange.of(key, key + "\0"), new Listener(key));
   }
 
-  /** Completes with the key that changed; empty if the watch failed first. */
+  /** Returns a future for the key that changed; it completes empty if the watch fails first. */
   CompletableFuture<Optional<String>> fired() {
     return fired;
   }

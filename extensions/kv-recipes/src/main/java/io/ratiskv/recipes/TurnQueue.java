@@ -19,26 +19,27 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fair queue behind locks, semaphores and elections. A {@linkplain Places place} has its turn
- * when fewer than {@code permits} older places exist, so no later arrival can take a turn away.
+ * The fair queue behind locks, semaphores and elections. Each holder or waiter has a {@linkplain
+ * Places place}, a leased key. It has its turn (holds the lock or a permit) when fewer than
+ * {@code permits} older places exist, so no later arrival can take a turn away.
  *
  * <p>One transaction opens the lease, adds the place and finds the place that blocks it. Another
- * closes the lease and signals the place whose turn begins, by writing and deleting a key beside
- * it. {@link TurnWait} covers the departures that send no signal.
+ * closes the lease and signals the next waiter, by writing and deleting a key next to its place.
+ * {@link TurnWait} covers the departures that send no signal.
  *
  * <p>Where selectors cannot be used, because servers are older or the prefix has too many keys,
- * scans give the same answers.
+ * scans give the same results.
  */
 final class TurnQueue {
-  /** The suffix of the transient key that tells a waiter that its turn has come. */
+  /** The suffix of the transient key that signals to a waiter that it now holds the lock. */
   static final String SIGNAL = "/turn";
 
   /**
-   * Where a place stands.
+   * A waiter's position in the queue.
    *
-   * @param blocker an older place whose departure may bring the turn; null if the turn has come, or
-   *     if the place no longer exists
-   * @param check the transaction after which signals count; null if none is expected
+   * @param blocker an older queue key whose deletion may grant the lock; null if the waiter holds
+   *     the lock, or if its own key no longer exists
+   * @param check the transaction after which handover signals are valid; null if none is expected
    */
   record Standing(boolean exists, @Nullable String blocker, @Nullable TransactionResult check) {
     static final Standing TURN = new Standing(true, null, null);
@@ -66,24 +67,26 @@ final class TurnQueue {
     this.isShared = isShared;
   }
 
-  /** Creates a queue whose places have this value, and of which the oldest have their turn. */
+  /**
+   * Creates a queue whose keys have this value, and whose oldest {@code permits} keys are holders.
+   */
   static TurnQueue of(KvClient kv, String name, Duration ttl, String value, int permits) {
     return new TurnQueue(kv, name, ttl, value, permits, false);
   }
 
-  /** Creates a queue whose places wait only for older places with another value. */
+  /** Creates a queue for shared holders, which wait only for older keys with a different value. */
   static TurnQueue shared(KvClient kv, String name, Duration ttl, String value) {
     return new TurnQueue(kv, name, ttl, value, 1, true);
   }
 
-  /** Returns the value of the oldest place. */
+  /** Returns the value of the oldest queue key, which belongs to the current holder. */
   Optional<String> holder() {
     return Places.confirm(kv, places.scan(kv, OLDEST_FIRST), any -> true, 1).stream()
         .findFirst()
         .map(Places.Place::value);
   }
 
-  /** Waits for a turn. Unless it returns one, it leaves the queue. */
+  /** Waits for the lock or a permit. Leaves the queue unless it succeeds. */
   Optional<KvLock.Held> tryAcquire(Deadline deadline) throws InterruptedException {
     while (true) {
       if (Thread.interrupted()) {
@@ -99,7 +102,7 @@ final class TurnQueue {
         if (last.exists()) {
           return last.blocker() == null ? Optional.of(joined.place()) : Optional.empty();
         }
-        // The lease expired or the key was deleted: join again, at the end.
+        // The lease expired or the key was deleted, so rejoin at the end of the queue.
       } catch (KvInterruptedException e) {
         Recipes.close(lease, deadline.cleanup());
         throw Recipes.interrupted(e);
@@ -110,7 +113,9 @@ final class TurnQueue {
     }
   }
 
-  /** Returns null, and adds no place, if there is no time to wait and the turn is not free. */
+  /**
+   * Joins the queue. Returns null without joining if the lock is held and there is no time left.
+   */
   private @Nullable Joined join(String key, Lease lease, Deadline deadline) {
     Transaction join = new Transaction();
     if (deadline.isOver() && !isShared) {
@@ -142,7 +147,9 @@ final class TurnQueue {
     }
   }
 
-  /** Returns the last standing of the place. Unless that is its turn, the place is removed. */
+  /**
+   * Waits in the queue, and returns the final position. Leaves the queue unless it got the lock.
+   */
   private Standing await(Joined joined, LocalWaiters.Waiter waiter, Deadline deadline)
       throws InterruptedException {
     KvLock.Held place = joined.place();
@@ -175,7 +182,7 @@ final class TurnQueue {
     }
   }
 
-  /** A waiter outlasts an outage for as long as its lease does. */
+  /** Rechecks the queue position. A waiter survives an outage for as long as its lease does. */
   private Standing checkAgain(KvLock.Held place, Standing last, Deadline deadline) {
     Transaction check =
         new Transaction().when(place.key(), If.version(place.token())).select(blocker(place));
@@ -191,8 +198,8 @@ final class TurnQueue {
   }
 
   /**
-   * Leaves atomically with a last check, and returns false if the turn has come instead. Otherwise
-   * a waiter could block other attempts with a turn that it never uses.
+   * Leaves the queue atomically with a last check; returns false if the lock was granted instead.
+   * Without that check, a waiter could block other attempts with a lock that it never uses.
    */
   private boolean leaveUnlessTurn(KvLock.Held place, Deadline deadline) {
     Transaction leave =

@@ -12,21 +12,23 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Blocks the thread of one waiter until its turn is signaled, or until it should check again.
+ * Blocks one waiter's thread until the lock is handed over, or until it should check again.
  *
- * <p>No signal comes if a holder's lease expires or if it runs an older library. So a waiter of a
- * lock soon also watches the place before it. A waiter of a semaphore, whose turn any holder can
- * bring, checks every second. Only the oldest waiter of a client does either, because the others
- * cannot have their turn before it.
+ * <p>No signal is sent if a holder's lease expires or if it runs an older library. A lock waiter
+ * therefore also watches its predecessor's key after a short time. A semaphore waiter, which any
+ * holder can unblock, polls every second. Only a client's oldest waiter does either, because its
+ * other waiters cannot acquire first.
  */
 final class TurnWait {
-  /** Most contended waits are shorter, and so need no second watch. */
+  /** The wait before also watching the predecessor. Most contended waits are shorter. */
   private static final Duration SIGNAL_ONLY = Duration.ofMillis(500);
 
-  /** The same for a waiter that has just become the oldest of its client. */
+  /** The same delay for a waiter that has just become its client's oldest. */
   private static final Duration SIGNAL_ONLY_AS_OLDEST = Duration.ofMillis(100);
 
-  /** A signal and the departure that caused it arrive on two watches, in any order. */
+  /**
+   * How long to wait for the signal after the predecessor left; two watches deliver in any order.
+   */
   private static final Duration SIGNAL_LAG = Duration.ofMillis(20);
 
   private static final Duration SEMAPHORE_CHECK = Duration.ofSeconds(1);
@@ -49,7 +51,9 @@ final class TurnWait {
     this.waiter = waiter;
   }
 
-  /** Returns true if the turn was signaled; false if the caller should check again. */
+  /**
+   * Waits, and returns true if the lock was handed over; false if the caller should check again.
+   */
   boolean await(TurnQueue.Standing standing, Deadline deadline) throws InterruptedException {
     boolean isFirst = !hasWaited;
     hasWaited = true;
@@ -108,7 +112,7 @@ final class TurnWait {
     sleep(deadline, () -> false);
   }
 
-  /** Returns when there is news, when the condition holds, or at the deadline. */
+  /** Blocks until the waiter's state may have changed, the condition holds, or time runs out. */
   private void sleep(Deadline deadline, BooleanSupplier condition) throws InterruptedException {
     boolean isInTime = true;
     while (isInTime && !hasNews() && !condition.getAsBoolean()) {

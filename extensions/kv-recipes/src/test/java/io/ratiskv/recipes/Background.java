@@ -7,7 +7,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
-/** Runs a task on a thread of its own. */
+/** Runs a task on a dedicated thread. */
 final class Background<T> extends FutureTask<T> {
   static final Duration LONG = Duration.ofMinutes(1);
 
@@ -36,7 +36,7 @@ final class Background<T> extends FutureTask<T> {
     thread.interrupt();
   }
 
-  /** Returns whether the thread is inside a method of this class. */
+  /** Returns whether the thread is executing a method of the given class. */
   boolean isIn(Class<?> type) {
     for (StackTraceElement frame : thread.getStackTrace()) {
       if (frame.getClassName().equals(type.getName())) {

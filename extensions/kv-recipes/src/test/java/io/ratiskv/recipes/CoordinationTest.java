@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The small recipes, on one cluster. */
+/** Tests the semaphore, lock variants, latch, barrier and group on one shared cluster. */
 @Slow
 @ExtendWith(KvClusterExtension.class)
 class CoordinationTest {
@@ -47,15 +47,15 @@ class CoordinationTest {
   }
 
   @Test
-  void aSemaphoreHasItsPermitsAndGivesThemInTheOrderOfArrival() throws Exception {
+  void aSemaphoreLimitsItsHoldersAndGrantsPermitsInArrivalOrder() throws Exception {
     KvSemaphore semaphore = new KvSemaphore(kv, "semaphore", 2, TTL);
     KvLock.Held first = semaphore.acquire();
     KvLock.Held second = semaphore.tryAcquire(Duration.ZERO).orElseThrow();
     assertThat(semaphore.tryAcquire(Duration.ZERO)).isEmpty();
     assertThat(semaphore.tryAcquire(Duration.ofMillis(50))).isEmpty();
-    FutureTask<KvLock.Held> third = begin(semaphore::acquire);
+    FutureTask<KvLock.Held> third = startTask(semaphore::acquire);
     awaitKeys("semaphore#", 3);
-    FutureTask<KvLock.Held> fourth = begin(semaphore::acquire);
+    FutureTask<KvLock.Held> fourth = startTask(semaphore::acquire);
     awaitKeys("semaphore#", 4);
 
     second.close();
@@ -72,10 +72,10 @@ class CoordinationTest {
   }
 
   @Test
-  void aPlaceThatIsLostWhileItWaitsIsTakenAgainAtTheEnd() throws Exception {
+  void aSemaphoreWaiterWhoseKeyIsDeletedRejoinsTheQueue() throws Exception {
     KvSemaphore semaphore = new KvSemaphore(kv, "lost", 1, TTL);
     KvLock.Held first = semaphore.acquire();
-    FutureTask<KvLock.Held> waiting = begin(semaphore::acquire);
+    FutureTask<KvLock.Held> waiting = startTask(semaphore::acquire);
     awaitKeys("lost#", 2);
     kv.deleteRange(KeyRange.prefix("lost#"));
     try (KvLock.Held next = get(waiting)) {
@@ -85,18 +85,18 @@ class CoordinationTest {
   }
 
   @Test
-  void readersShareTheLockAndWaitBehindAWriterThatWaits() throws Exception {
+  void readersShareTheLockAndDoNotOvertakeAWaitingWriter() throws Exception {
     KvReadWriteLock lock = new KvReadWriteLock(kv, "book", TTL);
     KvLock.Held reader = lock.acquireToRead();
     lock.tryAcquireToRead(Duration.ZERO).orElseThrow().close();
     assertThat(lock.tryAcquireToWrite(Duration.ZERO)).isEmpty();
-    FutureTask<KvLock.Held> writer = begin(lock::acquireToWrite);
+    FutureTask<KvLock.Held> writer = startTask(lock::acquireToWrite);
     awaitKeys("book#", 2);
     assertThat(lock.tryAcquireToRead(Duration.ZERO)).isEmpty();
 
     reader.close();
     KvLock.Held written = get(writer);
-    FutureTask<KvLock.Held> later = begin(lock::acquireToRead);
+    FutureTask<KvLock.Held> later = startTask(lock::acquireToRead);
     awaitKeys("book#", 2);
     assertThat(later.isDone()).isFalse();
     written.close();
@@ -104,14 +104,14 @@ class CoordinationTest {
   }
 
   @Test
-  void aThreadTakesAReentrantLockAgainAndReleasesItAsOften() throws Exception {
+  void aReentrantLockIsHeldUntilEveryLockCallIsUnlocked() throws Exception {
     KvReentrantLock lock = new KvReentrantLock(kv, "module", TTL);
     KvReentrantLock other = new KvReentrantLock(kv, "module", TTL);
     lock.lock();
     assertThat(lock.tryLock()).isTrue();
     assertThat(lock.held().isHeld()).isTrue();
     assertThat(other.tryLock()).as("by another process").isFalse();
-    boolean taken = get(begin(() -> lock.tryLock()));
+    boolean taken = get(startTask(() -> lock.tryLock()));
     assertThat(taken).as("by another thread").isFalse();
     assertThat(other.tryLock(10, TimeUnit.MILLISECONDS)).isFalse();
     lock.unlock();
@@ -121,7 +121,7 @@ class CoordinationTest {
     assertThatThrownBy(lock::unlock).isInstanceOf(IllegalMonitorStateException.class);
     assertThatThrownBy(lock::held).isInstanceOf(IllegalMonitorStateException.class);
 
-    // An interrupt doesn't end the wait, and isn't forgotten.
+    // An interrupt does not end the wait in lock(), and the interrupt status is preserved.
     FutureTask<Boolean> stubborn =
         new FutureTask<>(
             () -> {
@@ -138,7 +138,7 @@ class CoordinationTest {
   }
 
   @Test
-  void aThreadDoesNotTakeAReentrantLockAgainThatSomebodyElseHasMeanwhile() throws Exception {
+  void aThreadCannotReenterALostLockWhileAnotherClientHoldsIt() throws Exception {
     try (KvClient other = cluster.client().timeout(LONG).build()) {
       KvReentrantLock lock = new KvReentrantLock(other, "lost-module", TTL);
       lock.lock();
@@ -163,9 +163,9 @@ class CoordinationTest {
   }
 
   @Test
-  void aLatchOpensWhenAllIsDoneAlsoForThoseWhoWaitedBeforeItWasSet() throws Exception {
+  void aLatchOpensAtZeroEvenForWaitersThatArrivedBeforeItsCountWasSet() throws Exception {
     KvLatch latch = new KvLatch(kv, "latch", Duration.ofMinutes(1));
-    FutureTask<Boolean> early = begin(() -> latch.await(LONG));
+    FutureTask<Boolean> early = startTask(() -> latch.await(LONG));
     assertThatThrownBy(latch::countDown).isInstanceOf(IllegalStateException.class);
     assertThat(latch.trySetCount(2)).isTrue();
     assertThat(latch.trySetCount(5)).isFalse();
@@ -180,29 +180,29 @@ class CoordinationTest {
   }
 
   @Test
-  void thePartiesOfABarrierGoOnTogetherWithoutThoseThatGaveUp() throws Exception {
+  void aBarrierReleasesItsPartiesTogetherAndIgnoresThoseThatLeft() throws Exception {
     KvBarrier barrier = new KvBarrier(kv, "barrier", 3, TTL);
     assertThat(barrier.await(Duration.ofMillis(50))).isEmpty();
-    FutureTask<OptionalLong> first = begin(() -> barrier.await(LONG));
+    FutureTask<OptionalLong> first = startTask(() -> barrier.await(LONG));
     awaitKeys("barrier#", 1);
     kv.put("barrier#dead", "waits", Expiry.after(Duration.ofMillis(500)));
     awaitKeys("barrier#", 1);
-    FutureTask<OptionalLong> second = begin(() -> barrier.await(LONG));
+    FutureTask<OptionalLong> second = startTask(() -> barrier.await(LONG));
     awaitKeys("barrier#", 2);
     assertThat(first.isDone()).isFalse();
     long round = barrier.await(LONG).orElseThrow();
     assertThat(get(first)).hasValue(round);
     assertThat(get(second)).hasValue(round);
 
-    FutureTask<OptionalLong> next = begin(() -> barrier.await(LONG));
-    FutureTask<OptionalLong> last = begin(() -> barrier.await(LONG));
+    FutureTask<OptionalLong> next = startTask(() -> barrier.await(LONG));
+    FutureTask<OptionalLong> last = startTask(() -> barrier.await(LONG));
     assertThat(barrier.await(LONG).orElseThrow()).isGreaterThan(round);
     assertThat(get(next)).isEqualTo(get(last));
     awaitKeys("barrier#", 0);
   }
 
   @Test
-  void aPartyThatIsPausedForLongStillHearsThatItsRoundHasPassed() throws Exception {
+  void aBarrierPartyPausedBeyondItsTtlStillLearnsThatItsRoundPassed() throws Exception {
     kv.put("pause#paused", "waits", Expiry.after(TTL));
     new KvBarrier(kv, "pause", 2, TTL).await(LONG).orElseThrow();
     awaitKeys("pause#", 1);
@@ -210,7 +210,7 @@ class CoordinationTest {
   }
 
   @Test
-  void aGroupShowsItsMembersWithTheirDataAndForgetsThoseThatDie() throws Exception {
+  void aGroupListsItsMembersWithTheirDataAndDropsCrashedMembers() throws Exception {
     kv.put("group#dead", "x", Expiry.after(Duration.ofSeconds(1)));
     CountDownLatch changes = new CountDownLatch(1);
     KvGroup first = KvGroup.join(kv, "group", "first", "10.0.0.1", TTL);
@@ -227,7 +227,7 @@ class CoordinationTest {
   }
 
   @Test
-  void aMemberThatWasCutOffForLongJoinsAgainByItself() throws Exception {
+  void aGroupMemberRejoinsAutomaticallyAfterALongOutage() throws Exception {
     try (KvClient other = cluster.client().timeout(LONG).build();
         KvGroup group = KvGroup.join(other, "cut", "member", "x", TTL)) {
       await().until(() -> group.members().containsKey("member"));
@@ -243,7 +243,7 @@ class CoordinationTest {
   }
 
   @Test
-  void malformedNamesNumbersAndTimesAreRefusedWithTheirValue() {
+  void invalidNamesCountsAndTtlsAreRejectedWithTheValueInTheMessage() {
     assertThatThrownBy(() -> new KvSemaphore(kv, "a#b", 1, TTL)).hasMessageContaining("\"a#b\"");
     assertThatThrownBy(() -> new KvSemaphore(kv, "a", 0, TTL))
         .hasMessageContaining("at least 1, got 0");
@@ -259,7 +259,7 @@ class CoordinationTest {
     await().atMost(LONG).until(() -> kv.count(KeyRange.prefix(prefix)) == count);
   }
 
-  private static <T> FutureTask<T> begin(Callable<T> task) {
+  private static <T> FutureTask<T> startTask(Callable<T> task) {
     FutureTask<T> future = new FutureTask<>(task);
     new Thread(future).start();
     return future;

@@ -26,10 +26,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The recipes on servers with selectors, and what they cost there. */
+/** Tests the recipes, and their cost in requests, on servers that support selectors. */
 @Slow
 class CurrentServerTest extends RecipeContract {
-  /** The server's work. {@code requests} counts batches of writes, reads and scans. */
+  /** The work done by the server. {@code requests} counts write batches, reads and scans. */
   private record Cost(long requests, long entries, long keysScanned, long events, long watches) {}
 
   @Override
@@ -38,7 +38,7 @@ class CurrentServerTest extends RecipeContract {
   }
 
   @Test
-  void aFreeLockTakesTwoRequestsAndTwoLogEntries() throws Exception {
+  void anUncontendedLockCostsTwoRequestsAndTwoLogEntries() throws Exception {
     Cost cost =
         costOf(
             () -> {
@@ -63,7 +63,7 @@ class CurrentServerTest extends RecipeContract {
   }
 
   @Test
-  void aHandoverCostsTheSameWithAThousandWaiters() throws Exception {
+  void aLockHandoverHasConstantCostWithAThousandWaiters() throws Exception {
     Cost cost = handovers("contended", 1, 1_000);
     assertThat(cost.keysScanned()).isZero();
     assertThat(cost.events()).as("a signal, and two departures").isLessThanOrEqualTo(4 * 1_000);
@@ -71,7 +71,7 @@ class CurrentServerTest extends RecipeContract {
   }
 
   @Test
-  void aWaiterReceivesNothingAboutTheWaitersOfOtherClients() throws Exception {
+  void aWaiterReceivesNoEventsForOtherClientsWaiters() throws Exception {
     try (KvClient other = server.client().build()) {
       KvLock.Held held = new KvLock(kv, "apart", TTL).acquire();
       Background<KvLock.Held> waiter = start(new KvLock(other, "apart", TTL)::acquire);
@@ -208,14 +208,14 @@ class CurrentServerTest extends RecipeContract {
 
   @Test
   @Timeout(60)
-  void aTimedAttemptDoesNotWaitForTheTimeoutOfAClientWhoseServerIsSilent() throws Exception {
+  void aTimedTryLockDoesNotWaitForTheClientTimeoutIfTheServerHangs() throws Exception {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        KvClient away =
+        KvClient unreachable =
             KvClient.builder()
                 .endpoints("127.0.0.1:" + silent.getLocalPort())
                 .timeout(Duration.ofHours(1))
                 .build()) {
-      assertThat(new KvReentrantLock(away, "l", TTL).tryLock(50, TimeUnit.MILLISECONDS)).isFalse();
+      assertThat(new KvReentrantLock(unreachable, "l", TTL).tryLock(50, TimeUnit.MILLISECONDS)).isFalse();
     }
   }
 
@@ -230,7 +230,10 @@ class CurrentServerTest extends RecipeContract {
     }
   }
 
-  /** The server counts a request just after its response, so the count can be off by one. */
+  /**
+   * Measures the server's work. A request is counted just after its response, so the request count
+   * can be off by one.
+   */
   private Cost costOf(Callable<?> work) throws Exception {
     Cost before = total();
     work.call();

@@ -50,12 +50,12 @@ class KvLockTest {
   }
 
   @BeforeEach
-  void nobodyHasTheLock() {
+  void assertLockIsFree() {
     assertThat(kv.count(ALL_PLACES)).isZero();
   }
 
   @Test
-  void theLockGoesToTheWaitersInTheOrderOfTheirArrivalAndTokensGrow() throws Exception {
+  void theLockIsGrantedInArrivalOrderWithIncreasingFencingTokens() throws Exception {
     KvLock.Held first = lock.acquire();
     FutureTask<KvLock.Held> second = acquiring();
     awaitPlaces(2);
@@ -77,7 +77,7 @@ class KvLockTest {
   }
 
   @Test
-  void anAttemptWithoutSuccessLeavesNothingBehind() throws Exception {
+  void aFailedLockAttemptLeavesNoKeyBehind() throws Exception {
     try (KvLock.Held held = lock.acquire()) {
       assertThat(lock.tryAcquire(Duration.ZERO)).isEmpty();
       assertThat(lock.tryAcquire(Duration.ofMillis(100))).isEmpty();
@@ -100,7 +100,7 @@ class KvLockTest {
   }
 
   @Test
-  void aWaiterWhoseClientIsClosedIsToldSo() throws Exception {
+  void aWaiterFailsWhenItsClientIsClosed() throws Exception {
     KvClient other = cluster.client().build();
     try (KvLock.Held held = lock.acquire()) {
       FutureTask<KvLock.Held> waiting = start(new KvLock(other, "lock", TTL)::acquire);
@@ -121,7 +121,7 @@ class KvLockTest {
   }
 
   @Test
-  void theLockIsFreeWhenTheLeaseOfItsHolderEndsWithoutASignal() throws Exception {
+  void aWaiterGetsTheLockWhenTheHoldersLeaseEndsWithoutAHandoverSignal() throws Exception {
     Lease dead = silentPlace();
     FutureTask<KvLock.Held> waiting = acquiring();
     awaitPlaces(2);
@@ -130,7 +130,7 @@ class KvLockTest {
   }
 
   @Test
-  void nobodyOvertakesTheHolderWhenAWaiterDies() throws Exception {
+  void theHolderKeepsExclusiveAccessWhenAWaiterCrashes() throws Exception {
     AtomicBoolean released = new AtomicBoolean();
     KvLock.Held held = lock.acquire();
     Lease dead = silentPlace();
@@ -168,7 +168,7 @@ class KvLockTest {
   }
 
   @Test
-  void locksWhoseNamesBeginAlikeAreIndependent() throws Exception {
+  void locksWhoseNamesShareAPrefixAreIndependent() throws Exception {
     try (KvLock.Held held = lock.acquire()) {
       new KvLock(kv, "lock/2", TTL).tryAcquire(Duration.ZERO).orElseThrow().close();
       new KvLock(kv, "lock2", TTL).tryAcquire(Duration.ZERO).orElseThrow().close();
@@ -178,7 +178,7 @@ class KvLockTest {
   }
 
   @Test
-  void aTransactionThatRequiresTheKeyFailsAfterTheRelease() throws Exception {
+  void aTransactionFencedByTheLockKeyFailsAfterTheRelease() throws Exception {
     KvLock.Held held = lock.acquire();
     Transaction write = new Transaction().when(held.key(), If.exists()).put("report", "new");
     assertThat(kv.commit(write).applied()).isTrue();
@@ -206,7 +206,7 @@ class KvLockTest {
   }
 
   @Test
-  void malformedNamesAndTimesAreRefusedWithTheirValue() {
+  void invalidNamesAndTtlsAreRejectedWithTheValueInTheMessage() {
     assertThatThrownBy(() -> new KvLock(kv, "a#b", TTL))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("\"a#b\"");
@@ -216,7 +216,9 @@ class KvLockTest {
         .hasMessageContaining("999 ms");
   }
 
-  /** Adds a place as release 0.2.0 does. Like a crashed process, it signals no successor. */
+  /**
+   * Joins the lock queue as release 0.2.0 does. Like a crashed process, it signals no successor.
+   */
   private static Lease silentPlace() {
     Lease lease = kv.lease(TTL);
     kv.put("lock#" + UUID.randomUUID(), "", lease);

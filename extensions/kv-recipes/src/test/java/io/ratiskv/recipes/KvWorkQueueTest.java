@@ -28,17 +28,17 @@ class KvWorkQueueTest {
   private static final Duration TTL = Duration.ofSeconds(2);
 
   @Test
-  void aJobIsDoneOnceWhoeverGivesUpOrComesTooLate(KvClient kv) throws Exception {
+  void aJobFinishesExactlyOnceDespiteAbandonedAndLateAttempts(KvClient kv) throws Exception {
     KvWorkQueue queue = new KvWorkQueue(kv, "mail", TTL);
     assertThat(queue.tryTake(Duration.ZERO)).isEmpty();
     assertThat(queue.tryTake(Duration.ofMillis(50))).isEmpty();
-    FutureTask<KvWorkQueue.Job> waiting = begin(queue::take);
+    FutureTask<KvWorkQueue.Job> waiting = startTask(queue::take);
     queue.add("anna");
     KvWorkQueue.Job first = waiting.get(30, TimeUnit.SECONDS);
     assertThat(first.text()).isEqualTo("anna");
     assertThat(queue.tryTake(Duration.ZERO)).as("it is taken").isEmpty();
 
-    waiting = begin(queue::take);
+    waiting = startTask(queue::take);
     first.close();
     KvWorkQueue.Job second = waiting.get(30, TimeUnit.SECONDS);
     assertThat(second.text()).isEqualTo("anna");
@@ -59,14 +59,14 @@ class KvWorkQueueTest {
   }
 
   @Test
-  void manyWorkersDoEachJobOnceWhileALeaderDies(TestCluster cluster, KvClient kv) throws Exception {
+  void concurrentWorkersFinishEachJobExactlyOnceAcrossALeaderFailover(TestCluster cluster, KvClient kv) throws Exception {
     int jobs = 60;
     AtomicInteger done = new AtomicInteger();
     KvWorkQueue queue = new KvWorkQueue(kv, "count", Duration.ofSeconds(10));
     List<FutureTask<Void>> workers = new ArrayList<>();
     for (int worker = 0; worker < 4; worker++) {
       workers.add(
-          begin(
+          startTask(
               () -> {
                 while (done.get() < jobs) {
                   done.addAndGet(work(queue.tryTake(Duration.ofMillis(200))));
@@ -90,11 +90,11 @@ class KvWorkQueueTest {
   }
 
   @Test
-  void aWorkerWaitsOnAlsoIfTheServersForgetWhatHasChanged(TestCluster cluster) throws Exception {
+  void aWorkerKeepsWaitingEvenIfTheServersLoseTheirChangeHistory(TestCluster cluster) throws Exception {
     try (KvClient kv = cluster.client().timeout(Duration.ofSeconds(30)).build()) {
       KvWorkQueue queue = new KvWorkQueue(kv, "restart", TTL);
-      FutureTask<KvWorkQueue.Job> waiting = begin(queue::take);
-      // The last of them is behind the beginning of the wait.
+      FutureTask<KvWorkQueue.Job> waiting = startTask(queue::take);
+      // Write enough that the last write happens after the worker has started to wait.
       for (int i = 0; i < 300; i++) {
         kv.put("other", "x");
       }
@@ -108,7 +108,7 @@ class KvWorkQueueTest {
     }
   }
 
-  /** Returns how many jobs it has done. */
+  /** Finishes the job, if there is one, and returns the number of jobs finished. */
   private static int work(Optional<KvWorkQueue.Job> taken) {
     if (taken.isEmpty()) {
       return 0;
@@ -118,7 +118,7 @@ class KvWorkQueueTest {
     }
   }
 
-  private static <T> FutureTask<T> begin(Callable<T> task) {
+  private static <T> FutureTask<T> startTask(Callable<T> task) {
     FutureTask<T> future = new FutureTask<>(task);
     new Thread(future).start();
     return future;

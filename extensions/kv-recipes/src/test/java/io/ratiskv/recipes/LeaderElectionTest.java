@@ -54,7 +54,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void aLeaderThatClosesIsToldBeforeTheNextIsElected() throws Exception {
+  void aClosingLeaderIsNotifiedBeforeItsSuccessorIsElected() throws Exception {
     Candidate careful =
         new Candidate("first") {
           @Override
@@ -81,7 +81,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void aLeaderThatLostTheClusterStandsForElectionAgain() throws Exception {
+  void aLeaderIsReelectedAfterAClusterOutage() throws Exception {
     try (LeaderElection election = join("only")) {
       assertThat(event()).isEqualTo("only elected");
       cluster.kill("n1");
@@ -96,7 +96,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void aListenerThatFailsGivesTheLeadershipToTheNext() throws Exception {
+  void aCandidateWhoseListenerThrowsYieldsLeadershipToTheNext() throws Exception {
     Candidate failing =
         new Candidate("failing") {
           @Override
@@ -121,16 +121,16 @@ class LeaderElectionTest {
   }
 
   @Test
-  void anElectionWithoutAClusterLogsOneLineAndNotEachAttempt() {
+  void anElectionWarnsOnceDuringAnOutageInsteadOfAtEachRetry() {
     Logger logger = (Logger) LoggerFactory.getLogger(BackgroundTask.class);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     logger.setLevel(Level.DEBUG);
     logger.addAppender(log);
-    try (KvClient away =
+    try (KvClient unreachable =
             KvClient.builder().endpoints("127.0.0.1:1").timeout(Duration.ofMillis(50)).build();
         LeaderElection election =
-            LeaderElection.join(away, "election", "any", TTL, new LeaderElection.Listener() {})) {
+            LeaderElection.join(unreachable, "election", "any", TTL, new LeaderElection.Listener() {})) {
       await().until(() -> log.list.size() >= 2);
       assertThat(election.isLeader()).isFalse();
     } finally {
@@ -144,19 +144,19 @@ class LeaderElectionTest {
         .contains("timed out after 50 ms");
   }
 
-  /** An application that ends doesn't wait for the minute. */
+  /** Shutdown must not wait for the client's one-minute timeout. */
   @Test
   @Timeout(30)
-  void candidatesAndMembersLeaveAtOnceWhileTheClusterIsAway() {
-    try (KvClient away =
+  void electionsAndGroupsCloseImmediatelyWhileTheClusterIsDown() {
+    try (KvClient unreachable =
         KvClient.builder().endpoints("127.0.0.1:1").timeout(Duration.ofMinutes(1)).build()) {
-      LeaderElection.join(away, "election", "any", TTL, new LeaderElection.Listener() {}).close();
-      KvGroup.join(away, "group", "any", "", TTL).close();
+      LeaderElection.join(unreachable, "election", "any", TTL, new LeaderElection.Listener() {}).close();
+      KvGroup.join(unreachable, "group", "any", "", TTL).close();
       LeaderElection waiting =
-          LeaderElection.join(away, "election", "any", TTL, new LeaderElection.Listener() {});
+          LeaderElection.join(unreachable, "election", "any", TTL, new LeaderElection.Listener() {});
       await().until(() -> isInACall("kv election election"));
       waiting.close();
-      KvGroup joining = KvGroup.join(away, "group", "any", "", TTL);
+      KvGroup joining = KvGroup.join(unreachable, "group", "any", "", TTL);
       await().until(() -> isInACall("kv membership of any in group"));
       joining.close();
     }
@@ -170,7 +170,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void aListenerThatStopsItsWorkIsNotInterruptedByTheClose() throws Exception {
+  void closingAnElectionDoesNotInterruptARunningListener() throws Exception {
     CountDownLatch mayEnd = new CountDownLatch(1);
     LeaderElection election =
         join(

@@ -3,7 +3,7 @@ package io.ratiskv.recipes;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.testing.Slow;
 
-/** The recipes on servers of release 0.2.0, which have no selectors. */
+/** Tests the recipes on servers of release 0.2.0, which have no selectors. */
 @Slow
 class OldServerTest extends RecipeContract {
   @Override

@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** A cluster of one server, with settings and metrics that the test kit does not expose. */
+/** A single-server cluster, with settings and metrics that the test kit does not expose. */
 final class OneServer implements AutoCloseable {
   private final Member member;
   private final KvServer server;
@@ -36,7 +36,9 @@ final class OneServer implements AutoCloseable {
     return KvClient.builder().endpoints(member.client().toString()).timeout(Duration.ofMinutes(1));
   }
 
-  /** Returns the sum of a counter; only of one kind of request, unless {@code kind} is empty. */
+  /**
+   * Returns the sum of a counter, restricted to one kind of request unless {@code kind} is empty.
+   */
   long count(String counter, String kind) {
     return server.metrics().scrape().stream()
         .filter(metric -> metric.getMetadata().getName().equals(counter))

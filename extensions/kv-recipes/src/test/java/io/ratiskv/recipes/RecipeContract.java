@@ -38,10 +38,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the recipes do on servers of every feature level that has leases. */
+/** Tests that the recipes must pass on servers of every feature level that supports leases. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class RecipeContract {
-  /** So long that no lease is renewed or expires during a test. */
+  /** Long enough that no lease is renewed or expires during a test. */
   static final Duration TTL = Duration.ofHours(1);
 
   OneServer server;
@@ -129,7 +129,7 @@ abstract class RecipeContract {
   }
 
   @Test
-  void waitersOfOneClientTakeTurnsWithHoldersThatSendNoSignal() throws Exception {
+  void waitersOfOneClientAlternateWithHoldersThatSendNoHandoverSignal() throws Exception {
     KvLock lock = new KvLock(kv, "mixed", TTL);
     List<Lease> silent = new ArrayList<>();
     List<Background<KvLock.Held>> waiters = new ArrayList<>();
@@ -140,7 +140,7 @@ abstract class RecipeContract {
       eventually(() -> waiter.isIn(TurnWait.class));
       waiters.add(waiter);
     }
-    // The oldest waiter gives up, so the next one has to look out for both holders.
+    // The oldest waiter gives up, so the next one must watch both keys ahead of it.
     waiters.get(0).interrupt();
     eventually(waiters.get(0)::isDone);
     silent.get(0).close();
@@ -153,7 +153,7 @@ abstract class RecipeContract {
   }
 
   @Test
-  void waitersFollowHoldersThatSendNoSignal() throws Exception {
+  void waitersAcquireAfterHoldersThatSendNoHandoverSignal() throws Exception {
     for (int permits = 1; permits <= 2; permits++) {
       KvSemaphore semaphore = new KvSemaphore(kv, "silent", permits, TTL);
       List<Lease> holders = Stream.generate(() -> kv.lease(TTL)).limit(permits).toList();
@@ -188,7 +188,7 @@ abstract class RecipeContract {
   }
 
   @Test
-  void aCandidateSurvivesItsListenerResignsAndNoticesThatItsKeyIsDeleted() throws Exception {
+  void aCandidateIsReelectedAfterListenerFailuresKeyDeletionAndResignation() throws Exception {
     BlockingQueue<String> keys = new LinkedBlockingQueue<>();
     AtomicInteger terms = new AtomicInteger();
     KvClient closed = server.client().build();
@@ -216,7 +216,7 @@ abstract class RecipeContract {
   }
 
   @Test
-  void anActionOnTheEndOfALockMayCallTheClient() throws Exception {
+  void aCallbackOnALocksLostFutureMayCallTheClient() throws Exception {
     KvLock.Held held = new KvLock(kv, "action", TTL).acquire();
     var isThere = held.lost().handle((lost, cancelled) -> kv.get(held.key()).version());
     held.close();
@@ -225,7 +225,7 @@ abstract class RecipeContract {
   }
 
   @Test
-  void aMemberRestoresItsKeyAndSurvivesItsActions() throws Exception {
+  void aGroupMemberRestoresItsDeletedKeyAndSurvivesFailingCallbacks() throws Exception {
     try (KvGroup group = KvGroup.join(kv, "group", "me", "data", TTL)) {
       eventually(() -> group.members().containsKey("me"));
       CountDownLatch failed = new CountDownLatch(1);
@@ -316,7 +316,7 @@ abstract class RecipeContract {
   }
 
   @Test
-  void aJobThatCrashesItsWorkersIsCountedAndMakesWayForOthers() throws Exception {
+  void aJobThatCrashesItsWorkersCountsEachAttemptAndDoesNotStarveOtherJobs() throws Exception {
     KvWorkQueue queue = new KvWorkQueue(kv, "crash", TTL).withRetryBackoff(ZERO, ZERO);
     queue.add("bad");
     queue.add("good");
@@ -333,11 +333,11 @@ abstract class RecipeContract {
   }
 
   @Test
-  void anInterruptedTakeIsNoAttemptAndKeepsTheEarlierOnes() throws Exception {
+  void anInterruptedTakeDoesNotChangeTheAttemptCount() throws Exception {
     KvWorkQueue queue = new KvWorkQueue(kv, "stopped", TTL).withDeadLetters(2, "stopped/dead");
     int jobs = 40;
     for (int i = 0; i < jobs; i++) {
-      // A large job takes a second call, which can be interrupted too.
+      // A large job needs a second call to read its payload, which can be interrupted too.
       queue.add(i % 4 == 1 ? "x".repeat(70_000) : "small");
     }
     try (KvClient crashing = server.client().build()) {
@@ -385,7 +385,7 @@ abstract class RecipeContract {
         .until(condition);
   }
 
-  /** Takes a job and ends the worker's lease, as its expiry would. */
+  /** Simulates a crash: takes a job and closes the worker's client, which closes its lease. */
   private String crashOn(String queue) throws InterruptedException {
     try (KvClient worker = server.client().build()) {
       KvWorkQueue.Job job = new KvWorkQueue(worker, queue, TTL).take();

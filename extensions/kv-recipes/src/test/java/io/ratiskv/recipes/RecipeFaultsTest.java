@@ -109,7 +109,7 @@ class RecipeFaultsTest {
     cluster.heal();
   }
 
-  /** Lasts until every lease is lost. */
+  /** Kills a majority until every lease has been lost, then restarts it. */
   private static void loseQuorum(TestCluster cluster, KvClient kv) {
     Lease canary = kv.lease(Duration.ofMillis(1_500));
     List<String> majority = cluster.servers().subList(0, 2);
@@ -122,7 +122,10 @@ class RecipeFaultsTest {
     workers.stream().filter(any -> random.nextInt(4) == 0).forEach(w -> w.thread.interrupt());
   }
 
-  /** A worker that has failed counts as progress here; its recipe's test reports the failure. */
+  /**
+   * Waits until every recipe makes progress. A failed worker counts as progress here, because its
+   * recipe's test reports the failure.
+   */
   private void awaitProgress() {
     workers.forEach(Worker::allowSteps);
     for (String name : models.keySet()) {

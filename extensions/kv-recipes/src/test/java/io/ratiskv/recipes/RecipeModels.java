@@ -21,9 +21,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** For each recipe, what its users do and what must hold whatever happens to them. */
+/** For each recipe, a client workload and the invariants that must hold under any fault. */
 final class RecipeModels {
-  /** The shortest, so that faults cause losses. */
+  /** The minimum TTL, so that faults make leases expire. */
   private static final Duration TTL = Duration.ofSeconds(1);
 
   /** One user of a recipe. */
@@ -37,7 +37,7 @@ final class RecipeModels {
   }
 
   interface Model {
-    /** Uses the recipe once, and returns whether that achieved something. */
+    /** Uses the recipe once, and returns whether that made progress. */
     boolean step(Actor actor) throws InterruptedException;
 
     /** Checks the final state, after the faults and the actors have stopped. */
@@ -59,9 +59,7 @@ final class RecipeModels {
         "barrier", new Barrier());
   }
 
-  /**
-   * Holders append their token to a value by read-modify-write, which only exclusion keeps safe.
-   */
+  /** Holders append their token by read-modify-write, which is safe only under mutual exclusion. */
   private record Fenced(String name, Model holder) implements Model {
     @Override
     public boolean step(Actor actor) throws InterruptedException {
