@@ -14,7 +14,7 @@ import io.ratiskv.protocol.v1.WatchRequest;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Refuses a client's connections to some addresses, which the servers can still reach. */
+/** Blocks a client's connections to some addresses. The servers can still reach those addresses. */
 public final class Firewall implements Transport {
   private static final Endpoint CLOSED = new Endpoint("127.0.0.1", FreePorts.next());
 
@@ -26,7 +26,7 @@ public final class Firewall implements Transport {
     this.isBlocked = isBlocked;
   }
 
-  /** Puts the client of a builder behind a firewall; {@code tls} is null for plaintext. */
+  /** Puts the builder's client behind a firewall; {@code tls} is null for plaintext. */
   public static KvClientBuilder around(
       KvClientBuilder builder, @Nullable Tls tls, Predicate<String> isBlocked) {
     Channels channels = tls == null ? Channels.PLAIN : new Channels(tls.files());

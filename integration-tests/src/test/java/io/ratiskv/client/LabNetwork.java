@@ -11,13 +11,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
- * A bad network between clients and servers: each message takes 0 to 26 ms, one in ten is lost, one
- * in ten comes twice; and of one request in ten a copy is held back for 0.2 to 2.2 s, and then
- * arrives after all.
+ * An unreliable network between clients and servers. Each message is delayed by 0 to 26 ms, one in
+ * ten is lost, and one in ten is duplicated. For one request in ten, an extra copy arrives 0.2 to
+ * 2.2 s late.
  *
- * <p>A lost request was never executed, a lost reply was. Streams stay as they are: the clients
- * must notice by themselves. Seeded; how threads interleave is not. Any number of clients may share
- * one network.
+ * <p>A lost request is never executed; the request of a lost reply was. Streams stay open, so
+ * clients must detect the loss themselves. The faults are seeded, but thread interleaving is not.
+ * Any number of clients may share one network.
  */
 public final class LabNetwork implements AutoCloseable {
   private static final int ONE_IN = 10;
@@ -25,16 +25,16 @@ public final class LabNetwork implements AutoCloseable {
   private static final int MIN_HOLD_MICROS = 200_000;
   private static final int MAX_HOLD_MICROS = 2_200_000;
 
-  /** Sees all requests and answers, also those that are then lost. */
+  /** Observes all requests and responses, including those that are then lost. */
   public interface Observer {
-    /** Called by any thread, before the answer can come; is quick. */
+    /** Reports a request before its response can arrive. Called on any thread; must not block. */
     void sent(ClientMessage request);
 
-    /** Called by any thread; is quick. */
+    /** Reports a response. Called on any thread; must not block. */
     void answered(String endpoint, ServerMessage answer);
   }
 
-  /** Guarded by itself. */
+  /** Guarded by its own monitor. */
   private final Random random;
 
   private volatile boolean bad = true;
@@ -42,7 +42,7 @@ public final class LabNetwork implements AutoCloseable {
   private volatile Predicate<String> blocked = endpoint -> false;
   private volatile Observer observer = new Unobserved();
 
-  /** All that is sent or received passes through this one thread, so streams need no locks. */
+  /** Delivers all messages in both directions, so streams need no locks. */
   private final ScheduledThreadPoolExecutor thread =
       new ScheduledThreadPoolExecutor(
           1,
@@ -65,22 +65,24 @@ public final class LabNetwork implements AutoCloseable {
     thread.setRemoveOnCancelPolicy(true);
   }
 
-  /** Puts this network under the client of a builder, with short timeouts to notice a loss. */
+  /** Connects the builder's client through this network, with short timeouts to detect losses. */
   public KvClientBuilder carry(KvClientBuilder builder) {
     return builder.transport(() -> new LabTransport(this)).tuning(LabTransport.QUICK);
   }
 
-  /** Like {@link #carry}, with timeouts that many clients on a busy machine can meet. */
+  /**
+   * Does the same as {@link #carry}, with timeouts long enough for many clients on a busy machine.
+   */
   public KvClientBuilder carryPatiently(KvClientBuilder builder) {
     return carry(builder).tuning(LabTransport.PATIENT);
   }
 
-  /** Switches the faults on, as they are at first, or off. */
+  /** Enables or disables the faults. They are enabled initially. */
   public void setBad(boolean nowBad) {
     bad = nowBad;
   }
 
-  /** Whether all answers are lost from now on, also with the faults off. */
+  /** Sets whether all responses are dropped, even while the faults are disabled. */
   public void setDeaf(boolean nowDeaf) {
     deaf = nowDeaf;
   }
@@ -109,44 +111,44 @@ public final class LabNetwork implements AutoCloseable {
     observer.answered(endpoint.toString(), answer);
   }
 
-  /** Messages that were lost, doubled or held back so far. */
+  /** Returns the number of messages lost, duplicated or held back so far. */
   public long mishaps() {
     return lostRequests.get() + lostReplies.get() + doubled.get() + held.get();
   }
 
-  /** Answers that were lost so far. */
+  /** Returns the number of responses lost so far. */
   public long lostReplies() {
     return lostReplies.get();
   }
 
-  /** Batches whose first answer came while the clients heard. */
+  /** Returns the number of batches whose first reply came while {@link #setDeaf} was off. */
   public long heardWrites() {
     return heardWrites.get();
   }
 
-  /** Batches that took effect, and whose first answer was lost because all answers were. */
+  /** Returns the number of applied batches whose first reply {@link #setDeaf} dropped. */
   public long unheardWrites() {
     return unheardWrites.get();
   }
 
-  /** The faults so far, in words. */
+  /** Returns a summary of the faults so far. */
   public String describe() {
     return String.format(
         "%d requests lost, %d replies lost, %d messages doubled, %d held back",
         lostRequests.get(), lostReplies.get(), doubled.get(), held.get());
   }
 
-  /** Whether each kind of fault has happened. */
+  /** Returns whether every kind of fault has occurred. */
   public boolean wasBad() {
     return lostRequests.get() > 0 && lostReplies.get() > 0 && doubled.get() > 0 && held.get() > 0;
   }
 
-  /** Runs {@code arrival} never, once or twice, soon. Returns whether it will be run. */
+  /** Schedules a request's {@code arrival} zero, one or two times. Returns false if it is lost. */
   boolean request(Runnable arrival) {
     return carry(arrival, lostRequests);
   }
 
-  /** As {@link #request}. */
+  /** Schedules a reply's {@code arrival} zero, one or two times. Returns false if it is lost. */
   boolean reply(Runnable arrival) {
     if (deaf) {
       lostReplies.incrementAndGet();
@@ -168,7 +170,7 @@ public final class LabNetwork implements AutoCloseable {
     return true;
   }
 
-  /** Runs {@code arrival} much later, or more often not at all. */
+  /** Schedules {@code arrival} with a long delay in one call out of ten; otherwise does nothing. */
   void holdBack(Runnable arrival) {
     if (hits()) {
       held.incrementAndGet();
@@ -202,7 +204,7 @@ public final class LabNetwork implements AutoCloseable {
     public void answered(String endpoint, ServerMessage answer) {}
   }
 
-  /** What is under way is lost. Close the clients before. */
+  /** Drops the messages in flight. Close the clients first. */
   @Override
   public void close() {
     thread.shutdownNow();

@@ -17,9 +17,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** gRPC over a {@link LabNetwork}. */
+/** A gRPC transport whose messages pass through a {@link LabNetwork}. */
 final class LabTransport implements Transport {
-  /** A lost message is noticed in three times the longest that the network takes for two. */
+  /** Detects a lost message after three times the network's longest round trip. */
   static final Tuning QUICK =
       Tuning.of(
           Duration.ofMillis(150),
@@ -55,7 +55,7 @@ final class LabTransport implements Transport {
     return new BadStream(endpoint, listener);
   }
 
-  /** Nothing is lost: a scan has no messages that could be sent again. */
+  /** Opens a scan without injecting faults, because a scan has no messages that can be resent. */
   @Override
   public Stream<ScanRequest> scan(
       Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener) {
@@ -77,7 +77,10 @@ final class LabTransport implements Transport {
     grpc.close();
   }
 
-  /** Its state is changed on the network's thread alone, but for the stream below being opened. */
+  /**
+   * A stream with injected faults. Once the underlying stream is open, its state changes only on
+   * the network's thread.
+   */
   private final class BadStream implements Stream<ClientMessage>, Listener<ServerMessage> {
     private final Endpoint endpoint;
     private final Listener<ServerMessage> client;
@@ -106,7 +109,7 @@ final class LabTransport implements Transport {
         hello = message;
       } else if (hello != null) {
         Hello first = hello.getHello();
-        network.holdBack(() -> haunt(endpoint, first, message));
+        network.holdBack(() -> deliverLate(endpoint, first, message));
       }
     }
 
@@ -147,8 +150,11 @@ final class LabTransport implements Transport {
     }
   }
 
-  /** Brings a request of a stream that may be long gone; nobody listens to what is answered. */
-  private void haunt(Endpoint endpoint, Hello hello, ClientMessage late) {
+  /**
+   * Delivers a late copy of a request on a new stream, since its own may be closed by now. The
+   * client never sees the response.
+   */
+  private void deliverLate(Endpoint endpoint, Hello hello, ClientMessage late) {
     Stream<ClientMessage> ghost = grpc.connect(endpoint, new Nobody(endpoint));
     ghost.send(() -> ClientMessage.newBuilder().setHello(hello).build());
     ghost.send(() -> late);

@@ -1,11 +1,11 @@
 package io.ratiskv.client;
 
-/** Shows tests what a transaction consists of. */
+/** Gives tests access to the protocol message of a transaction. */
 public final class TransactionParts {
 
   private TransactionParts() {}
 
-  /** As it is sent to the servers. */
+  /** Returns the transaction as it is sent to the servers. */
   public static io.ratiskv.protocol.v1.Transaction of(Transaction transaction) {
     return transaction.parts();
   }

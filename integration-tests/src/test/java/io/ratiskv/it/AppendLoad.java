@@ -25,9 +25,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that append unique tokens to their own keys and to shared ones, and remember the answers.
- * {@link #verify} compares these with the final values: no token is lost or doubled, those of a
- * client are in the order of its calls, and each is at the length that its answer named.
+ * Clients that append unique tokens to private and shared keys, and record the results. {@link
+ * #verify} compares the results with the final values: no token is lost or duplicated, each
+ * client's tokens are in call order, and each token ends at the length that its append returned.
  */
 public final class AppendLoad implements AutoCloseable {
   private static final int WINDOW = 8;
@@ -40,7 +40,7 @@ public final class AppendLoad implements AutoCloseable {
   private final Duration pause;
   private volatile boolean stopping;
 
-  /** A token on its way; the answer is filled in by the client's callback. */
+  /** One append. The client's callback fills in the result. */
   private static final class Token {
     final String key;
     final String text;
@@ -59,7 +59,7 @@ public final class AppendLoad implements AutoCloseable {
     final AsyncKvClient client;
     final Semaphore window = new Semaphore(WINDOW);
 
-    /** In the order of the calls; read by others once the thread has ended. */
+    /** The tokens in call order. Other threads read the list only after this thread has exited. */
     final List<Token> tokens = new ArrayList<>();
 
     Writer(int number, AsyncKvClient client) {
@@ -104,8 +104,8 @@ public final class AppendLoad implements AutoCloseable {
   }
 
   /**
-   * Starts clients that append until they are stopped, with at most 200 tokens a second each: so
-   * they leave the processors to the servers that start meanwhile.
+   * Starts clients that append until stopped. Each is limited to 200 tokens per second, which
+   * leaves CPU time for servers that start meanwhile.
    */
   public static AppendLoad start(int clients, Supplier<AsyncKvClient> maker) {
     return started(new AppendLoad(clients, 100_000, PAUSE, maker));
@@ -152,13 +152,13 @@ public final class AppendLoad implements AutoCloseable {
     return writers.stream().noneMatch(Thread::isAlive);
   }
 
-  /** Stops calling, and waits for all answers. */
+  /** Stops appending, and waits for all pending calls. */
   public void stop() {
     stopping = true;
     awaitEnd();
   }
 
-  /** Waits until every client has had all its answers. */
+  /** Waits until every client has finished and all its calls have completed. */
   public void awaitEnd() {
     try {
       for (Writer writer : writers) {
@@ -170,7 +170,7 @@ public final class AppendLoad implements AutoCloseable {
     }
   }
 
-  /** The failures of calls, with their counts. */
+  /** Returns each distinct failure with its count. */
   public Map<String, Integer> failures() {
     Map<String, Integer> failures = new TreeMap<>();
     forEachToken(
@@ -186,7 +186,7 @@ public final class AppendLoad implements AutoCloseable {
     writers.forEach(writer -> writer.tokens.forEach(action));
   }
 
-  /** Reads all keys and compares them with the answers; to be called after {@link #stop}. */
+  /** Reads all keys and compares them with the recorded results. Call after {@link #stop}. */
   public void verify(KvClient reader) {
     Map<String, Map<String, Token>> issued = new TreeMap<>();
     forEachToken(

@@ -19,13 +19,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Servers that lost their data come back by themselves, but never in the place of one that runs.
- */
+/** Servers that lost their data rejoin automatically, but never replace a running member. */
 @Slow
 class AutoRejoinIT extends RejoiningServers {
   @Test
-  void eachServerComesBackAfterItsDiskWasLost() throws IOException {
+  void eachServerRejoinsAfterLosingItsDisk() throws IOException {
     startCluster(3);
     try (KvClient client = client()) {
       client.put("k", "v");
@@ -38,10 +36,10 @@ class AutoRejoinIT extends RejoiningServers {
             .filteredOn(id -> id.matches(lost.id() + "-[0-9a-f]{8}"))
             .hasSize(1);
       }
-      // Nobody is left who had the value at first.
+      // Every server that originally stored the value has been replaced.
       assertThat(client.get("k").valueAsString()).isEqualTo("v");
 
-      // The settings still name the old id.
+      // A restart keeps the new id, although the settings still name the old one.
       List<String> before = ids();
       kill(members.get(0));
       start(members.get(0));
@@ -51,7 +49,7 @@ class AutoRejoinIT extends RejoiningServers {
   }
 
   @Test
-  void twoOfFiveServersComeBackAfterBothDisksWereLostAtOnce() throws IOException {
+  void twoOfFiveServersRejoinAfterLosingTheirDisksTogether() throws IOException {
     startCluster(5);
     try (KvClient client = client()) {
       client.put("k", "v");
@@ -62,7 +60,7 @@ class AutoRejoinIT extends RejoiningServers {
       }
       startAll(lost);
       assertThat(ids()).hasSize(5).doesNotContain("n2", "n3");
-      // With both of them, but without two others, there is a majority.
+      // Stop two other servers, so that the quorum needs both rejoined servers.
       kill(members.get(3));
       kill(members.get(4));
       client.put("k", "w");
@@ -71,7 +69,7 @@ class AutoRejoinIT extends RejoiningServers {
   }
 
   @Test
-  void aDiskThatComesBackWithOldDataAndIsLostAgainDoesNoHarm() throws IOException {
+  void aDiskThatReappearsWithOldDataAndIsLostAgainLosesNoWrite() throws IOException {
     startCluster(3);
     try (KvClient client = client()) {
       client.put("k", "old");
@@ -82,14 +80,14 @@ class AutoRejoinIT extends RejoiningServers {
       start(flapping);
       client.put("k", "new");
 
-      // The old disk is there again.
+      // The old disk reappears.
       kill(flapping);
       KvProcesses.delete(data(flapping));
       Files.move(disk, data(flapping));
       start(flapping);
       assertThat(data(flapping).resolve("damaged-n1")).isDirectory();
 
-      // And is lost again.
+      // The disk is lost again.
       kill(flapping);
       KvProcesses.delete(data(flapping));
       start(flapping);
@@ -100,13 +98,13 @@ class AutoRejoinIT extends RejoiningServers {
   }
 
   @Test
-  void aServerThatIsOnlyCutOffKeepsItsPlace() throws IOException {
+  void aPartitionedServerIsNotReplacedByAnotherWithItsId() throws IOException {
     startCluster(3);
     List<String> before = ids();
     Member alive = members.get(2);
     cutOff.add(alive.id());
 
-    // By mistake somebody starts another server with its name.
+    // An operator accidentally starts a second server with the same id.
     Member twin = new Member(alive.id(), port(), port());
     List<Member> settings = new ArrayList<>(members.subList(0, 2));
     settings.add(twin);
@@ -123,7 +121,7 @@ class AutoRejoinIT extends RejoiningServers {
   }
 
   @Test
-  void ofTwoNewProcessesWithOneNameOneComesBack() throws IOException {
+  void onlyOneOfTwoNewServersWithTheSameIdRejoins() throws IOException {
     startCluster(3);
     Member lost = members.get(0);
     kill(lost);
@@ -143,7 +141,7 @@ class AutoRejoinIT extends RejoiningServers {
     assertThat(ids()).hasSize(3).contains("n2", "n3");
   }
 
-  /** Each attempt gets twice as many messages as the one before, until one completes. */
+  /** Each attempt is allowed twice as many messages as the previous one, until one completes. */
   @Test
   void aRejoinThatIsInterruptedAtEveryStageCompletes() throws Exception {
     startCluster(3);
@@ -163,7 +161,10 @@ class AutoRejoinIT extends RejoiningServers {
     }
   }
 
-  /** Starts a server, and cuts it off and stops it after that many messages. */
+  /**
+   * Starts a server, and isolates and interrupts it after {@code limit} messages. Returns whether
+   * it finished starting.
+   */
   private boolean rejoinsWithin(Member server, int limit) throws IOException {
     CompletableFuture<Thread> starting = new CompletableFuture<>();
     AtomicInteger left = new AtomicInteger(limit);

@@ -38,8 +38,8 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Input that our client never sends. Other clients are served meanwhile, the leader and its term
- * stay, and all servers end with the same state.
+ * Sends input that the Java client never sends. Other clients must still be served, the leader and
+ * term must not change, and all servers must end in the same state.
  */
 @Slow
 class BadInputIT {
@@ -90,8 +90,8 @@ class BadInputIT {
       for (int i = 0; i < 300; i++) {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), cluster.port(leader));
         open.add(socket);
-        // Random bytes, HTTP/1, an HTTP/2 preface with garbage behind it, and connections that say
-        // nothing; a third is closed at once, a third in the middle, a third stays open for long.
+        // Send random bytes, HTTP/1, an HTTP/2 preface followed by garbage, or nothing. A third of
+        // the connections are closed immediately, a third are half-closed, and a third stay open.
         write(socket, garbage(i % 4));
         if (i % 3 == 0) {
           socket.close();
@@ -134,8 +134,8 @@ class BadInputIT {
   }
 
   @Test
-  void aStreamMustBeginWithAHello() {
-    // Anything else ends it, and so does a second Hello.
+  void aStreamMustStartWithAHello() {
+    // Any other first message closes the stream, and so does a second Hello.
     List<ClientMessage> others =
         List.of(
             ClientMessage.getDefaultInstance(),
@@ -155,8 +155,8 @@ class BadInputIT {
   }
 
   @Test
-  void aHelloForAnotherClusterOrVersionIsRefused() {
-    // By hand: a refusal that names no request.
+  void aHelloForAnotherClusterOrVersionIsRejected() {
+    // On a raw stream, the refusal refers to no particular request.
     try (RawClient client = new RawClient(cluster.port(leader))) {
       client.send(Messages.hello("another"));
       Refusal refusal = client.await("a refusal", ServerMessage::hasRefusal).getRefusal();
@@ -168,7 +168,7 @@ class BadInputIT {
       Refusal refusal = client.await("a refusal", ServerMessage::hasRefusal).getRefusal();
       assertThat(refusal.getCode()).isEqualTo(Code.UNSUPPORTED_VERSION);
     }
-    // A newer client is offered what this server speaks.
+    // A newer client is offered the server's protocol version.
     try (RawClient client = new RawClient(cluster.port(leader))) {
       client.send(
           ClientMessage.newBuilder().setHello(Hello.newBuilder().setProtocolVersion(99)).build());
@@ -179,7 +179,7 @@ class BadInputIT {
                   .getProtocolVersion())
           .isEqualTo(1);
     }
-    // By the client.
+    // The Java client reports the refusal as an exception.
     try (KvClient client =
         KvClient.builder().endpoints(cluster.endpoints()).cluster("another").build()) {
       Assertions.assertThatExceptionOfType(WrongClusterException.class)
@@ -190,8 +190,8 @@ class BadInputIT {
   }
 
   @Test
-  void requestsAfterARefusedHelloAreIgnored() {
-    // A client that goes on as if it had been welcomed.
+  void requestsAfterARejectedHelloAreIgnored() {
+    // The client ignores the refusal and sends a batch anyway.
     try (RawSession right = new RawSession(cluster);
         RawClient wrong = new RawClient(cluster.port(leader))) {
       wrong.send(Messages.hello("another"));
@@ -199,7 +199,7 @@ class BadInputIT {
       try {
         wrong.send(Messages.batch(right.id(), 1, 1, Messages.append(key, "x")));
       } catch (IllegalStateException e) {
-        // The server has ended the stream already.
+        // The server has already closed the stream.
         assertThat(e).isNotNull();
       }
       assertThat(wrong.poll(ServerMessage::hasApplied, Duration.ofMillis(300)))
@@ -210,8 +210,8 @@ class BadInputIT {
   }
 
   @Test
-  void aMessageOfAnUnknownKindEndsTheStream() {
-    // A message of a kind that this server doesn't know, as a newer client may send.
+  void aMessageOfAnUnknownTypeClosesTheStream() {
+    // A newer client may send a message type that this server doesn't know.
     try (RawClient client = cluster.raw(leader)) {
       client.send(ClientMessage.getDefaultInstance());
       assertThat(client.awaitEnd().getCode()).isEqualTo(Status.Code.UNIMPLEMENTED);
@@ -219,7 +219,7 @@ class BadInputIT {
   }
 
   @Test
-  void aMessageOverTheLimitEndsTheStream() {
+  void aMessageOverTheSizeLimitClosesTheStream() {
     for (int size : new int[] {Limits.MAX_MESSAGE_BYTES + 1, 5 << 20, 65 << 20}) {
       try (RawClient client = cluster.raw(leader)) {
         client.send(Messages.batch(1, 1, 1, ByteString.copyFrom(new byte[size])));
@@ -230,13 +230,13 @@ class BadInputIT {
   }
 
   @Test
-  void aMalformedWriteIsRefusedAndTheStreamGoesOn() {
+  void aMalformedWriteIsRejectedAndTheStreamStaysOpen() {
     ByteString k = ByteString.copyFromUtf8(key);
     ByteString longKey = ByteString.copyFrom(new byte[Limits.MAX_KEY_BYTES + 1]);
     ByteString longValue = ByteString.copyFrom(new byte[Limits.MAX_VALUE_BYTES + 1]);
     Operation good = Messages.operation(Kind.PUT, k, k);
     try (RawSession session = new RawSession(cluster)) {
-      // Operations that aren't.
+      // Invalid operations.
       refuses(session, ByteString.EMPTY, Code.MALFORMED);
       refuses(session, ByteString.copyFromUtf8("garbage"), Code.MALFORMED);
       refuses(session, Messages.operations(Operation.getDefaultInstance()), Code.KEY_EMPTY);
@@ -249,7 +249,7 @@ class BadInputIT {
           Messages.operations(Messages.operation(Kind.PUT, ByteString.EMPTY, k)),
           Code.KEY_EMPTY);
 
-      // Limits, with a good operation before.
+      // Exceeded limits, each after a valid operation in the same batch.
       refuses(
           session,
           Messages.operations(good, Messages.operation(Kind.PUT, longKey, k)),
@@ -268,7 +268,7 @@ class BadInputIT {
               Kind.PUT, k, ByteString.copyFrom(new byte[Limits.MAX_BATCH_BYTES / 2]));
       refuses(session, Messages.operations(large, large), Code.BATCH_TOO_LARGE);
 
-      // None of it took a number or did anything.
+      // No rejected batch used up the sequence number or changed the state.
       assertThat(session.read(key)).isEmpty();
       session.applied(1, 1, Messages.put(key, "at last"));
       assertThat(session.read(key)).isEqualTo("at last");
@@ -280,7 +280,7 @@ class BadInputIT {
   }
 
   @Test
-  void malformedOpensAndReadsAreRefused() {
+  void malformedSessionOpensAndReadsAreRejected() {
     try (RawClient client = cluster.raw(leader)) {
       for (int length : new int[] {0, 15, 17, 100_000}) {
         ByteString nonce = ByteString.copyFrom(new byte[length]);
@@ -298,7 +298,7 @@ class BadInputIT {
           client,
           Read.newBuilder().addAllKeys(Collections.nCopies(Limits.MAX_BATCH_OPERATIONS + 1, k)),
           Code.TOO_MANY_OPERATIONS);
-      // A session that nobody has, and numbers that nobody gave.
+      // Unknown sessions, with sequence numbers that were never used.
       refuses(
           client,
           Read.newBuilder().addKeys(k).setSession(Long.MAX_VALUE).setAfterSequence(1),
@@ -308,7 +308,7 @@ class BadInputIT {
           Read.newBuilder().addKeys(k).setSession(-1).setAfterSequence(Long.MAX_VALUE),
           Code.SESSION_EXPIRED);
 
-      // The stream is as good as new.
+      // The stream still works.
       assertThat(client.read(99, key)).isEmpty();
     }
   }
@@ -320,9 +320,9 @@ class BadInputIT {
   }
 
   @Test
-  void thousandsOfBogusRequestsAreRefusedAndTheServerGoesOn() {
-    // Requests whose bytes are random, in sessions that nobody has and in one that is open: most
-    // are refused at the door, some become log entries.
+  void thousandsOfBogusRequestsAreRejectedAndTheServerStaysAvailable() {
+    // Send random requests, for unknown sessions and for an open one. Most fail validation, and
+    // some become log entries.
     try (RawSession session = new RawSession(cluster);
         RawClient client = cluster.raw(leader)) {
       session.applied(1, 1, Messages.put(key, "x"));
@@ -338,7 +338,7 @@ class BadInputIT {
       }
       assertThat(answered).isEqualTo(3000);
 
-      // The open session was not written in.
+      // None of them was applied in the open session.
       session.applied(2, 2, Messages.append(key, "y"));
       assertThat(session.read(key)).isEqualTo("xy");
     }
@@ -357,14 +357,14 @@ class BadInputIT {
       case 3 -> Messages.close(nobodys);
       case 4 -> Messages.read(random.nextLong(), noise.toStringUtf8());
       default ->
-          // Out of order, always.
+          // This sequence number is always out of order.
           Messages.batch(session, 1000L + random.nextInt(9), 2, Messages.put(key, "no"));
     };
   }
 
   @Test
-  void aClientThatDoesNotReadItsAnswersDoesNotDelayOthers() {
-    // Hundreds of reads of a large value, by clients that take nothing off their connections.
+  void aClientThatDoesNotReadItsResponsesDoesNotDelayOthers() {
+    // Clients request a large value hundreds of times and never read the responses.
     List<RawClient> deaf = new ArrayList<>();
     try (KvClient kv = cluster.client()) {
       kv.put(key.getBytes(US_ASCII), new byte[Limits.MAX_VALUE_BYTES]);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The operations on a cluster without faults. */
+/** Tests the basic operations on a cluster without faults. */
 class BasicOperationsIT {
   @RegisterExtension static final KvCluster cluster = KvCluster.of(3);
 
@@ -49,21 +49,21 @@ class BasicOperationsIT {
     assertThat(first.valueAsString()).isEqualTo("hello");
     assertThat(first.version()).isEqualTo(put.version()).isPositive();
 
-    // An append adds to the value, and its answer names the new length.
+    // An append extends the value and returns the new length.
     AppendResult appended = kv.append("greeting", ", wörld");
     assertThat(appended.length()).isEqualTo("hello, wörld".getBytes(UTF_8).length);
     assertThat(appended.version()).isGreaterThan(put.version());
     assertThat(kv.get("greeting").valueAsString()).isEqualTo("hello, wörld");
     assertThat(kv.get("greeting").version()).isEqualTo(appended.version());
 
-    // A put replaces all of it.
+    // A put replaces the whole value.
     kv.put("greeting", "bye");
     assertThat(kv.get("greeting").valueAsString()).isEqualTo("bye");
   }
 
   @Test
   void keysAndValuesMayHoldAnyBytes() {
-    // All byte values, in the key and in the value, also those that are no UTF-8.
+    // Use all byte values in the key and the value, even though that is not valid UTF-8.
     byte[] all = new byte[256];
     for (int i = 0; i < all.length; i++) {
       all[i] = (byte) i;
@@ -75,7 +75,7 @@ class BasicOperationsIT {
     expected[257] = -1;
     assertThat(kv.get(all).value()).isEqualTo(expected);
 
-    // A key that is the beginning of another is another.
+    // A key is distinct from its prefix.
     byte[] zero = {0};
     byte[] zeroZero = {0, 0};
     kv.put(zero, new byte[] {1});
@@ -98,7 +98,7 @@ class BasicOperationsIT {
     assertThat(kv.get("empty").value()).isEmpty();
     assertThat(kv.get("empty").version()).isPositive();
 
-    // An append to a missing key makes it; an empty append makes it empty.
+    // An append creates a missing key, even if it appends no bytes.
     assertThat(kv.append("new", "x").length()).isEqualTo(1);
     assertThat(kv.append("new and empty", "").length()).isZero();
     assertThat(kv.get("new and empty").found()).isTrue();
@@ -106,7 +106,7 @@ class BasicOperationsIT {
 
   @Test
   void valuesOfOneMebibyteAreWrittenAndRead() {
-    // The greatest value under the greatest key goes through, and comes back in one piece.
+    // The largest value under the largest key is written and read back intact.
     byte[] key = new byte[Limits.MAX_KEY_BYTES];
     Arrays.fill(key, (byte) 'k');
     byte[] value = new byte[Limits.MAX_VALUE_BYTES];
@@ -114,7 +114,7 @@ class BasicOperationsIT {
     kv.put(key, value);
     assertThat(kv.get(key).value()).isEqualTo(value);
 
-    // So does one made of two halves, and an append of the greatest length to nothing.
+    // The same size works as two appended halves, and as one append to a missing key.
     byte[] half = Arrays.copyOf(value, value.length / 2);
     kv.put("halves", "");
     byte[] halves = "halves".getBytes(UTF_8);
@@ -124,7 +124,7 @@ class BasicOperationsIT {
     assertThat(kv.get(halves).value()).isEqualTo(value);
     assertThat(kv.append("appended".getBytes(UTF_8), value).length()).isEqualTo(value.length);
 
-    // Several of them at once, written and read.
+    // Several large values are written and read concurrently.
     List<CompletableFuture<?>> writes = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       writes.add(kv.async().put(("big-" + i).getBytes(UTF_8), value));
@@ -138,7 +138,7 @@ class BasicOperationsIT {
   }
 
   @Test
-  void keysAndValuesOverTheLimitAreRefusedAndNotApplied() {
+  void keysAndValuesOverTheLimitAreRejectedAndNotApplied() {
     // A key has 1 to 4096 bytes.
     assertRefused(() -> kv.put(new byte[0], new byte[1]), 0, 1);
     assertRefused(() -> kv.get(new byte[0]), 0, 1);
@@ -150,7 +150,7 @@ class BasicOperationsIT {
     assertRefused(() -> kv.append(tooLong, new byte[1]), tooLong.length, Limits.MAX_KEY_BYTES);
     assertRefused(() -> kv.get(tooLong), tooLong.length, Limits.MAX_KEY_BYTES);
 
-    // A value has a mebibyte at most.
+    // A value has at most 1 MiB.
     byte[] key = "limit".getBytes(UTF_8);
     byte[] value = new byte[Limits.MAX_VALUE_BYTES];
     kv.put(key, value);
@@ -158,13 +158,13 @@ class BasicOperationsIT {
     assertRefused(() -> kv.put(key, tooLarge), tooLarge.length, value.length);
     assertRefused(() -> kv.append(key, tooLarge), tooLarge.length, value.length);
 
-    // An append over the limit is refused by the servers, and leaves the value and its version.
+    // The servers reject an append over the limit; the value and its version are unchanged.
     long version = kv.get(key).version();
     assertRefused(() -> kv.append(key, new byte[1]), tooLarge.length, value.length);
     assertThat(kv.get(key).value()).isEqualTo(value);
     assertThat(kv.get(key).version()).isEqualTo(version);
 
-    // The client and the key go on.
+    // The client and the key remain usable.
     assertThat(kv.append(key, new byte[0]).length()).isEqualTo(value.length);
     kv.put(key, new byte[] {1});
     assertThat(kv.append(key, new byte[] {2}).length()).isEqualTo(2);
@@ -182,8 +182,8 @@ class BasicOperationsIT {
   }
 
   @Test
-  void aRefusedOperationLeavesTheRestOfItsBatchIntact() {
-    // Of three appends that travel together, only the one over the limit is refused.
+  void aRejectedOperationLeavesTheRestOfItsBatchIntact() {
+    // Of three appends that are batched together, only the one over the limit is rejected.
     byte[] key = "edge".getBytes(UTF_8);
     kv.put(key, new byte[Limits.MAX_VALUE_BYTES - 1]);
     AsyncKvClient async = kv.async();
@@ -197,8 +197,8 @@ class BasicOperationsIT {
 
   @Test
   void callsOfOneClientTakeEffectInOrder() {
-    // Thousands of calls that are not waited for, on one key: the last put holds, and the appends
-    // stand in the order of the calls.
+    // Pipeline thousands of calls on one key. The value must be the last put, followed by the later
+    // appends in call order.
     AsyncKvClient async = kv.async();
     StringBuilder expected = new StringBuilder();
     List<CompletableFuture<?>> calls = new ArrayList<>();
@@ -217,8 +217,8 @@ class BasicOperationsIT {
   }
 
   @Test
-  void aReadSeesTheWritesThatItsClientCalledBefore() {
-    // Each get is called right after an append, with nothing waited for.
+  void aReadSeesTheEarlierWritesOfItsClient() {
+    // Each get is called right after an append, without waiting for the append.
     AsyncKvClient async = kv.async();
     List<CompletableFuture<AppendResult>> appends = new ArrayList<>();
     List<CompletableFuture<GetResult>> gets = new ArrayList<>();
@@ -227,11 +227,11 @@ class BasicOperationsIT {
       gets.add(async.get("mine"));
     }
     for (int i = 0; i < gets.size(); i++) {
-      // It may see more, never less; and the length is that of the version.
+      // A get sees its own append, and possibly later ones.
       assertThat(appends.get(i).join().length()).isEqualTo(i + 1);
       assertThat(gets.get(i).join().value().length).isGreaterThan(i);
     }
-    // Another client sees all that this one was answered.
+    // Another client sees all acknowledged writes.
     try (KvClient other = cluster.client()) {
       assertThat(other.get("mine").value()).hasSize(500);
     }
@@ -242,7 +242,7 @@ class BasicOperationsIT {
     try (RawSession one = new RawSession(cluster);
         RawSession other = new RawSession(cluster);
         RawClient stream = cluster.raw(cluster.leader())) {
-      // Both wait while an entry is in flight, and so go into the next one; nearly always.
+      // Both puts queue while an entry is in flight, so they nearly always share the next entry.
       Map<Long, Long> entries;
       long oneVersion;
       long otherVersion;

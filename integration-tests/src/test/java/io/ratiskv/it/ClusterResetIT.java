@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A client meets a new, empty cluster that has the name of its own. */
+/** A client connects to a new, empty cluster with the same name as its previous cluster. */
 @Slow
 @SuppressWarnings("try") // The servers only have to run.
 class ClusterResetIT {
@@ -48,7 +48,8 @@ class ClusterResetIT {
   }
 
   @Test
-  void aClientLosesItsLeasesAndContinuesOrRejectsTheNewClusterIfItIsToldTo() throws IOException {
+  void afterAClusterResetAClientLosesItsLeasesAndContinuesUnlessItRejectsResets()
+      throws IOException {
     try (KvClient lenient = client(endpoint).build();
         KvClient strict = client(endpoint).rejectClusterReset(true).build()) {
       Lease lease;
@@ -88,7 +89,7 @@ class ClusterResetIT {
       }
       assertThat(first.get("k").found() || second.get("k").found()).isFalse();
 
-      // Its first connection leads to one cluster, and every second one to the other.
+      // The load balancer alternates connections between the two clusters.
       try (TcpProxy balancer =
               new TcpProxy(List.of(Member.Endpoint.parse(endpoint), Member.Endpoint.parse(other)));
           KvClient balanced = client(balancer.endpoint().toString()).build()) {
@@ -101,7 +102,7 @@ class ClusterResetIT {
   }
 
   @Test
-  void anEndpointWithoutAServerIsNoSecondCluster() throws IOException {
+  void anUnreachableEndpointDoesNotCountAsASecondCluster() throws IOException {
     try (KvServer only = newCluster(endpoint);
         KvClient kv = client(endpoint, "127.0.0.1:" + FreePorts.next()).build()) {
       assertThat(kv.put("k", "v").version()).isPositive();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What the pages of the documentation name is there. */
+/** Checks that the links, files, classes and tests named in the documentation exist. */
 class DocumentationTest {
   private static final Path ROOT = Path.of("..");
   private static final Set<String> NOT_SOURCES = Set.of("target", "node_modules");
@@ -29,22 +29,22 @@ class DocumentationTest {
   private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
 
-  /** A file or folder of the repository, without a wildcard. */
+  /** Matches a file or directory of the repository, without a wildcard. */
   private static final Pattern PATH =
       Pattern.compile(
           "`\\.?/?((?:kv-[a-z-]+|integration-tests|extensions|distribution|benchmarks|docs)"
               + "/[\\w./-]+)[` ]");
 
-  /** Like {@code KvClient} or {@code KvClient.close}. */
+  /** Matches names such as {@code KvClient} or {@code KvClient.close}. */
   private static final Pattern CLASS =
       Pattern.compile("`([A-Z][a-z]+(?:[A-Z][a-z0-9]*)+)(?:\\.\\w+)?`");
 
-  /** Not {@code QUIT}. */
+  /** Matches test class names. Requiring a lowercase letter excludes {@code QUIT}. */
   private static final Pattern TEST = Pattern.compile("`(\\w*[a-z]\\w*(?:Test|IT))\\b");
 
   private static final Pattern WORD = Pattern.compile("[A-Z]\\w+");
 
-  /** Names of classes, and all other words of the sources that begin with a capital letter. */
+  /** The names of all classes, and below them all capitalized words in the sources. */
   private static final Set<String> CLASSES = new HashSet<>();
 
   private static final Set<String> WORDS = new HashSet<>();
@@ -124,7 +124,7 @@ class DocumentationTest {
         .collect(toCollection(TreeSet::new));
   }
 
-  /** As links name them: in small letters, with hyphens for blanks, without punctuation. */
+  /** Returns the page's heading anchors: lowercase, with hyphens for spaces and no punctuation. */
   private static Set<String> headings(Path page) throws IOException {
     return found(HEADING, 1, Files.readString(page)).stream()
         .map(heading -> heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", ""))

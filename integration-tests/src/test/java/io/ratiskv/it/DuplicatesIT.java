@@ -26,8 +26,8 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Batches that are sent more than once. Each time, the batch becomes another log entry with another
- * Ratis call id, so only our session table can recognize it.
+ * Tests the deduplication of resent batches. Each copy becomes a new log entry with a new Ratis
+ * call id, so only the session table can recognize it.
  */
 class DuplicatesIT {
   @RegisterExtension static final KvCluster cluster = KvCluster.of(3);
@@ -39,12 +39,12 @@ class DuplicatesIT {
   }
 
   @Test
-  void aBatchSentAgainAfterItsReplyIsNotAppliedTwice() {
+  void aBatchResentAfterItsReplyIsNotAppliedTwice() {
     try (RawSession session = new RawSession(cluster)) {
       BatchReply first = session.applied(1, 1, Messages.append(key, "a"));
       long duplicates = cluster.state(cluster.leader()).duplicates();
 
-      // The same bytes again: the stored reply, and nothing is executed.
+      // Resending the same bytes returns the stored reply and executes nothing.
       BatchReply second = session.applied(1, 1, Messages.append(key, "a"));
       assertThat(second.getDuplicate()).isTrue();
       assertThat(second.getResult()).isEqualTo(first.getResult());
@@ -54,30 +54,30 @@ class DuplicatesIT {
   }
 
   @Test
-  void aBatchSentAgainToANewLeaderIsNotAppliedTwice() {
+  void aBatchResentToANewLeaderIsNotAppliedTwice() {
     try (RawSession session = new RawSession(cluster)) {
       BatchReply first = session.applied(1, 1, Messages.append(key, "a"));
 
-      // Another server leads: it has the same table.
+      // The new leader has the same session table.
       String next = cluster.followers().get(0);
       cluster.elect(next);
       BatchReply second = session.applied(1, 1, Messages.append(key, "a"));
       assertThat(second.getDuplicate()).isTrue();
       assertThat(second.getResult()).isEqualTo(first.getResult());
 
-      // The session goes on there.
+      // The session continues on the new leader.
       session.applied(2, 2, Messages.append(key, "b"));
       assertThat(session.read(key)).isEqualTo("ab");
     }
   }
 
   @Test
-  void aBatchSentAgainWhileTheFirstIsPendingIsNotAppliedTwice() {
+  void aBatchResentWhileTheFirstCopyIsPendingIsNotAppliedTwice() {
     try (RawSession session = new RawSession(cluster)) {
       Eventually.eventually(
           "one leader answers both",
           () -> {
-            // Both are answered, with the same reply.
+            // Both copies get the same reply.
             List<BatchReply> replies = twiceWhileNothingIsCommitted(session);
             assertThat(replies).hasSize(2);
             assertThat(replies.get(0).getResult()).isEqualTo(replies.get(1).getResult());
@@ -87,15 +87,18 @@ class DuplicatesIT {
     }
   }
 
-  /** Fewer than two answers if the leader lost its leadership meanwhile. */
+  /**
+   * Sends one batch twice while commits are blocked. Returns both replies, or fewer if the leader
+   * changed meanwhile.
+   */
   private List<BatchReply> twiceWhileNothingIsCommitted(RawSession session) {
     String leader = cluster.leader();
-    // So long that the second doesn't wait for the first to be committed.
+    // The batch is large enough that the second copy is submitted before the first commits.
     ByteString operations =
         Messages.put(key + " beside", "x".repeat(512 << 10)).concat(Messages.append(key, "a"));
     try (RawClient one = cluster.raw(leader);
         RawClient other = cluster.raw(leader)) {
-      // The followers don't hear of the leader's entries for a moment.
+      // Hold back the leader's messages, so that nothing commits.
       cluster.silence(leader);
       for (RawClient client : List.of(one, other)) {
         long logged = cluster.division(leader).getRaftLog().getNextIndex();
@@ -117,9 +120,9 @@ class DuplicatesIT {
   }
 
   @Test
-  void aBatchSentAgainAfterItsReplyWasDroppedIsRefused() {
+  void aBatchResentAfterItsReplyWasLostGetsTheStoredReply() {
     try (RawSession session = new RawSession(cluster)) {
-      // The client is gone before the answer.
+      // The client disconnects before the reply arrives.
       ByteString operations = Messages.append(key, "a");
       while (cluster.state(cluster.leader()).lastSequence(session.id()) < 1) {
         try (RawClient gone = cluster.raw(cluster.leader())) {
@@ -131,7 +134,7 @@ class DuplicatesIT {
         }
       }
 
-      // It asks again, and hears what came of it.
+      // The client resends the batch and gets the stored reply.
       BatchReply reply = session.applied(1, 1, operations);
       assertThat(reply.getDuplicate()).isTrue();
       assertThat(reply.getResult().getNumbersList()).containsExactly(1L);
@@ -140,18 +143,18 @@ class DuplicatesIT {
   }
 
   @Test
-  void aBatchAfterAGapIsRefusedUntilTheGapIsFilled() {
+  void aBatchAfterASequenceGapIsRejectedUntilTheGapIsFilled() {
     try (RawSession session = new RawSession(cluster)) {
       session.applied(1, 1, Messages.append(key, "a"));
 
-      // 3 before 2: nothing is executed or remembered.
+      // Batch 3 arrives before batch 2: nothing is executed or stored.
       Refusal refusal = session.refused(3, 2, Messages.append(key, "c"));
       assertThat(refusal.getCode()).isEqualTo(Code.OUT_OF_ORDER);
       assertThat(refusal.getActual()).isEqualTo(3);
       assertThat(refusal.getLimit()).isEqualTo(2);
       assertThat(session.read(key)).isEqualTo("a");
 
-      // In order it goes; also with another payload than the one that was refused.
+      // In order, both are applied, even though batch 3 now has a different payload.
       session.applied(2, 2, Messages.append(key, "b"));
       BatchReply third = session.applied(3, 2, Messages.append(key, "C"));
       assertThat(third.getResult().getNumbersList()).containsExactly(3L);
@@ -160,26 +163,26 @@ class DuplicatesIT {
   }
 
   @Test
-  void anotherBatchUnderAUsedSequenceNumberIsRefused() {
+  void aDifferentBatchWithAUsedSequenceNumberIsRejected() {
     try (RawSession session = new RawSession(cluster)) {
       session.applied(1, 1, Messages.append(key, "a"));
       Refusal refusal = session.refused(1, 1, Messages.append(key, "b"));
       assertThat(refusal.getCode()).isEqualTo(Code.SEQUENCE_REUSED);
       assertThat(session.read(key)).isEqualTo("a");
 
-      // The stored reply is still there for the right one.
+      // The original batch still gets its stored reply.
       assertThat(session.applied(1, 1, Messages.append(key, "a")).getDuplicate()).isTrue();
     }
   }
 
   @Test
-  void repliesThatTheClientReceivedAreForgotten() {
+  void acknowledgedRepliesAreDiscarded() {
     try (RawSession session = new RawSession(cluster)) {
       session.applied(1, 1, Messages.append(key, "a"));
       session.applied(2, 1, Messages.append(key, "b"));
       assertThat(session.applied(1, 1, Messages.append(key, "a")).getDuplicate()).isTrue();
 
-      // The client says with batch 3 that it has the answers to 1 and 2.
+      // Batch 3 acknowledges the replies to batches 1 and 2.
       session.applied(3, 3, Messages.append(key, "c"));
       for (String text : List.of("a", "b")) {
         long sequence = text.equals("a") ? 1 : 2;
@@ -191,19 +194,19 @@ class DuplicatesIT {
   }
 
   @Test
-  void aSessionHasABoundedNumberOfUnansweredBatches() {
+  void aSessionHasABoundedNumberOfUnacknowledgedReplies() {
     try (RawSession session = new RawSession(cluster)) {
-      // Batches are executed while the client says that it has none of the answers…
+      // Fill the window with batches that acknowledge no replies.
       for (int i = 1; i <= Limits.SESSION_WINDOW; i++) {
         session.applied(i, 1, Messages.append(key, "x"));
       }
-      // … up to the window. It may have the answers that it asks for again.
+      // The next batch is rejected, but duplicates still get their stored replies.
       long next = Limits.SESSION_WINDOW + 1;
       Refusal refusal = session.refused(next, 1, Messages.append(key, "y"));
       assertThat(refusal.getCode()).isEqualTo(Code.WINDOW_EXCEEDED);
       assertThat(session.applied(1, 1, Messages.append(key, "x")).getDuplicate()).isTrue();
 
-      // One answer received makes room for one.
+      // Acknowledging one reply frees one slot.
       session.applied(next, 2, Messages.append(key, "y"));
       assertThat(session.read(key)).isEqualTo("x".repeat(Limits.SESSION_WINDOW) + "y");
     }
@@ -211,7 +214,7 @@ class DuplicatesIT {
 
   @Test
   void aSessionMayBeUsedOnTwoStreams() {
-    // Two processes believe that the session is theirs, and use the same numbers.
+    // Two processes use the same session and the same sequence numbers.
     try (RawSession one = new RawSession(cluster);
         RawClient other = cluster.raw(cluster.leader())) {
       int mine = 0;
@@ -220,7 +223,7 @@ class DuplicatesIT {
         ServerMessage answer = one.write(sequence, sequence, Messages.append(key, "m"));
         ServerMessage others = other.answer(one.id(), sequence);
 
-        // Each number takes effect for one of them, and the other is told.
+        // For each sequence number, one batch is applied and the other is rejected.
         boolean won = answer.hasApplied();
         mine += won ? 1 : 0;
         if (others.getRefusal().getCode() != Code.NOT_LEADER) {
@@ -236,12 +239,12 @@ class DuplicatesIT {
   }
 
   @Test
-  void aRefusalByALimitIsRepeatedForADuplicate() {
+  void aDuplicateGetsTheSameLimitErrorAsTheOriginal() {
     ByteString full = ByteString.copyFrom(new byte[Limits.MAX_VALUE_BYTES]);
     ByteString name = ByteString.copyFromUtf8(key);
     try (RawSession session = new RawSession(cluster);
         RawSession other = new RawSession(cluster)) {
-      // An append to a value that is full is refused.
+      // An append to a value of maximum size is rejected.
       session.applied(
           1,
           1,
@@ -251,7 +254,7 @@ class DuplicatesIT {
       assertThat(refused.getResult().getRefusalsList()).hasSize(1);
       assertThat(refused.getResult().getRefusals(0).getCode()).isEqualTo(Code.VALUE_TOO_LARGE);
 
-      // Then there is room; but the retry is told what was told before.
+      // The append would fit now, but the retry gets the stored refusal.
       other.applied(1, 1, Messages.put(key, "short"));
       BatchReply again = session.applied(2, 2, Messages.append(key, "a"));
       assertThat(again.getDuplicate()).isTrue();
@@ -267,10 +270,10 @@ class DuplicatesIT {
       session.applied(1, 1, Messages.append(key, "a"));
       assertThat(session.reopen()).isEqualTo(session.id());
 
-      // An open takes no reply away.
+      // Reopening the session keeps its stored replies.
       assertThat(session.applied(1, 1, Messages.append(key, "a")).getDuplicate()).isTrue();
 
-      // Also at the next leader.
+      // The next leader returns the same session too.
       cluster.elect(cluster.followers().get(0));
       assertThat(session.reopen()).isEqualTo(session.id());
     }
@@ -278,7 +281,7 @@ class DuplicatesIT {
 
   @Test
   void sessionsOpenedAtTheSameTimeHaveDifferentIds() {
-    // Fifty opens come together, and so share a log entry or a few.
+    // Fifty concurrent opens share one or a few log entries.
     Set<Long> sessions = new HashSet<>();
     try (RawClient client = cluster.raw(cluster.leader())) {
       List<ByteString> nonces = Stream.generate(Messages::nonce).limit(50).toList();
@@ -290,7 +293,7 @@ class DuplicatesIT {
             .as("session %d was given once", opened.getOpened().getSession())
             .isTrue();
       }
-      // Each of them can write under its own number 1.
+      // Each session can use sequence number 1 independently.
       for (long session : sessions) {
         client.send(Messages.batch(session, 1, 1, Messages.append(key, "x")));
       }
@@ -312,7 +315,7 @@ class DuplicatesIT {
       }
       assertThat(session.read(key)).isEqualTo("a");
 
-      // To end it again is no error, and the nonce opens another one.
+      // Closing it again is not an error, and the same nonce now opens a new session.
       session.end();
       assertThat(session.reopen()).isNotEqualTo(session.id());
     }
@@ -321,12 +324,12 @@ class DuplicatesIT {
   @Test
   void sequenceNumbersAtTheLimitsOfTheirRangeAreHandled() {
     try (RawSession session = new RawSession(cluster)) {
-      // 0 is no number, nor is one above 2^63 - 1; the first unanswered is at most the number.
+      // Sequence numbers range from 1 to 2^63 - 1, and firstUnanswered from 1 to the sequence.
       for (long[] numbers : new long[][] {{0, 0}, {0, 1}, {1, 0}, {1, 2}, {-1, 1}, {-1, -1}}) {
         Refusal refusal = session.refused(numbers[0], numbers[1], Messages.append(key, "a"));
         assertThat(refusal.getCode()).isEqualTo(Code.MALFORMED);
       }
-      // The greatest is only out of order, and doesn't move the window.
+      // The largest sequence number is merely out of order, and doesn't move the window.
       for (long first : new long[] {1, Long.MAX_VALUE}) {
         Refusal refusal = session.refused(Long.MAX_VALUE, first, Messages.append(key, "a"));
         assertThat(refusal.getCode()).isEqualTo(Code.OUT_OF_ORDER);
@@ -337,7 +340,7 @@ class DuplicatesIT {
   }
 
   @Test
-  void anotherClientLearnsWhatBecameOfEachWriteAfterTheWriterHasGoneOn() {
+  void anotherClientResolvesEachWriteEvenAfterLaterWrites() {
     Map<RequestId, Boolean> written = new HashMap<>();
     try (AsyncKvClient writer = cluster.asyncClient();
         KvClient other = cluster.client()) {

@@ -8,12 +8,12 @@ import org.awaitility.pollinterval.PollInterval;
 
 /** Waits for conditions; tests don't sleep. */
 public final class Eventually {
-  /** Far more than any step takes on a busy machine. */
+  /** Far longer than any step takes on a busy machine. */
   public static final Duration TIMEOUT = Duration.ofSeconds(40);
 
   /**
-   * Looks often at first, and then less often: each look at a server takes time from it, most of
-   * all while it starts.
+   * Polls with backoff, because each poll takes CPU time from the servers, which matters most while
+   * they start.
    */
   private static final PollInterval POLLS =
       (count, previous) -> Duration.ofMillis(Math.min(5 * count, 50));

@@ -35,16 +35,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A cluster in this JVM: Ratis's MiniRaftCluster, with our state machine in each Raft server and
- * our service in front of it. For tests that look into the servers or hold back their messages.
- * {@link io.ratiskv.it.process.KvProcesses} is the other way to start a cluster.
+ * A cluster in this JVM: Ratis's MiniRaftCluster, with the state machine in each Raft server and
+ * the service in front of it. For tests that inspect the servers or hold back their messages.
+ * {@link io.ratiskv.it.process.KvProcesses} runs a cluster as separate processes instead.
  *
- * <p>A JUnit extension: in an instance field each test has a new one, in a static field the class
- * shares one. A test fails if a server reported a {@link Fatal}; where a test fails, how each
- * server stands is in the log. One at a time in a JVM.
+ * <p>This is a JUnit extension: an instance field gives each test a new cluster, and a static field
+ * shares one across the class. A test fails if a server reported a {@link Fatal} error. When a test
+ * fails, each server's state is logged. Only one cluster may run in a JVM at a time.
  *
- * <p>Servers are named {@code s0}, {@code s1}, … A server that is started again listens for clients
- * on the port that it had.
+ * <p>Servers are named {@code s0}, {@code s1}, … A restarted server keeps its client port.
  */
 public final class KvCluster
     implements BeforeAllCallback,
@@ -56,7 +55,7 @@ public final class KvCluster
 
   private static final Logger LOG = LoggerFactory.getLogger(KvCluster.class);
 
-  /** A leader whose JVM was paused for longer steps down: see {@link RaftSettings}. */
+  /** A leader steps down after a JVM pause longer than this; see {@link RaftSettings}. */
   private static final Duration STEP_DOWN = Duration.ofSeconds(2);
 
   private final int size;
@@ -85,22 +84,23 @@ public final class KvCluster
   }
 
   /**
-   * Sets other election timeouts than a real server's. Long ones avoid elections. If they are far
-   * apart, two servers may believe that they lead: a follower that hears nothing stands for
-   * election between the two, and a leader that hears nothing steps down after the longer one.
+   * Overrides the election timeouts. Long timeouts avoid elections. If they are far apart, two
+   * servers may both believe that they are the leader: a follower without heartbeats starts an
+   * election between {@code min} and {@code max}, but an isolated leader steps down only after
+   * {@code max}.
    */
   public KvCluster withElectionTimeouts(Duration min, Duration max) {
     electionTimeouts = List.of(min, max);
     return this;
   }
 
-  /** Shortens a server's election timeout, and those that derive from it. */
+  /** Shortens the election timeout and the timeouts derived from it. */
   KvCluster withElectionTimeout(Duration timeout) {
     electionTimeout = timeout;
     return this;
   }
 
-  /** Uses Ratis's own linearizable read, which our service doesn't use. */
+  /** Enables Ratis's own linearizable read, which the service doesn't use. */
   KvCluster withRatisLinearizableReads() {
     ratisReads = true;
     return this;
@@ -144,7 +144,7 @@ public final class KvCluster
     }
   }
 
-  /** Starts the cluster, where it isn't a JUnit extension. */
+  /** Starts the cluster. Call this only if it is not registered as a JUnit extension. */
   public void start() throws IOException {
     links.install();
     RaftProperties properties = new RaftProperties();
@@ -177,12 +177,12 @@ public final class KvCluster
     servers = null;
   }
 
-  /** Keeps the servers' folders when the cluster stops. */
+  /** Keeps the servers' data directories when the cluster stops. */
   public void keepData() {
     keepsData = true;
   }
 
-  /** The fatal errors that servers reported. */
+  /** Returns the fatal errors that servers reported. */
   public List<String> fatals() {
     return servers().fatals();
   }
@@ -195,7 +195,7 @@ public final class KvCluster
     return running;
   }
 
-  /** All servers, also those that are down. */
+  /** Returns the ids of all servers, including those that are down. */
   public List<String> ids() {
     return servers().ids();
   }
@@ -220,7 +220,7 @@ public final class KvCluster
     return stateMachine(id).state();
   }
 
-  /** Waits for a leader that accepts writes; the one of the highest term. */
+  /** Waits for a leader that accepts writes, and returns the one with the highest term. */
   public String leader() {
     List<String> found = new ArrayList<>();
     Eventually.until(
@@ -233,14 +233,14 @@ public final class KvCluster
     return found.get(0);
   }
 
-  /** As {@link #leader}, without waiting. */
+  /** Returns the ready leader with the highest term, if any, without waiting. */
   public Optional<String> presentLeader() {
     return servers().up().stream()
         .filter(id -> info(id).isAlive() && info(id).isLeader() && info(id).isLeaderReady())
         .max(Comparator.comparingLong(id -> info(id).getCurrentTerm()));
   }
 
-  /** Waits for another leader than this server. */
+  /** Waits for a leader other than the given server. */
   String leaderOtherThan(String id) {
     Eventually.until(
         "a leader other than " + id, () -> presentLeader().filter(l -> !l.equals(id)).isPresent());
@@ -252,17 +252,17 @@ public final class KvCluster
     return servers().up().stream().filter(id -> !id.equals(leader)).toList();
   }
 
-  /** Ends a server as abruptly as one JVM allows: Ratis first, while its service still runs. */
+  /** Kills a server as abruptly as possible in one JVM: Ratis stops before the service. */
   public void kill(String id) {
     servers().kill(id);
   }
 
-  /** Starts a server again with its data, after killing it if it runs. */
+  /** Restarts a server with its data, killing it first if it is running. */
   public void restart(String id) throws IOException {
     servers().restart(id, false);
   }
 
-  /** Kills all servers, then starts them again. */
+  /** Kills all servers, then restarts them. */
   public void restartAll() throws IOException {
     ids().forEach(this::kill);
     for (String id : ids()) {
@@ -271,25 +271,25 @@ public final class KvCluster
   }
 
   /**
-   * Starts a server again without its data, which forces the leader to send a snapshot. Operators
-   * can't do this: a voter that forgets what it acknowledged can lose writes.
+   * Restarts a server without its data, which forces the leader to send a snapshot. Operators must
+   * not do this: a voter that forgets what it acknowledged can lose writes.
    */
   void wipeAndRestart(String id) throws IOException {
     servers().restart(id, true);
   }
 
-  /** Cuts a server off from the other servers; clients still reach it. */
+  /** Partitions a server from the other servers; clients still reach it. */
   public void isolate(String id) {
     links.isolate(id, idsBut(id));
   }
 
-  /** As {@link #isolate}, for the messages of Ratis only; our services still reach each other. */
+  /** Partitions a server for Ratis messages only; the services still reach each other. */
   void isolateRaft(String id) {
     links.letServicesPass();
     isolate(id);
   }
 
-  /** Splits the servers into two halves; clients reach both. */
+  /** Partitions the given servers from the rest; clients reach both sides. */
   public void split(List<String> side) {
     List<String> others = ids().stream().filter(id -> !side.contains(id)).toList();
     side.forEach(id -> links.isolate(id, others));
@@ -362,7 +362,7 @@ public final class KvCluster
     return builder().timeout(Eventually.TIMEOUT).buildAsync();
   }
 
-  /** Opens a stream to one server, after its Hello. */
+  /** Opens a stream to one server and completes the handshake. */
   RawClient raw(String id) {
     return RawClient.greeted(port(id), NAME);
   }
@@ -374,7 +374,7 @@ public final class KvCluster
     }
   }
 
-  /** The files of a server's log. */
+  /** Returns the segment files of a server's log. */
   List<File> segments(String id) {
     return servers().segments(id);
   }
@@ -401,7 +401,7 @@ public final class KvCluster
     return digests.get(0);
   }
 
-  /** The state of each server, for a log or an error message. */
+  /** Returns the state of each server, for a log or an error message. */
   public String describe() {
     return servers().describe();
   }

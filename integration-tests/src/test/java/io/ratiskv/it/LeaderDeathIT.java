@@ -14,26 +14,26 @@ class LeaderDeathIT {
   @RegisterExtension final KvCluster cluster = KvCluster.of(3);
 
   @Test
-  void clientsGoOnAfterTheLeaderDiesAndNoWriteIsLostOrDoubled() throws IOException {
+  void clientsFailOverWhenTheLeaderDiesAndNoWriteIsLostOrDuplicated() throws IOException {
     try (AppendLoad load = AppendLoad.start(6, cluster::asyncClient);
         KvClient reader = cluster.client()) {
       for (int round = 0; round < 3; round++) {
-        // Writes are under way.
+        // Wait until writes are in flight.
         load.awaitMore(300);
 
-        // The leader ends; the clients find the next one by themselves.
+        // Kill the leader; the clients find the next one automatically.
         String dead = cluster.leader();
         cluster.kill(dead);
         assertThat(cluster.leaderOtherThan(dead)).isNotEqualTo(dead);
         load.awaitMore(300);
 
-        // The dead one comes back, and catches up while writes go on.
+        // The killed server restarts and catches up while writes continue.
         cluster.restart(dead);
         load.awaitMore(100);
       }
       load.stop();
 
-      // No call failed, and each token stands once.
+      // No call failed, and each token appears exactly once.
       assertThat(load.failures()).isEmpty();
       load.verify(reader);
       cluster.awaitEqualDigests();
@@ -46,13 +46,13 @@ class LeaderDeathIT {
         KvClient reader = cluster.client()) {
       load.awaitMore(200);
 
-      // Two of three end: the third can't commit.
+      // Kill both followers, so that the leader can't commit.
       String leader = cluster.leader();
       cluster.followers().forEach(cluster::kill);
       Eventually.until("the leader steps down", () -> !cluster.info(leader).isLeader());
       long stopped = load.acknowledged();
 
-      // With one back the calls that were pending end well.
+      // Once one follower is back, the pending calls succeed.
       cluster.restart(cluster.idsBut(leader).get(0));
       load.awaitMore(200);
       assertThat(load.acknowledged()).isGreaterThan(stopped);

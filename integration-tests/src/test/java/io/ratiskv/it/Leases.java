@@ -4,7 +4,7 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** Operations on leases that nobody renews. */
+/** Builds raw lease operations. These leases are not renewed automatically. */
 final class Leases {
   private Leases() {}
 
@@ -20,7 +20,7 @@ final class Leases {
     return operation(Operation.Kind.CLOSE_LEASE, lease).build();
   }
 
-  /** Puts a key that goes with a lease. */
+  /** Returns an operation that puts a key and attaches it to a lease. */
   static Operation put(String key, long lease) {
     ByteString bytes = ByteString.copyFromUtf8(key);
     return Operation.newBuilder()

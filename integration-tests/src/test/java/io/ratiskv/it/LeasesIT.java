@@ -22,12 +22,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Keys that are deleted after a time, or when their client is gone. */
+/** Tests keys that expire after a TTL or with their client's lease. */
 @Slow
 class LeasesIT {
   @RegisterExtension static final KvCluster cluster = KvCluster.of(3);
 
-  /** Remembers the deletions that a watch tells of, each time with all that came together. */
+  /** Records the deleted keys that a watch reports, grouped by notification. */
   private static final class Deletions implements WatchListener {
     final List<List<String>> together = new CopyOnWriteArrayList<>();
     volatile boolean ready;
@@ -48,7 +48,7 @@ class LeasesIT {
   }
 
   @Test
-  void aKeyExpiresAfterItsTimeAndNotBeforeAlsoIfTheLeaderDies() throws IOException {
+  void aKeyExpiresAfterItsTtlAndNotBeforeEvenIfTheLeaderDies() throws IOException {
     Duration ttl = Duration.ofSeconds(4);
     try (KvClient kv = cluster.client()) {
       long called = System.nanoTime();
@@ -57,7 +57,7 @@ class LeasesIT {
       String leader = cluster.leader();
       cluster.kill(leader);
 
-      // The last read that finds it may have begun just before it expired.
+      // The last read that finds the key may have started just before it expired.
       while (kv.get("session").found()) {
         assertThat(kv.get("for good").found()).isTrue();
       }
@@ -69,7 +69,7 @@ class LeasesIT {
   }
 
   @Test
-  void theKeysOfAClientThatIsGoneVanishTogether() {
+  void theKeysOfAnExpiredLeaseAreDeletedAtomically() {
     Deletions deletions = new Deletions();
     List<String> keys = IntStream.range(0, 100).mapToObj(i -> "gone/%02d".formatted(i)).toList();
     try (KvClient kv = cluster.client();
@@ -81,7 +81,7 @@ class LeasesIT {
         dead.applied(2 + i, 2 + i, Messages.operations(Leases.put(keys.get(i), 7)));
       }
 
-      // Nobody renews the lease any more.
+      // Shorten the lease, and never renew it again.
       dead.applied(102, 102, Messages.operations(Leases.renew(7, 100)));
       Eventually.until("the keys are gone", () -> !deletions.together.isEmpty());
       assertThat(deletions.together).containsExactly(keys);
@@ -108,7 +108,7 @@ class LeasesIT {
   }
 
   @Test
-  void aClientThatIsCutOffKnowsThatItsLeaseIsLostBeforeTheServersEndIt() {
+  void aClientWithoutAQuorumConsidersItsLeaseLostBeforeTheServersExpireIt() {
     try (KvClient kv = cluster.client();
         KvClient other = cluster.client()) {
       Lease lease = kv.lease(Duration.ofSeconds(2));
@@ -117,14 +117,14 @@ class LeasesIT {
       Eventually.until("the lease is lost for its client", () -> !lease.isHeld());
       cluster.heal();
 
-      // The cluster's time stood still meanwhile, so the key is there at first.
+      // Cluster time did not advance during the partition, so the key still exists at first.
       Eventually.until("the lease has ended", () -> !other.get("leader").found());
       assertThat(lease.lost()).succeedsWithin(Eventually.TIMEOUT);
     }
   }
 
   @Test
-  void manyKeysThatExpireAtOnceAreAllGoneSoon() {
+  void manyKeysThatExpireAtTheSameTimeAreAllDeleted() {
     try (KvClient kv = cluster.client()) {
       for (int i = 0; i < 10; i++) {
         Transaction transaction = new Transaction();

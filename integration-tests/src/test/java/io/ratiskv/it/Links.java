@@ -12,13 +12,13 @@ import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between the servers of this JVM: the one place where their messages are held back or
- * lost. There is one in a JVM, since Ratis's injection points are static: {@link #heal} before the
- * next test.
+ * The network between the servers of this JVM: the only place where their messages are held back or
+ * dropped. Ratis's injection points are static, so there is one per JVM; call {@link #heal} before
+ * the next test.
  *
- * <p>A message of Ratis on a link that is cut waits until the link is whole again, and then
- * arrives, late; one of our services is lost ({@link #isWhole}). Clients' connections are not
- * touched: a client still reaches a server that is cut off.
+ * <p>On a cut link, a Ratis message waits and is delivered once the link heals, while a message
+ * between the services is dropped ({@link #isWhole}). Client connections are unaffected, so a
+ * client still reaches a partitioned server.
  */
 public final class Links {
   private static final String REQUEST_VOTE = "RaftServerImpl.requestVote";
@@ -26,7 +26,7 @@ public final class Links {
   private static final String INSTALL_SNAPSHOT = "RaftServerImpl.installSnapshot";
   private static final String START_ELECTION = "RaftServerImpl.startLeaderElection";
 
-  /** A follower passes it with each message that it has taken into its log, before it answers. */
+  /** The injection point that a follower passes after appending entries and before replying. */
   private static final String LOG_SYNC = "RaftServerImpl.appendEntries.logComplete";
 
   private record Link(String from, String to) {}
@@ -34,7 +34,7 @@ public final class Links {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
 
-  /** These are guarded by {@link #lock}. */
+  /** This field and the following ones are guarded by {@link #lock}. */
   private final Set<Link> cut = new HashSet<>();
 
   private final Map<String, Long> slowLogNanos = new HashMap<>();
@@ -44,7 +44,7 @@ public final class Links {
   private @Nullable String onlyCandidate;
   private boolean servicesPass;
 
-  /** Takes over Ratis's injection points from the cluster before. */
+  /** Takes over Ratis's injection points from the previous cluster. */
   void install() {
     CodeInjectionForTesting.put(APPEND_ENTRIES, this::carry);
     CodeInjectionForTesting.put(START_ELECTION, this::carry);
@@ -86,7 +86,7 @@ public final class Links {
     }
   }
 
-  /** Cuts the links from one server to all others; it still hears them. */
+  /** Cuts the links from one server to the others; it still receives their messages. */
   void silence(String id, Iterable<String> others) {
     lock.lock();
     try {
@@ -106,7 +106,7 @@ public final class Links {
     }
   }
 
-  /** Loses all requests for votes but this server's. */
+  /** Drops the vote requests of all servers except this one. */
   void onlyCandidate(String id) {
     lock.lock();
     try {
@@ -130,7 +130,7 @@ public final class Links {
     }
   }
 
-  /** How many snapshot chunks a server was sent. */
+  /** Returns how many snapshot chunks a server was sent. */
   public int installs(String id) {
     lock.lock();
     try {
@@ -140,7 +140,7 @@ public final class Links {
     }
   }
 
-  /** The index of the snapshot whose last chunk a server was last sent; -1: none. */
+  /** Returns the index of the last snapshot that was completely sent to a server, or -1. */
   public long sentSnapshot(String id) {
     lock.lock();
     try {
@@ -150,7 +150,7 @@ public final class Links {
     }
   }
 
-  /** Lets the messages of our services pass where Ratis's don't. */
+  /** Lets messages between the services pass over links that are cut for Ratis. */
   void letServicesPass() {
     lock.lock();
     try {
@@ -160,7 +160,7 @@ public final class Links {
     }
   }
 
-  /** Whether messages from one service to another arrive. */
+  /** Returns whether messages from one service reach another. */
   boolean isWhole(String from, String to) {
     lock.lock();
     try {
@@ -170,7 +170,7 @@ public final class Links {
     }
   }
 
-  /** How many messages were held back so far. */
+  /** Returns how many messages were held back so far. */
   public long held() {
     lock.lock();
     try {

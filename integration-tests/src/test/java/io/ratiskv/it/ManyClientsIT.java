@@ -24,7 +24,7 @@ class ManyClientsIT {
       assertThat(load.failures()).isEmpty();
       assertThat(load.acknowledged()).isEqualTo((long) CLIENTS * TOKENS_EACH);
 
-      // Each token stands once, at the place that was answered, each client's in its order.
+      // Each token appears once, at the position that its append returned, and in call order.
       load.verify(reader);
       cluster.awaitEqualDigests();
 

@@ -38,7 +38,7 @@ class MembershipIT extends RejoiningServers {
     Start<KvServer> withStaleSettings =
         () -> withFormerClusterCheck(() -> open(first, List.of(first), data(first)));
 
-    // The cluster reaches it while it starts. On an overloaded machine that can happen too late.
+    // The cluster contacts the server during startup, or on an overloaded machine just after it.
     try {
       running.put(first.id(), withStaleSettings.run());
       assertThat(awaitHalt(first)).isEqualTo(Fatal.Reason.MEMBERSHIP_CONFLICT);
@@ -46,7 +46,7 @@ class MembershipIT extends RejoiningServers {
       assertThat(e).hasMessageContaining("is a member of an existing cluster");
     }
 
-    // The cluster reaches it only after it has started.
+    // This time, the cluster contacts the server only after it has started.
     KvProcesses.delete(data(first));
     List<Member> others = members.subList(1, 3);
     for (Member other : others) {
@@ -116,7 +116,7 @@ class MembershipIT extends RejoiningServers {
     KvProcesses.delete(data(replaced));
     Files.move(formerDisk, data(replaced));
 
-    // As if the others had new ids too, so that Ratis's own shutdown request cannot arrive.
+    // Block Ratis's own shutdown request, which would not arrive if the others had new ids too.
     cutOff.add(replaced.id());
     start(replaced);
     startAll(members.subList(1, 3));
@@ -128,7 +128,7 @@ class MembershipIT extends RejoiningServers {
     assertThat(ids()).hasSize(3).doesNotContain("n1");
   }
 
-  /** Stops a server once it has halted, as its process would. */
+  /** Waits for a server's fatal error, then kills the server as its process would exit. */
   private Fatal.Reason awaitHalt(Member server) throws IOException {
     Eventually.until(server.id() + " halts", () -> halted.containsKey(server.id()));
     kill(server);

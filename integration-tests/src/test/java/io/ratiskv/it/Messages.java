@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** The messages of the client protocol. */
+/** Builds messages of the client protocol. */
 public final class Messages {
   private Messages() {}
 
@@ -68,14 +68,14 @@ public final class Messages {
     return Operation.newBuilder().setKind(kind).setKey(key).setValue(value).build();
   }
 
-  /** The operations of a batch that puts one key. */
+  /** Returns the encoded operations of a batch that puts one key. */
   static ByteString put(String key, String value) {
     return operations(
         operation(
             Operation.Kind.PUT, ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value)));
   }
 
-  /** The operations of a batch that appends to one key. */
+  /** Returns the encoded operations of a batch that appends to one key. */
   static ByteString append(String key, String value) {
     return operations(
         operation(

@@ -12,13 +12,13 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.impl.MiniRaftCluster;
 
-/** Ratis's MiniRaftCluster, with the ports that our servers have for each other. */
+/** Ratis's MiniRaftCluster, with the same peer port configuration as a real server. */
 final class MiniRaft extends MiniRaftCluster.RpcBase {
   private static final String[] NO_LISTENERS = {};
 
   private MiniRaft(String[] ids, RaftProperties properties) {
     super(ids, NO_LISTENERS, properties, null);
-    // Others than Ratis's own, which tests of another JVM may have.
+    // Replace the ports that Ratis chose, which tests in another JVM may be using.
     group =
         RaftGroup.valueOf(
             group.getGroupId(),
@@ -31,7 +31,7 @@ final class MiniRaft extends MiniRaftCluster.RpcBase {
                 .toList());
   }
 
-  /** Makes one that isn't started yet, with the servers s0, s1, … */
+  /** Creates a cluster of servers s0, s1, … without starting it. */
   static MiniRaft of(int size, RaftProperties properties) {
     return new MiniRaft(generateIds(size, 0), properties);
   }
@@ -39,13 +39,13 @@ final class MiniRaft extends MiniRaftCluster.RpcBase {
   @Override
   protected Parameters setPropertiesAndInitParameters(
       RaftPeerId id, RaftGroup group, RaftProperties properties) {
-    // Links cuts the servers off from each other inside of Ratis.
+    // Allow all peers here, because Links partitions the servers inside Ratis.
     RaftConfig.Port own = new RaftConfig.Port("127.0.0.1", getPort(id, group), null);
     RaftPorts ports = new RaftPorts(own, null, new PeerGate());
     return ports.configure(properties);
   }
 
-  /** Only Ratis's own tests use this. */
+  /** Always throws; only Ratis's own tests use this. */
   @Override
   protected void blockQueueAndSetDelay(String leaderId, int delayMs) {
     throw new UnsupportedOperationException();

@@ -34,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The servers of a {@link KvCluster} from the first start to the end: Ratis's MiniRaftCluster, and
- * our service in front of each. They are started, ended and started again by one thread at a time.
+ * Manages the servers of a {@link KvCluster}: Ratis's MiniRaftCluster, and the service in front of
+ * each Raft server. Only one thread at a time may start, kill or restart them.
  */
 final class MiniServers {
   private static final Logger LOG = LoggerFactory.getLogger(MiniServers.class);
@@ -45,7 +45,7 @@ final class MiniServers {
   private final Map<String, Node> nodes = new TreeMap<>();
   private final List<String> fatals = new CopyOnWriteArrayList<>();
 
-  /** A server's service; Ratis's part of it is the MiniRaftCluster's. */
+  /** The service of one server. Its Raft server belongs to the MiniRaftCluster. */
   private static final class Node {
     final String endpoint;
     @Nullable KvService service;
@@ -93,7 +93,7 @@ final class MiniServers {
             null,
             new PeerGate(other -> links.isWhole(other, id)),
             (reason, message, cause) -> {
-              // Ratis's part of a server that the test kills ends first.
+              // Ignore errors of a server that the test is killing: Ratis stops before the service.
               if (node.up) {
                 fatal(reason, id + ": " + message, cause);
               }
@@ -108,7 +108,7 @@ final class MiniServers {
     fatals.add(reason + ": " + message + ": " + cause);
   }
 
-  /** The fatal errors that servers reported since the start. */
+  /** Returns the fatal errors that servers reported since the start. */
   List<String> fatals() {
     return List.copyOf(fatals);
   }
@@ -121,7 +121,7 @@ final class MiniServers {
     return node;
   }
 
-  /** All servers, also those that are down. */
+  /** Returns the ids of all servers, including those that are down. */
   List<String> ids() {
     return List.copyOf(nodes.keySet());
   }
@@ -146,7 +146,7 @@ final class MiniServers {
     return (KvStateMachine) division(id).getStateMachine();
   }
 
-  /** Ends a server as abruptly as one JVM allows: Ratis first, while its service still runs. */
+  /** Kills a server as abruptly as possible in one JVM: Ratis stops before the service. */
   void kill(String id) {
     Node node = node(id);
     if (!node.up) {
@@ -165,7 +165,7 @@ final class MiniServers {
     }
   }
 
-  /** Starts a server again, after killing it if it runs. */
+  /** Restarts a server, killing it first if it is running. */
   void restart(String id, boolean wiped) throws IOException {
     kill(id);
     raft.restartServer(RaftPeerId.valueOf(id), wiped);
@@ -204,7 +204,7 @@ final class MiniServers {
     return raft.getStorageDir(RaftPeerId.valueOf(id));
   }
 
-  /** The files of a server's log. */
+  /** Returns the segment files of a server's log. */
   List<File> segments(String id) {
     File[] files =
         division(id)
@@ -219,7 +219,7 @@ final class MiniServers {
     return segments(id).stream().mapToLong(File::length).sum();
   }
 
-  /** The state of each server, for a log or an error message. */
+  /** Returns the state of each server, for a log or an error message. */
   String describe() {
     StringBuilder text = new StringBuilder();
     for (String id : ids()) {

@@ -26,7 +26,7 @@ class PartitionIT {
   final KvCluster cluster = KvCluster.of(3).withElectionTimeout(Duration.ofMillis(500));
 
   @Test
-  void writesPendingAtALeaderThatIsCutOffAreAppliedOnceOrNever() {
+  void writesPendingAtAPartitionedLeaderAreAppliedAtMostOnce() {
     int refusedAsUnknown = 0;
     try (RawSession session = new RawSession(cluster)) {
       String expected = "";
@@ -34,11 +34,11 @@ class PartitionIT {
         String old = cluster.leader();
         String token = "<" + n + ">";
         try (RawClient stranded = cluster.raw(old)) {
-          // The leader is cut off, and then takes a write.
+          // The leader is partitioned, and then receives a write.
           cluster.isolate(old);
           stranded.send(Messages.batch(session.id(), n, n, Messages.append("log", token)));
 
-          // Its client never learns that it was applied.
+          // The old leader never acknowledges the write.
           String next = cluster.leaderOtherThan(old);
           assertThat(next).isNotEqualTo(old);
           Optional<ServerMessage> early =
@@ -48,13 +48,13 @@ class PartitionIT {
           assertThat(answer.getRefusal().getCode()).isEqualTo(Code.NOT_LEADER);
           refusedAsUnknown += answer.getRefusal().getUnknown() ? 1 : 0;
 
-          // After the partition the same batch goes to the new leader: it happens, and once.
+          // After the partition heals, the batch is resent to the new leader and applied once.
           cluster.heal();
           BatchReply reply = session.applied(n, n, Messages.append("log", token));
           expected += token;
           assertThat(reply.getResult().getNumbersList()).containsExactly((long) expected.length());
 
-          // Its client, which may not have heard of that, sends it again.
+          // A client that missed this reply would send the batch once more.
           assertThat(session.applied(n, n, Messages.append("log", token)))
               .isEqualTo(reply.toBuilder().setDuplicate(true).build());
           assertThat(session.read("log")).isEqualTo(expected);
@@ -62,14 +62,14 @@ class PartitionIT {
           cluster.heal();
         }
       }
-      // What had gone into the old leader's log was not called refused for good.
+      // A batch that reached the old leader's log was reported with an unknown outcome.
       assertThat(refusedAsUnknown).isPositive();
       cluster.awaitEqualDigests();
     }
   }
 
   @Test
-  void callsToAMinorityAreAnsweredOnceThePartitionHeals() {
+  void callsToAMinorityCompleteOnceThePartitionHeals() {
     try (KvClient all = cluster.client()) {
       all.put("k", "before");
       String old = cluster.leader();
@@ -78,20 +78,20 @@ class PartitionIT {
       KvClientBuilder behindFirewall =
           Firewall.around(KvClient.builder(), null, other -> isCutOff.get() && !other.equals(only));
       try (KvClient minority = behindFirewall.endpoints(only).timeout(Eventually.TIMEOUT).build()) {
-        // A client that reaches only the leader is cut off with it.
+        // A client that reaches only the leader is partitioned together with it.
         assertThat(minority.get("k").valueAsString()).isEqualTo("before");
         cluster.isolate(old);
         CompletableFuture<AppendResult> append = minority.async().append("minority", "x");
         CompletableFuture<GetResult> get = minority.async().get("k");
 
-        // The majority goes on.
+        // The majority remains available.
         PutResult put = all.put("k", "after");
         assertThat(all.get("k").version()).isEqualTo(put.version());
         Eventually.until("the old leader steps down", () -> !cluster.info(old).isLeader());
         assertThat(append).isNotDone();
         assertThat(get).isNotDone();
 
-        // With the network whole, both calls end: nothing was lost, and the read is fresh.
+        // After healing, both calls complete: the append is not lost, and the read is not stale.
         isCutOff.set(false);
         cluster.heal();
         assertThat(append.join().length()).isEqualTo(1);
@@ -113,13 +113,13 @@ class PartitionIT {
       cluster.isolate(follower);
       load.awaitMore(300);
 
-      // It can't win an election, and its term doesn't grow.
+      // The follower can't win a pre-vote, so its term doesn't grow.
       Eventually.until("it misses its leader", () -> cluster.info(follower).getLeaderId() == null);
       long term = cluster.info(cluster.leader()).getCurrentTerm();
       load.awaitMore(300);
       assertThat(cluster.info(follower).getCurrentTerm()).isLessThanOrEqualTo(term);
 
-      // After the partition it catches up.
+      // The follower catches up once the partition heals.
       cluster.heal();
       load.awaitMore(100);
       load.stop();
@@ -130,12 +130,12 @@ class PartitionIT {
   }
 
   @Test
-  void aLeaderThatNoFollowerHearsIsReplaced() {
+  void aLeaderWhoseMessagesReachNoFollowerIsReplaced() {
     try (AppendLoad load = AppendLoad.start(3, cluster::asyncClient);
         KvClient reader = cluster.client()) {
       load.awaitMore(100);
 
-      // One way only: it still hears the others.
+      // A one-way partition: the leader still receives the others' messages.
       String mute = cluster.leader();
       cluster.silence(mute);
       cluster.leaderOtherThan(mute);

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Scans and deletions of ranges on a cluster whose servers end and start again. */
+/** Tests scans and range deletions, including across server failures and restarts. */
 @Slow
 class RangesIT {
   private static final KeyRange SCANNED = KeyRange.prefix("scanned/");
@@ -42,7 +42,7 @@ class RangesIT {
       assertThat(kv.deleteRange(KeyRange.prefix("many/"))).isEqualTo(many);
     }
     KvState.DigestAt digest = cluster.awaitEqualDigests();
-    // One server starts again from a snapshot, the others from their logs.
+    // One server restarts from a snapshot, the others from their logs.
     cluster.snapshot("s0");
     cluster.restartAll();
     for (String id : cluster.ids()) {
@@ -51,7 +51,7 @@ class RangesIT {
       assertThat(cluster.state(id).keys()).as("keys of %s", id).isEqualTo(1);
     }
 
-    // A key that comes back has a greater version than the deletion.
+    // A recreated key has a higher version than its deletion.
     try (KvClient kv = cluster.client()) {
       assertThat(kv.get("user/2").found()).isFalse();
       assertThat(kv.count(KeyRange.all())).isEqualTo(1);
@@ -69,7 +69,10 @@ class RangesIT {
     }
   }
 
-  /** Counters at 1 with large values between, far more than is on its way to a client at a time. */
+  /**
+   * Writes counters of 1 between large values, far more data than a scan has in flight. Returns a
+   * transaction that increments all counters.
+   */
   private static Transaction fill(KvClient kv) {
     Transaction countAll = new Transaction();
     for (int i = 0; i < PAIRS; i++) {
@@ -82,7 +85,7 @@ class RangesIT {
   }
 
   @Test
-  void aScanShowsOnePointOfTheLogWhileWritesGoOn() {
+  void aScanSeesOneLogPositionDespiteConcurrentWrites() {
     try (KvClient kv = cluster.client()) {
       Transaction countAll = fill(kv);
       List<String> counters = new ArrayList<>();
@@ -91,7 +94,7 @@ class RangesIT {
             entry -> {
               if (entry.keyAsString().endsWith("counter")) {
                 counters.add(entry.valueAsString());
-                // All counters go on, also those that the scan has not reached.
+                // Increment all counters, including those that the scan has not reached yet.
                 kv.commit(countAll);
               }
             });
@@ -102,7 +105,7 @@ class RangesIT {
   }
 
   @Test
-  void aScanWhoseServerEndsFailsAndSaysHowFarItCame() {
+  void aScanFailsAndReportsItsProgressWhenItsServerDies() {
     try (KvClient kv = cluster.client()) {
       fill(kv);
       List<Entry> seen = new ArrayList<>();
@@ -116,7 +119,7 @@ class RangesIT {
       }
       assertThat(seen).hasSizeLessThan(2 * PAIRS);
 
-      // A new one finds the next leader.
+      // A new scan finds the next leader.
       assertThat(kv.count(SCANNED)).isEqualTo(2 * PAIRS);
     }
   }

@@ -25,24 +25,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The counter-proof of {@link StaleReadIT}: in the same partitions Ratis's own linearizable read
- * does answer from the past. Without it, that no stale read was seen there could mean that the
- * scenario shows none.
+ * The control experiment for {@link StaleReadIT}: in the same partitions, Ratis's own linearizable
+ * read does return stale values. This shows that the scenario can expose a stale read.
  *
- * <p>If this test fails, Ratis may have been repaired (see {@code ReadIndexHeartbeats}): then its
- * read is worth another look, and this test may go.
+ * <p>If this test fails, Ratis may have been fixed (see {@code ReadIndexHeartbeats}). Then
+ * reconsider using its read, and remove this test.
  */
 @OnRequest
 class RatisReadIT {
   private static final Logger LOG = LoggerFactory.getLogger(RatisReadIT.class);
 
-  /** Nearly each shows it, as the old leader has confirmed a read at its index just before. */
+  /**
+   * Nearly every partition shows a stale read, because the old leader has just confirmed a read at
+   * the same index.
+   */
   private static final int MOST_PARTITIONS = 12;
 
   private static final int READS_EACH = 40;
   private static final Bytes KEY = Bytes.utf8("x");
 
-  /** As in {@link StaleReadIT}. */
+  /** Uses the same election timeouts as {@link StaleReadIT}. */
   @RegisterExtension
   final KvCluster cluster =
       KvCluster.of(3)
@@ -52,7 +54,7 @@ class RatisReadIT {
   private final ClientId clientId = ClientId.randomId();
 
   @Test
-  void theLinearizableReadOfRatisIsStaleWhereOursIsNot() {
+  void theLinearizableReadOfRatisReturnsStaleValuesDuringAPartition() {
     int stale = 0;
     int reads = 0;
     int partitions = 0;
@@ -77,15 +79,15 @@ class RatisReadIT {
   }
 
   /**
-   * Cuts the leader off, has the next one acknowledge another value, and has the old one read as
-   * Ratis does.
+   * Partitions the leader, writes a new value through the next leader, and runs Ratis's read on the
+   * old leader.
    *
-   * @return what those reads saw that began after the acknowledgement
+   * @return the values of the reads that started after the write was acknowledged
    */
   private List<String> partition(RawSession session, int n) {
     String old = cluster.leader();
     cluster.awaitEqualDigests();
-    // One that is confirmed, by heart-beats: what Ratis remembers of it is the fault.
+    // Heartbeats confirm this read. The bug is that Ratis reuses the confirmation later.
     read(old).join();
     List<String> seen = new ArrayList<>();
     List<String> rest = cluster.idsBut(old);
@@ -125,8 +127,8 @@ class RatisReadIT {
   }
 
   /**
-   * Ratis's read, as its own clients have it done, and then the value as of its answer: what a
-   * state machine that is asked within it sees is no newer.
+   * Submits a read as a Ratis client would, and returns the value at the time of the reply. A state
+   * machine query inside that read could not see a newer value.
    */
   private CompletableFuture<String> read(String server) {
     RaftServer.Division division = cluster.division(server);

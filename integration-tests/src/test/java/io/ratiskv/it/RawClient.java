@@ -27,10 +27,10 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ClientResponseObserver;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
 /**
- * One stream to one server, without what a client does: it opens no session and retries nothing.
+ * One stream to one server, without client logic: it opens no session and retries nothing.
  *
- * <p>Each batch becomes another log entry with another Ratis call id, so Ratis's retry cache can't
- * hide a duplicate.
+ * <p>Each batch becomes a new log entry with a new Ratis call id, so Ratis's retry cache can't hide
+ * a duplicate.
  */
 public final class RawClient implements AutoCloseable {
   private static final String LOOPBACK = "127.0.0.1";
@@ -50,7 +50,7 @@ public final class RawClient implements AutoCloseable {
     this(LOOPBACK, port);
   }
 
-  /** As above, at another host. */
+  /** Opens a stream to the given host without a Hello. */
   public RawClient(String host, int port) {
     this(host, port, true);
   }
@@ -64,19 +64,19 @@ public final class RawClient implements AutoCloseable {
     out = KvGrpc.newStub(channel).withWaitForReady().connect(new Inbox());
   }
 
-  /** A client that takes no answer off its connection, not even the Welcome. */
+  /** Returns a client that never reads a response, not even the Welcome. */
   static RawClient deaf(int port, String cluster) {
     RawClient client = new RawClient(LOOPBACK, port, false);
     client.send(Messages.hello(cluster));
     return client;
   }
 
-  /** Opens a stream and greets. */
+  /** Opens a stream and completes the handshake. */
   static RawClient greeted(int port, String cluster) {
     return greeted(LOOPBACK, port, cluster);
   }
 
-  /** As above, at another host. */
+  /** Opens a stream to the given host and completes the handshake. */
   public static RawClient greeted(String host, int port, String cluster) {
     RawClient client = new RawClient(host, port);
     client.send(Messages.hello(cluster));
@@ -129,7 +129,7 @@ public final class RawClient implements AutoCloseable {
     out.onNext(message);
   }
 
-  /** Takes out of the inbox the first message that fits, once it is there. */
+  /** Waits for the first matching message and removes it from the inbox. */
   ServerMessage await(String what, Predicate<ServerMessage> fits) {
     Optional<ServerMessage> message = poll(fits, Eventually.TIMEOUT);
     return message.orElseThrow(
@@ -143,7 +143,7 @@ public final class RawClient implements AutoCloseable {
                     + inbox()));
   }
 
-  /** As {@link #await}; empty if none comes within the time, or can come. */
+  /** Removes and returns the first matching message; empty on timeout or if the stream closes. */
   public Optional<ServerMessage> poll(Predicate<ServerMessage> fits, Duration timeout) {
     long nanos = timeout.toNanos();
     lock.lock();
@@ -177,7 +177,7 @@ public final class RawClient implements AutoCloseable {
     }
   }
 
-  /** Sends a batch, and waits for its answer: a reply or a refusal. */
+  /** Sends a batch, and waits for its reply or refusal. */
   ServerMessage write(long session, long sequence, long firstUnanswered, ByteString operations) {
     send(Messages.batch(session, sequence, firstUnanswered, operations));
     return answer(session, sequence);
@@ -198,7 +198,7 @@ public final class RawClient implements AutoCloseable {
         && message.getRefusal().getSequence() == sequence;
   }
 
-  /** Reads one small value; empty where there is no such key. */
+  /** Reads one small value; returns an empty string if the key is missing. */
   String read(long id, String key) {
     send(Messages.read(id, key));
     ServerMessage answer = await("answer to read " + id, m -> answersRead(m, id));
@@ -215,7 +215,7 @@ public final class RawClient implements AutoCloseable {
             && message.getRefusal().getRead() == id);
   }
 
-  /** How the server ended the stream. */
+  /** Waits until the server closes the stream, and returns the status. */
   Status awaitEnd() {
     try {
       return ended.get(Eventually.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -226,7 +226,7 @@ public final class RawClient implements AutoCloseable {
     }
   }
 
-  /** Drops the connection, as a client does that dies. */
+  /** Drops the connection, like a client that crashes. */
   @Override
   public void close() {
     channel.shutdownNow();

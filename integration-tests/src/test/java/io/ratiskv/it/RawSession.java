@@ -12,9 +12,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session whose sequence numbers the test chooses. Each request goes to the leader, and again as
- * long as it is refused for temporary reasons, so that an unexpected election fails no test. For
- * one thread.
+ * A session whose sequence numbers the test chooses. Each request goes to the leader and is retried
+ * after retryable refusals, so an unexpected election fails no test. Not thread-safe.
  */
 final class RawSession implements AutoCloseable {
   private final KvCluster cluster;
@@ -33,7 +32,7 @@ final class RawSession implements AutoCloseable {
     return id;
   }
 
-  /** Opens the session, once more. */
+  /** Sends the open request again with the same nonce, and returns the session id. */
   long reopen() {
     ServerMessage answer =
         ask(
@@ -44,14 +43,14 @@ final class RawSession implements AutoCloseable {
     return answer.getOpened().getSession();
   }
 
-  /** Sends a batch, and answers what the state machine said of it. */
+  /** Sends a batch, and returns its reply or non-retryable refusal. */
   ServerMessage write(long sequence, long firstUnanswered, ByteString operations) {
     return ask(
         Messages.batch(id, sequence, firstUnanswered, operations),
         m -> RawClient.answers(m, id, sequence));
   }
 
-  /** Sends a batch that must be applied, now or before. */
+  /** Sends a batch and returns its reply. Fails unless it is applied or is a duplicate. */
   BatchReply applied(long sequence, long firstUnanswered, ByteString operations) {
     ServerMessage answer = write(sequence, firstUnanswered, operations);
     if (!answer.hasApplied()) {
@@ -69,14 +68,14 @@ final class RawSession implements AutoCloseable {
     return answer.getRefusal();
   }
 
-  /** Reads a small value; empty where there is no such key. */
+  /** Reads a small value; returns an empty string if the key is missing. */
   String read(String key) {
     long read = ++reads;
     ServerMessage answer = ask(Messages.read(read, key), m -> RawClient.answersRead(m, read));
     return answer.getRead().getResults(0).getValue().toStringUtf8();
   }
 
-  /** Ends the session. */
+  /** Closes the session. */
   void end() {
     ask(Messages.close(id), m -> m.hasClosed() && m.getClosed().getSession() == id);
   }
@@ -116,7 +115,7 @@ final class RawSession implements AutoCloseable {
             || message.getRefusal().getCode() == Code.OVERLOADED);
   }
 
-  /** Drops the stream, as a client does that dies; the next request opens another. */
+  /** Drops the stream, like a client that crashes. The next request opens a new stream. */
   void disconnect() {
     RawClient present = stream;
     if (present != null) {

@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Reads without writes beside them: the leader asks the other servers whether it still leads, and
- * adds nothing to the log. {@link StaleReadIT} shows that no such read is stale.
+ * Tests reads without concurrent writes: the leader confirms its leadership with a quorum and adds
+ * nothing to the log. {@link StaleReadIT} shows that such reads are never stale.
  */
 @Slow
 class ReadIndexIT {
   private static final int READS = 20;
 
-  /** A leader keeps its leadership while the test cuts it off. */
+  /** Long election timeouts keep a leader from stepping down while the test partitions it. */
   @RegisterExtension
   final KvCluster cluster =
       KvCluster.of(3).withElectionTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(7));
@@ -28,13 +28,16 @@ class ReadIndexIT {
       kv.put("k", "v");
       readWithoutAnEntry(kv);
 
-      // One of the others is enough.
+      // One follower is enough for a quorum.
       cluster.kill(cluster.followers().get(0));
       readWithoutAnEntry(kv);
     }
   }
 
-  /** Again where a proof took too long on a busy machine: the next second's reads take entries. */
+  /**
+   * Asserts that reads add no log entry. Retries, because after a slow leadership check on a busy
+   * machine, reads use barrier entries for a second.
+   */
   private void readWithoutAnEntry(KvClient kv) {
     Eventually.eventually(
         "reads that add nothing to the log",
@@ -52,7 +55,7 @@ class ReadIndexIT {
   }
 
   @Test
-  void aLeaderWithoutFollowersAnswersNoRead() {
+  void aLeaderWithoutAQuorumServesNoRead() {
     try (RawSession session = new RawSession(cluster)) {
       session.applied(1, 1, Messages.put("k", "v"));
       String leader = cluster.leader();
@@ -60,8 +63,8 @@ class ReadIndexIT {
         client.send(Messages.read(1, "k"));
         client.await("an answer", m -> RawClient.answersRead(m, 1));
 
-        // It still believes that it leads, but no follower confirms it: the read needs a log
-        // entry, which isn't committed.
+        // The server still believes that it is the leader, but no follower confirms it. The read
+        // falls back to a log entry, which can't commit.
         cluster.isolate(leader);
         long logged = cluster.division(leader).getRaftLog().getNextIndex();
         client.send(Messages.read(2, "k"));

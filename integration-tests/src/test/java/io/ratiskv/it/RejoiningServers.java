@@ -38,7 +38,7 @@ abstract class RejoiningServers {
   final Map<String, Fatal.Reason> halted = new ConcurrentHashMap<>();
   List<Member> members = List.of();
 
-  /** Called for each message that a server receives or answers, with that server's id. */
+  /** Called with a server's id for each message that it receives or responds to. */
   volatile Consumer<String> messages = server -> {};
 
   @AfterEach
@@ -49,7 +49,7 @@ abstract class RejoiningServers {
     assertThat(halted).as("unexpected halts").isEmpty();
   }
 
-  /** Starts a new cluster of so many servers, n1 and so on. */
+  /** Starts a new cluster with servers n1, n2 and so on. */
   void startCluster(int size) {
     members =
         IntStream.rangeClosed(1, size).mapToObj(i -> new Member("n" + i, port(), port())).toList();
@@ -69,7 +69,7 @@ abstract class RejoiningServers {
         .forEach(CompletableFuture::join);
   }
 
-  /** Returns when it counts in elections. */
+  /** Starts a server, and returns once it is a voting member. */
   void start(Member server) {
     startAll(List.of(server));
   }
@@ -136,7 +136,7 @@ abstract class RejoiningServers {
         .build();
   }
 
-  /** The members' ids, from the leader. */
+  /** Returns the member ids that the leader reports. */
   List<String> ids() {
     return askLeader(KvAdmin::members).members().stream().map(ClusterMembers.Member::id).toList();
   }
@@ -153,7 +153,7 @@ abstract class RejoiningServers {
                   return replies.add(request.apply(admin, server.client().toString()));
                 }
               } catch (KvException e) {
-                // It is not the leader.
+                // This server is not the leader; try the next.
               }
             }
             return false;

@@ -9,7 +9,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Servers stop and start again with their data: only the log, no snapshot. */
+/** Servers restart with their data and recover from the log alone, without a snapshot. */
 class RestartIT {
   @RegisterExtension final KvCluster cluster = KvCluster.of(3);
 
@@ -32,8 +32,8 @@ class RestartIT {
   @Test
   void serversThatRestartTogetherReplayTheirLogsToTheSameState() throws IOException {
     try (RawSession session = new RawSession(cluster)) {
-      // Two batches of a session that stays open. (A client of ours would open its own once more
-      // when it finds its connection gone, which is another entry.)
+      // Write two batches in a raw session that stays open. The Java client would reopen its
+      // session after losing the connection, which would add an entry.
       BatchReply first = session.applied(1, 1, Messages.append("raw", "a"));
       BatchReply second = session.applied(2, 1, Messages.append("raw", "b"));
       KvState.DigestAt digest = cluster.awaitEqualDigests();
@@ -47,14 +47,14 @@ class RestartIT {
         assertThat(cluster.stateMachine(id).getLatestSnapshot()).isNull();
       }
 
-      // The old batches are known, and the old nonce.
+      // The old batches and the old nonce are still deduplicated.
       assertThat(session.applied(1, 1, Messages.append("raw", "a")))
           .isEqualTo(first.toBuilder().setDuplicate(true).build());
       assertThat(session.applied(2, 1, Messages.append("raw", "b")))
           .isEqualTo(second.toBuilder().setDuplicate(true).build());
       assertThat(session.reopen()).isEqualTo(session.id());
 
-      // The session goes on.
+      // The session continues.
       session.applied(3, 3, Messages.append("raw", "c"));
       assertThat(session.read("raw")).isEqualTo("abc");
       assertThat(cluster.awaitEqualDigests().index()).isGreaterThan(digest.index());
@@ -62,13 +62,13 @@ class RestartIT {
   }
 
   @Test
-  void anIdleClientGoesOnAfterAllServersRestarted() throws IOException {
+  void anIdleClientKeepsItsSessionWhenAllServersRestart() throws IOException {
     try (KvClient kv = cluster.client()) {
-      // It has a session, and nothing under way.
+      // The client has a session, but no call in flight.
       kv.append("key", "a");
       cluster.restartAll();
 
-      // It finds the new leader, and goes on.
+      // The client finds the new leader and continues.
       assertThat(kv.get("key").valueAsString()).isEqualTo("a");
       assertThat(kv.append("key", "b").length()).isEqualTo(2);
       Eventually.eventually(
@@ -78,7 +78,7 @@ class RestartIT {
   }
 
   @Test
-  void noWriteIsLostWhenAllServersRestartAtOnce() throws IOException {
+  void noWriteIsLostWhenAllServersRestartTogether() throws IOException {
     try (AppendLoad load = AppendLoad.start(4, cluster::asyncClient);
         KvClient reader = cluster.client()) {
       load.awaitMore(500);

@@ -22,12 +22,12 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Conditional writes, increments and transactions that are sent again. Each would be answered
- * otherwise if it were executed again: a compare-and-set would find its own write.
+ * Tests retries of conditional writes, increments and transactions. Each would return a different
+ * result if it were executed twice: a compare-and-set would see its own write.
  */
 @Slow
 class RetriedWritesIT {
-  /** Snapshots so often, and log segments so short, that the log is purged soon. */
+  /** Frequent snapshots and small segments get the log purged quickly. */
   @RegisterExtension
   static final KvCluster cluster =
       KvCluster.of(3, new SnapshotPolicy(32 << 10, SnapshotPolicy.NEVER), 8 << 10);
@@ -35,7 +35,7 @@ class RetriedWritesIT {
   private final String key;
   private final String counter;
 
-  /** The batches of the session, in their order, with their first answers. */
+  /** The session's batches in order, each with its first reply. */
   private final Map<ByteString, BatchReply> answers = new LinkedHashMap<>();
 
   RetriedWritesIT(TestInfo test) {
@@ -43,7 +43,7 @@ class RetriedWritesIT {
     counter = key + " counter";
   }
 
-  /** Each kind of write, with each kind of condition. */
+  /** Writes each kind of operation and each kind of condition. */
   private void writeAll(RawSession session) {
     long first = write(session, new Transaction().when(key, If.absent()).put(key, "a"), 1);
     long second =
@@ -97,7 +97,9 @@ class RetriedWritesIT {
         number);
   }
 
-  /** Returns the version. The client never says that it has the answer. */
+  /**
+   * Writes a batch and returns its version. The reply is never acknowledged, so it stays stored.
+   */
   private long write(RawSession session, ByteString operations, Long... numbers) {
     BatchReply answer = session.applied(answers.size() + 1, 1, operations);
     assertThat(answer.getResult().getNumbersList()).containsExactly(numbers);
@@ -116,7 +118,7 @@ class RetriedWritesIT {
   }
 
   @Test
-  void retriedWritesAnswerTheSameAtANewLeader() {
+  void retriedWritesGetTheSameRepliesFromANewLeader() {
     try (RawSession session = new RawSession(cluster)) {
       writeAll(session);
       cluster.elect(cluster.followers().get(0));
@@ -125,7 +127,7 @@ class RetriedWritesIT {
   }
 
   @Test
-  void retriedWritesAnswerTheSameAfterARestartOfAllServers() throws IOException {
+  void retriedWritesGetTheSameRepliesAfterAllServersRestart() throws IOException {
     try (RawSession session = new RawSession(cluster)) {
       writeAll(session);
       cluster.restartAll();
@@ -134,7 +136,7 @@ class RetriedWritesIT {
   }
 
   @Test
-  void retriedWritesAnswerTheSameAtAServerThatWasSentASnapshot() throws IOException {
+  void retriedWritesGetTheSameRepliesFromAServerThatInstalledASnapshot() throws IOException {
     try (RawSession session = new RawSession(cluster);
         KvClient kv = cluster.client()) {
       String away = cluster.followers().get(0);
@@ -159,21 +161,21 @@ class RetriedWritesIT {
   }
 
   @Test
-  void aClientWhoseAnswerWasLostLearnsThatItsConditionalPutWasApplied() {
+  void aClientWhoseReplyWasLostLearnsThatItsConditionalPutWasApplied() {
     try (LabNetwork network = new LabNetwork(1);
         KvClient kv = network.carry(cluster.builder()).timeout(Eventually.TIMEOUT).build();
         KvClient other = cluster.client()) {
       network.setBad(false);
       kv.put("before", "so that it has a session");
 
-      // It takes a lock, and all answers to it are lost until another server leads.
+      // The client takes a lock, and all its responses are lost until the leader has changed.
       network.setDeaf(true);
       KvFuture<PutResult> put = kv.async().put(key, "mine", If.absent());
       Eventually.until("the lock is taken", () -> other.get(key).found());
       cluster.elect(cluster.followers().get(0));
       network.setDeaf(false);
 
-      // It isn't told that somebody has the lock: it is itself.
+      // The retry reports success, not a conflict with the client's own write.
       assertThat(put.join()).isEqualTo(new PutResult(true, other.get(key).version()));
       assertThat(other.put(key, "too late", If.absent()).applied()).isFalse();
     }

@@ -13,27 +13,27 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Sessions that their clients abandoned, and writes that were given up. */
+/** Tests the expiry of abandoned sessions, and the fencing of abandoned writes. */
 @Slow
 class SessionExpiryIT {
   private static final Duration TTL = Duration.ofSeconds(1);
 
-  /** A session with an open stream doesn't expire while the leader stays. */
+  /** Long timeouts avoid elections: an open stream keeps its session alive only on that leader. */
   @RegisterExtension
   final KvCluster cluster =
       KvCluster.of(3).withElectionTimeouts(Duration.ofSeconds(2), Duration.ofSeconds(3));
 
   @Test
-  void theSessionOfADeadClientExpiresAndItsLateBatchesAreRefused() {
+  void theSessionOfADeadClientExpiresAndItsLateBatchesAreRejected() {
     setTtl();
     try (RawSession session = new RawSession(cluster)) {
       session.applied(1, 1, Messages.append("k", "a"));
 
-      // The client is gone: its stream ends, and nothing more is heard of it.
+      // The client disconnects and stays silent.
       session.disconnect();
       awaitSessions(0);
 
-      // It comes back. Neither a new batch nor the old one does anything; both are told why.
+      // The client returns. Both a new batch and the old one are rejected as expired.
       assertThat(session.refused(2, 1, Messages.append("k", "b")).getCode())
           .isEqualTo(Code.SESSION_EXPIRED);
       assertThat(session.refused(1, 1, Messages.append("k", "a")).getCode())
@@ -49,7 +49,7 @@ class SessionExpiryIT {
     try (RawSession idle = new RawSession(cluster)) {
       idle.applied(1, 1, Messages.append("k", "a"));
 
-      // Two others come, die, and end, one after the other: twice the time has passed.
+      // Two other sessions expire one after the other, so the TTL has passed twice.
       for (int i = 0; i < 2; i++) {
         try (RawSession dies = new RawSession(cluster)) {
           dies.applied(1, 1, Messages.append("other", "x"));

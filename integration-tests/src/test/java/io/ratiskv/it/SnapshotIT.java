@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Snapshots, the purge of the log, and restarts from a snapshot. */
+/** Tests snapshots, log compaction, and restarts from a snapshot. */
 class SnapshotIT {
   private static final int SEGMENT_BYTES = 8 << 10;
 
@@ -37,7 +37,7 @@ class SnapshotIT {
     return snapshot == null ? -1 : snapshot.getIndex();
   }
 
-  /** Writes about so many bytes to twenty keys, in entries of a few kilobytes. */
+  /** Writes about {@code bytes} bytes to twenty keys, in entries of a few kilobytes. */
   private static Map<String, byte[]> fill(KvClient kv, int bytes) {
     Random random = new Random(bytes);
     Map<String, byte[]> model = new TreeMap<>();
@@ -61,7 +61,7 @@ class SnapshotIT {
     model.forEach((key, value) -> assertThat(kv.get(key).value()).as(key).isEqualTo(value));
   }
 
-  /** Long before there is so much log, where nothing is written any more. */
+  /** Snapshots that an idle server takes long before the log reaches the size threshold. */
   @Nested
   class WhenIdle {
     @RegisterExtension
@@ -103,7 +103,7 @@ class SnapshotIT {
       }
     }
 
-    /** The files of all servers that contain a text. Fails if a server deletes a file meanwhile. */
+    /** Returns all servers' files that contain the text. Fails if a file is deleted meanwhile. */
     private List<Path> files(String text) throws IOException {
       List<Path> found = new ArrayList<>();
       for (String id : cluster.ids()) {
@@ -122,7 +122,7 @@ class SnapshotIT {
     }
   }
 
-  /** After so many bytes of log. */
+  /** Snapshots triggered by the size of the log. */
   @Nested
   class ByBytes {
     private static final int TRIGGER_BYTES = 64 << 10;
@@ -135,11 +135,11 @@ class SnapshotIT {
     void snapshotsKeepTheLogShort() throws IOException {
       Map<String, byte[]> model;
       try (KvClient kv = cluster.client()) {
-        // Thirty times as much is written as triggers a snapshot.
+        // Write thirty times the snapshot threshold.
         model = fill(kv, 30 * TRIGGER_BYTES);
 
-        // Every server takes its own, and drops the log that it doesn't need: whole segments, and
-        // after the next write.
+        // Each server takes its own snapshots. It purges whole log segments, and only after the
+        // next write.
         for (String id : cluster.ids()) {
           Eventually.eventually(
               "a short log of " + id,
@@ -155,14 +155,14 @@ class SnapshotIT {
       }
       KvState.DigestAt digest = cluster.awaitEqualDigests();
 
-      // One server starts from its snapshot and what is left of the log, to the same digest.
+      // One server restarts from its snapshot and the remaining log, and reaches the same digest.
       String follower = cluster.followers().get(0);
       int installs = cluster.links().installs(follower);
       cluster.restart(follower);
       assertThat(cluster.awaitEqualDigests()).isEqualTo(digest);
       assertThat(cluster.links().installs(follower)).isEqualTo(installs);
 
-      // All do.
+      // The same holds when all servers restart.
       cluster.restartAll();
       for (String id : cluster.ids()) {
         Eventually.eventually(
@@ -194,13 +194,13 @@ class SnapshotIT {
         ended.applied(1, 1, Messages.append("ended", "a"));
         ended.end();
 
-        // Three batches; the client has the answer to the first alone.
+        // Write three batches, and acknowledge only the first reply.
         session.applied(1, 1, Messages.append("key", "a"));
         BatchReply second = session.applied(2, 2, Messages.append("key", "b"));
         BatchReply third = session.applied(3, 2, Messages.append("key", "c"));
         long logged = cluster.division(cluster.leader()).getRaftLog().getNextIndex();
 
-        // Their entries leave the log of every server, as writes go on.
+        // Keep writing until every server has purged those entries.
         for (String id : cluster.ids()) {
           Eventually.until(
               "the log of " + id + " begins behind them",
@@ -210,7 +210,7 @@ class SnapshotIT {
               });
         }
 
-        // All servers start again: they know of the batches by a snapshot alone.
+        // After the restart, the servers know these batches only from a snapshot.
         cluster.awaitEqualDigests();
         cluster.restartAll();
         BatchReply again = session.applied(2, 2, Messages.append("key", "b"));
@@ -218,7 +218,7 @@ class SnapshotIT {
         assertThat(session.applied(3, 2, Messages.append("key", "c")))
             .isEqualTo(third.toBuilder().setDuplicate(true).build());
 
-        // Also what the client has, and what was never sent, is as it was.
+        // Acknowledged, altered and out-of-order batches are still rejected.
         assertThat(session.refused(1, 1, Messages.append("key", "a")).getCode())
             .isEqualTo(Code.STALE);
         assertThat(session.refused(3, 2, Messages.append("key", "x")).getCode())
@@ -243,7 +243,7 @@ class SnapshotIT {
     void snapshotsUnderLoadDoNotBlockClients() throws IOException {
       try (AppendLoad load = AppendLoad.start(4, cluster::asyncClient);
           KvClient kv = cluster.client()) {
-        // Snapshots are taken all the time, by the trigger and by hand.
+        // Take snapshots continually, both automatic and manual.
         for (int round = 0; round < 3; round++) {
           fill(kv, 2 * TRIGGER_BYTES);
           load.awaitMore(100);
@@ -251,7 +251,7 @@ class SnapshotIT {
             assertThat(cluster.snapshot(id)).isPositive();
           }
         }
-        // The leader starts again in the midst of it.
+        // Restart the leader under load.
         cluster.restart(cluster.leader());
         load.awaitMore(200);
         load.stop();
@@ -262,7 +262,7 @@ class SnapshotIT {
     }
   }
 
-  /** After so many entries of the log. */
+  /** Snapshots triggered by the number of log entries. */
   @Nested
   class ByNumber {
     private static final int TRIGGER_ENTRIES = 50;
@@ -274,7 +274,7 @@ class SnapshotIT {
     @Test
     void manySmallEntriesTriggerASnapshotToo() throws IOException {
       try (KvClient kv = cluster.client()) {
-        // Each of these is an entry, since each waits for the one before.
+        // Each append is a separate entry, because it waits for the previous one.
         for (int i = 0; i < 10 * TRIGGER_ENTRIES; i++) {
           kv.append("key", "x");
         }
@@ -283,7 +283,7 @@ class SnapshotIT {
           Eventually.eventually(
               "a fresh snapshot of " + id,
               () -> {
-                // It drops log after the next write.
+                // The log is purged only after the next write.
                 kv.put("next", "write");
                 assertThat(snapshotIndex(cluster, id)).isGreaterThan(applied - 3 * TRIGGER_ENTRIES);
                 assertThat(cluster.division(id).getRaftLog().getStartIndex()).isPositive();
@@ -304,7 +304,7 @@ class SnapshotIT {
           long index = cluster.snapshot(id);
           assertThat(index).isGreaterThanOrEqualTo(applied);
           assertThat(snapshotIndex(cluster, id)).isEqualTo(index);
-          // With nothing new the same one is named.
+          // Without new entries, the same snapshot is returned.
           assertThat(cluster.snapshot(id)).isEqualTo(index);
         }
       }

@@ -11,7 +11,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Servers that miss purged log entries get a snapshot from the leader, and then take full part. */
+/**
+ * A server that needs purged log entries gets a snapshot from the leader and then works normally.
+ */
 @Slow
 class SnapshotInstallIT {
   @RegisterExtension
@@ -24,8 +26,8 @@ class SnapshotInstallIT {
   }
 
   /**
-   * Operators can't wipe a voter, since it would forget its votes and acknowledgements. Here it
-   * forces a snapshot into an empty server.
+   * Operators must not wipe a voter, since it would forget its votes and acknowledgements. This
+   * test does so to force a snapshot install on an empty server.
    */
   @Test
   void aServerWithoutDataGetsASnapshot() throws IOException {
@@ -36,21 +38,21 @@ class SnapshotInstallIT {
     try (AppendLoad load = AppendLoad.start(3, cluster::asyncClient);
         KvClient reader = cluster.client();
         RawSession session = new RawSession(cluster)) {
-      // A batch is applied everywhere, another one while a follower is away.
+      // One batch is applied everywhere, and a second while a follower is down.
       BatchReply first = session.applied(1, 1, Messages.append("key", "a"));
       String away = cluster.followers().get(0);
       cluster.kill(away);
       BatchReply second = session.applied(2, 1, Messages.append("key", "b"));
       long logged = cluster.division(cluster.leader()).getRaftLog().getNextIndex();
 
-      // Writes go on until the log begins behind what the follower has.
+      // Writes continue until the entries that the follower needs are purged.
       for (String id : cluster.idsBut(away)) {
         Eventually.until(
             id + " has purged what " + away + " lacks",
             () -> cluster.division(id).getRaftLog().getStartIndex() >= logged);
       }
 
-      // It comes back while writes go on, and is sent a snapshot.
+      // The follower restarts under load and is sent a snapshot.
       if (wiped) {
         cluster.wipeAndRestart(away);
       } else {
@@ -62,7 +64,7 @@ class SnapshotInstallIT {
       cluster.awaitEqualDigests();
       assertThat(load.failures()).isEmpty();
 
-      // It leads: what it knows of the old batches came by the snapshot.
+      // As the leader, it deduplicates the old batches, which it knows only from the snapshot.
       cluster.elect(away);
       assertThat(session.applied(1, 1, Messages.append("key", "a")))
           .isEqualTo(first.toBuilder().setDuplicate(true).build());
@@ -72,21 +74,21 @@ class SnapshotInstallIT {
       assertThat(session.read("key")).isEqualTo("abc");
       load.verify(reader);
 
-      // It also starts again from what it was sent.
+      // It can also restart from the installed snapshot.
       cluster.restart(away);
       cluster.awaitEqualDigests();
     }
   }
 
   @Test
-  void aFollowerThatWasCutOffGetsASnapshotWhenItsEntriesWerePurged() {
+  void aPartitionedFollowerGetsASnapshotWhenItsEntriesWerePurged() {
     try (AppendLoad load = AppendLoad.start(3, cluster::asyncClient);
         KvClient reader = cluster.client()) {
-      // It runs on, with its own state, which the snapshot replaces.
+      // The follower keeps running, so the snapshot must replace its live state.
       load.awaitMore(100);
       String away = cluster.followers().get(0);
       cluster.isolate(away);
-      // The second time: also what it was sent meanwhile, which may still arrive.
+      // The second round also purges entries sent during the first, which may still arrive.
       for (int i = 0; i < 2; i++) {
         long sent = cluster.division(cluster.leader()).getRaftLog().getNextIndex();
         for (String id : cluster.idsBut(away)) {
@@ -101,7 +103,8 @@ class SnapshotInstallIT {
       load.stop();
       cluster.awaitEqualDigests();
 
-      // It serves. It may not stand for election by itself; see ratis-notes.md.
+      // The follower can serve as leader. Transfer the leadership, because it may not start an
+      // election itself; see ratis-notes.md.
       Eventually.until(
           away + " leads",
           () -> {

@@ -12,27 +12,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads while two servers believe that they lead. Ratis's own linearizable read returns stale
- * values here, in one of three or four partitions.
+ * Tests reads while two servers both believe that they are the leader. Ratis's own linearizable
+ * read returns stale values in one of every three or four such partitions.
  */
 class StaleReadIT {
   private static final Logger LOG = LoggerFactory.getLogger(StaleReadIT.class);
 
-  /**
-   * Only partitions count in which the old leader was asked while it still believed that it led.
-   */
+  /** A partition counts only if the old leader received a read before it stepped down. */
   private static final int PARTITIONS = 6;
 
   private static final int MOST_PARTITIONS = 4 * PARTITIONS;
   private static final int READS_EACH = 40;
 
-  /** The cut-off leader gives up after two seconds and a half, the others mostly elect earlier. */
+  /** The partitioned leader steps down after 2.5 s; the others usually elect a leader earlier. */
   @RegisterExtension
   final KvCluster cluster =
       KvCluster.of(3).withElectionTimeouts(Duration.ofMillis(500), Duration.ofMillis(2500));
 
   @Test
-  void aLeaderThatIsCutOffReturnsNoStaleRead() {
+  void aPartitionedLeaderReturnsNoStaleRead() {
     int counted = 0;
     int reads = 0;
     try (RawSession session = new RawSession(cluster)) {
@@ -49,15 +47,15 @@ class StaleReadIT {
   }
 
   /**
-   * Cuts the leader off, has the next one acknowledge another value, and reads at both.
+   * Partitions the leader, writes a new value through the next leader, and reads from both.
    *
-   * @return reads that began at the old leader, while it thought that it led, after the new leader
-   *     had acknowledged the write
+   * @return the number of reads sent to the old leader after the write was acknowledged and before
+   *     the old leader stepped down
    */
   private int partition(RawSession session, int n) {
     String old = cluster.leader();
     String expected = String.valueOf(n);
-    // The value before is settled at the leader that will be cut off, and all are up to date.
+    // The current leader returns the previous value, and all servers are up to date.
     assertThat(session.read("x")).isEqualTo(String.valueOf(n - 1));
     cluster.awaitEqualDigests();
     List<String> rest = cluster.idsBut(old);
@@ -65,8 +63,8 @@ class StaleReadIT {
         RawClient after = cluster.raw(old);
         RawClient one = cluster.raw(rest.get(0));
         RawClient other = cluster.raw(rest.get(1))) {
-      // The leader is cut off; of every two times it can still ask the others for their terms at
-      // one. One read is on its way, which may see either value.
+      // Partition the leader. In every second round, it can still ask the others for their terms.
+      // One read is in flight and may see either value.
       if (n % 2 == 0) {
         cluster.isolate(old);
       } else {
@@ -85,19 +83,19 @@ class StaleReadIT {
         return 0;
       }
 
-      // Reads that begin now must see it, or none: on the one side …
+      // Reads that start now must see the new value or fail, both on the old leader …
       int asked = 0;
       for (int id = 1; id <= READS_EACH && cluster.info(old).isLeader(); id++) {
         after.send(Messages.read(id, "x"));
         asked++;
         after.poll(m -> isStale(m, expected), Duration.ofMillis(2)).ifPresent(StaleReadIT::fail);
       }
-      // … and on the other.
+      // … and on the new one.
       there.send(Messages.read(1, "x"));
       ServerMessage present = there.await("answer", m -> RawClient.answersRead(m, 1));
       assertThat(isStale(present, expected)).as("%s, expected %s", present, expected).isFalse();
 
-      // The old leader hears of it, and answers everything.
+      // The old leader learns of the new term and responds to all pending reads.
       cluster.heal();
       for (int id = 1; id <= asked; id++) {
         long read = id;

@@ -17,14 +17,14 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Watches of a client that stays while the servers come and go. */
+/** Tests watches and mirrors across server failures and restarts. */
 @Slow
 class WatchesIT {
   private static final int INCREMENTS = 200;
 
   @RegisterExtension final KvCluster cluster = KvCluster.of(3);
 
-  /** Remembers what a watch tells. */
+  /** Records what a watch reports. */
   private static final class Heard implements WatchListener {
     final List<Integer> states = new CopyOnWriteArrayList<>();
     final List<String> values = new CopyOnWriteArrayList<>();
@@ -41,7 +41,7 @@ class WatchesIT {
   }
 
   @Test
-  void aWatchTellsOfEachChangeOnceAndInOrderWhileLeadersDie() throws IOException {
+  void aWatchReportsEachChangeOnceAndInOrderAcrossLeaderFailures() throws IOException {
     Heard heard = new Heard();
     try (KvClient kv = cluster.client();
         Watch watch = kv.watch(KeyRange.prefix("counter"), heard)) {

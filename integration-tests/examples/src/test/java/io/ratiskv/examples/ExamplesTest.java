@@ -33,13 +33,13 @@ class ExamplesTest {
   }
 
   @Test
-  void pageViewsAreCountedOnceAlsoIfALogIsReadTwice() throws Exception {
+  void pageViewsAreCountedOnceEvenIfALogIsReadTwice() throws Exception {
     assertThat(run("PageViews")).containsExactly("views/contact 1", "views/home 3", "views/news 1");
   }
 
   @Slow
   @Test
-  void eachJobIsDoneOnceAlsoTheOneWhoseFirstWorkerGaveUp() throws Exception {
+  void eachJobIsDoneOnceEvenIfItsFirstWorkerGivesUp() throws Exception {
     assertThat(run("JobQueue"))
         .containsExactlyInAnyOrder(
             "given up: anna", "invited: anna", "invited: ben", "invited: carla");
@@ -69,7 +69,7 @@ class ExamplesTest {
 
   @Slow
   @Test
-  void aLoginSessionEndsByItself() throws Exception {
+  void aLoginSessionExpires() throws Exception {
     assertThat(run("LoginSessions"))
         .containsExactly(
             "logged in: anna", "after the logout: nobody", "after two seconds: nobody");
@@ -95,7 +95,7 @@ class ExamplesTest {
 
   @Slow
   @Test
-  void theOutboxHandsOnEachEventInOrder() throws Exception {
+  void theOutboxDeliversEachEventInOrder() throws Exception {
     assertThat(run("Outbox"))
         .containsExactly(
             "outbox/1: ordered apples",
@@ -107,7 +107,7 @@ class ExamplesTest {
   @Slow
   @Test
   void aPythonProgramWritesAndReads(@TempDir Path generated) throws Exception {
-    // The system's packages are only for the system's Python, which may not be first in the PATH.
+    // System packages are visible only to the system Python, which may not be first in the PATH.
     String python = "$(/usr/bin/python3 -c 'import grpc' 2> /dev/null && echo /usr/bin/)python3";
     assumeFalse(
         shell(python + " -c 'import grpc' 2> /dev/null && protoc --version").isEmpty(),
@@ -144,7 +144,7 @@ class ExamplesTest {
     return printed.toString(UTF_8).lines().toList();
   }
 
-  /** Returns what the command prints; nothing if it fails. */
+  /** Returns the command's output, or an empty string if it fails. */
   private static String shell(String command) throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder("sh", "-c", command)

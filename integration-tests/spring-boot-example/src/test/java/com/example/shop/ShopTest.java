@@ -34,14 +34,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
-/** Three instances on this machine, and customers who go to another one if one fails. */
+/** Runs three instances of the shop, with customers who fail over from one to another. */
 @Slow
 class ShopTest {
   private static final Duration LIMIT = Duration.ofMinutes(3);
 
   private static final List<String> PRODUCTS = List.of("apple", "pear");
 
-  /** For browsers, for clients of the cluster, and for its members among each other. */
+  /** Each instance has an HTTP port, a client port and a peer port. */
   private static final int KINDS_OF_PORTS = 3;
 
   @TempDir private Path folder;
@@ -49,7 +49,7 @@ class ShopTest {
   private final Process[] instances = new Process[3];
   private volatile boolean isOpen = true;
 
-  /** Whose invoices have these numbers, and in whose cart something is missing. */
+  /** A customer's invoice numbers, and the products that are missing from their cart. */
   private record Customer(List<Long> invoices, List<String> missing) {}
 
   @Test
@@ -112,7 +112,7 @@ class ShopTest {
     return new Customer(invoices, bought.stream().filter(not(cart::contains)).toList());
   }
 
-  /** Asks any instance, and then the next one until there is an answer. */
+  /** Sends the request to a random instance, then to the others in turn until one returns 200. */
   private String request(HttpClient browser, String method, String path)
       throws InterruptedException {
     long end = System.nanoTime() + LIMIT.toNanos();

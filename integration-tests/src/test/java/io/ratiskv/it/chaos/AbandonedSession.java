@@ -11,7 +11,7 @@ import java.time.Duration;
 
 /** A session whose client disappears, so that it has to expire. */
 final class AbandonedSession {
-  /** Far more than a client with calls under way is ever silent. */
+  /** Far longer than a client with calls in flight is ever silent. */
   private static final Duration TTL = Duration.ofSeconds(5);
 
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -35,7 +35,7 @@ final class AbandonedSession {
     }
   }
 
-  /** Opens one at the leader and leaves it; false if it could not be opened. */
+  /** Opens a session on the leader and abandons it; returns false if it could not be opened. */
   static boolean leave(ChaosCluster cluster) {
     String leader = cluster.leader().orElse("");
     if (leader.isEmpty() || cluster.status(leader).filter(AbandonedSession::leads).isEmpty()) {

@@ -13,9 +13,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts what answers say of the session table. A fence is answered as a duplicate wherever its
- * batch was applied: a batch that was ever fenced is no duplicate that came again, but its answer
- * was kept all the same.
+ * Counts the deduplication events that responses reveal. A fence of an applied batch also gets a
+ * duplicate reply. So a fenced batch does not count as a duplicate, but it still shows that its
+ * reply was stored.
  */
 final class AnswerWatch implements LabNetwork.Observer {
   private final ChaosCluster cluster;

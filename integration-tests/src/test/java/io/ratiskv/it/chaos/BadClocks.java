@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 
-/** The servers' wall clocks jump, and stay wrong. */
+/** Makes the servers' wall clocks jump and stay wrong. */
 final class BadClocks implements ProcessSetting {
   private static final List<Duration> OFFSETS =
       List.of(

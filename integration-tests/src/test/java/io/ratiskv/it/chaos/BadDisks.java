@@ -14,20 +14,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Each server has a small disk, which can be full, or fail once. */
+/** Gives each server a small disk that can fill up or fail once. */
 final class BadDisks implements ProcessSetting {
-  /** A server that can't write its log. */
+  /** The exit code of a server that can't write its log. */
   private static final int LOG_FAILED = 20;
 
-  /** The fault may meet a snapshot that the leader sends, and not the log. */
+  /** The exit code if the fault hits a snapshot install instead of the log. */
   private static final int SNAPSHOT_INSTALL_FAILED = 22;
 
   private static final int MEGABYTES = 24;
 
-  /** The log goes to another file often: then at the latest it is noticed that a disk is full. */
+  /** A full disk is detected at the latest when the log rolls over, which happens often. */
   private static final Duration NOTICED = Duration.ofSeconds(8);
 
-  /** From the fault that it meets to its end. */
+  /** How long a server may take to exit after it hits the fault. */
   private static final Duration LAST_WORDS = Duration.ofSeconds(2);
 
   private final SmallDisks disks = new SmallDisks();
@@ -47,7 +47,7 @@ final class BadDisks implements ProcessSetting {
     faults.add(new ProcessFaults(cluster).killAny());
     faults.add(full(cluster, "disk-full-leader", cluster::leaderOrAny));
     faults.add(full(cluster, "disk-full-any", cluster::any));
-    if (Tool.STRACE.isHere()) {
+    if (Tool.STRACE.isAvailable()) {
       faults.add(failing(cluster, "fsync-fails-leader", cluster::leaderOrAny));
       faults.add(failing(cluster, "fsync-fails-any", cluster::any));
     }

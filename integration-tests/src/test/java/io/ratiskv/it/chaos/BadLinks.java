@@ -9,7 +9,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The servers are in a network of their own, whose packets get lost. Clients are not cut off. */
+/**
+ * Runs the servers in a private network that drops packets between them. Clients are unaffected.
+ */
 final class BadLinks implements ProcessSetting {
   private static final int LOSS_PERCENT = 30;
 
@@ -37,7 +39,7 @@ final class BadLinks implements ProcessSetting {
         cut("net-reset-leader", cluster::leaderOrAny, network::reset));
   }
 
-  /** Does it to the links of one server. */
+  /** Applies a fault to the links of one server. */
   private interface Cut {
     void of(String id) throws IOException;
   }

@@ -3,7 +3,7 @@ package io.ratiskv.it.chaos;
 import io.ratiskv.client.LabNetwork;
 import java.util.Random;
 
-/** Loses, delays and doubles what clients and servers say to each other. */
+/** Drops, delays and duplicates messages between clients and servers. */
 final class BadNetwork implements Fault {
   private final LabNetwork network;
   private long mishaps;

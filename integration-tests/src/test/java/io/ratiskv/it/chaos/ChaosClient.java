@@ -18,13 +18,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
- * One client of a run, whose calls are recorded. Where the outcome of a write is unknown it asks,
- * for most of them, what became of it; until it is told, the call goes on for the history. So the
- * checkers hold the resolution against all that was read: what was applied must be there once, what
- * was not, nowhere.
+ * One client of a chaos run, whose calls are recorded. It resolves most writes with an unknown
+ * outcome, and the call stays open in the history until then. The checkers therefore verify the
+ * resolution against all reads: an applied write must appear once, and any other write never.
  */
 final class ChaosClient implements AutoCloseable {
-  /** Of a hundred writes of unknown outcome. */
+  /** The percentage of writes with an unknown outcome that the client resolves. */
   private static final int RESOLVED = 80;
 
   private static final Duration RESOLVE_TIMEOUT = Duration.ofSeconds(30);
@@ -48,7 +47,7 @@ final class ChaosClient implements AutoCloseable {
     return Token.of(number, tokens.incrementAndGet());
   }
 
-  /** The future ends when the call has; what is still to be resolved goes on. */
+  /** Appends a new token. The future completes with the call, without waiting for any resolve. */
   CompletableFuture<Ended> append(String key, Random random) {
     String token = token();
     return write(
@@ -89,8 +88,10 @@ final class ChaosClient implements AutoCloseable {
   }
 
   /**
-   * @param answer what the call's result says
-   * @param resolution what it says if the write was resolved
+   * Records the outcome of a write.
+   *
+   * @param answer converts the call's result to its recorded output
+   * @param resolution does the same for a write that was resolved as applied
    */
   private <R> CompletableFuture<Ended> write(
       Call call,
@@ -113,7 +114,7 @@ final class ChaosClient implements AutoCloseable {
             (result, failure) -> {
               if (failure != null) {
                 call.info();
-                var unused = Lawful.of(failure);
+                var unused = ExpectedFailures.of(failure);
                 return Ended.FAILED;
               }
               watch.readAnswered(callNanos);
@@ -132,7 +133,7 @@ final class ChaosClient implements AutoCloseable {
       Throwable failure,
       Function<Resolution.Applied, Output> resolution,
       Random random) {
-    KvException cause = Lawful.of(failure);
+    KvException cause = ExpectedFailures.of(failure);
     if (cause.outcome() == Outcome.NOT_APPLIED) {
       call.fail();
       return Ended.FAILED;
@@ -155,13 +156,13 @@ final class ChaosClient implements AutoCloseable {
                 resolution.handle(new Settle(call, output));
               } else {
                 call.info();
-                var unused = Lawful.of(failure);
+                var unused = ExpectedFailures.of(failure);
               }
               return null;
             });
   }
 
-  /** Ends the call by what became of it. */
+  /** Completes a recorded call according to its resolution. */
   private final class Settle implements Resolution.Handler<Void> {
     private final Call call;
     private final Function<Resolution.Applied, Output> output;
@@ -204,11 +205,11 @@ final class ChaosClient implements AutoCloseable {
   }
 
   /**
-   * How a call ended.
+   * How a call completed.
    *
-   * @param ok whether it was answered
-   * @param settled completed when no more is to be learnt of it; it fails if the client, asked what
-   *     became of it, failed as it never may
+   * @param ok whether it succeeded
+   * @param settled completes once the recorded outcome is final; fails if the resolve failed in a
+   *     way that no fault explains
    */
   record Ended(boolean ok, CompletableFuture<Void> settled) {
     static final Ended OK = new Ended(true, CompletableFuture.completedFuture(null));

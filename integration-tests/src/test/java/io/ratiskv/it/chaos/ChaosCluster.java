@@ -6,61 +6,61 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** A running cluster for a chaos run: of servers in this JVM, or of processes. */
+/** A running cluster for a chaos run, either in this JVM or as separate processes. */
 interface ChaosCluster extends AutoCloseable {
-  /** The cluster's name, as clients ask for it. */
+  /** Returns the cluster name that clients must use. */
   String name();
 
-  /** All servers, also those that are down at the moment. */
+  /** Returns the ids of all servers, including those that are down. */
   List<String> ids();
 
-  /** Where clients reach a server: {@code host:port}. Stays the same when it starts again. */
+  /** Returns a server's client address as {@code host:port}. It stays the same across restarts. */
   String endpoint(String id);
 
-  /** The current status of a server; empty if it doesn't answer. Any thread may call. */
+  /** Returns a server's current status, or empty if it doesn't respond. Thread-safe. */
   Optional<ServerStatus> status(String id);
 
-  /** The current leader; empty while there is none. */
+  /** Returns the current leader, or empty while there is none. */
   Optional<String> leader();
 
-  /** New faults for one run on this cluster. */
+  /** Creates the faults for one run on this cluster. */
   List<Fault> faults();
 
-  /** As above, with faults that use the network of the clients. */
+  /** Creates the faults for one run, including those that need the clients' network. */
   default List<Fault> faults(LabNetwork clients) {
     return faults();
   }
 
   /**
-   * The version of the snapshot that a server's present state began with; 0 if it began with none,
-   * or if that isn't known. A duplicate of something written at or before it is known from the
-   * snapshot alone.
+   * Returns the version of the snapshot that a server's current state was loaded from, or 0 if
+   * there was none or it is unknown. The server knows writes up to that version only from the
+   * snapshot.
    */
   default long restoredVersion(String id) {
     return 0;
   }
 
   /**
-   * Waits, once all faults are healed, until there is a leader and all servers have applied equally
-   * much with equal digests.
+   * Waits until there is a leader and all servers have the same applied index and digest. Call
+   * after all faults are healed.
    *
-   * @throws AssertionError if that doesn't come to pass, or digests differ at the same index
+   * @throws AssertionError on timeout, or if digests differ at the same index
    */
   void awaitWhole();
 
-  /** Adds the restarts and the installed snapshots that the cluster counted. */
+  /** Adds the cluster's counts of restarts and snapshot installs to the coverage. */
   void report(Coverage coverage);
 
-  /** The state of each server and the place of its data, for an error message. */
+  /** Returns each server's state and data directory, for an error message. */
   String describe();
 
-  /** Makes {@link #close} keep the data folders. */
+  /** Makes {@link #close} keep the data directories. */
   void keepData();
 
   /**
-   * Ends all servers.
+   * Stops all servers.
    *
-   * @throws AssertionError if a server gave up for a reason that no fault explains
+   * @throws AssertionError if a server failed for a reason that no fault explains
    */
   @Override
   void close() throws IOException;

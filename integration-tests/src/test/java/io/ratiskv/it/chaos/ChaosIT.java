@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 class ChaosIT {
   private static final Logger LOG = LoggerFactory.getLogger(ChaosIT.class);
 
-  /** What happens in each run that has every fault in it. */
+  /** The events that must occur in every run that includes all faults. */
   private static final EnumSet<Event> SURE =
       EnumSet.of(
           Event.LEADER_CHANGE,

@@ -6,9 +6,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Twenty keys at a time, new ones as soon as one of them has had as many operations as a search for
- * an order can take. To some of them clients only append, so that they can be judged exactly and
- * without a search; to the others they put, too. Any thread may ask.
+ * Chooses keys for the load from a set of twenty, which is replaced as soon as one key has as many
+ * operations as the linearizability search can handle. Some keys only get appends, so they can be
+ * checked exactly without a search; the others also get puts and deletes. Thread-safe.
  */
 final class ChaosKeys {
   private static final int KEYS = 20;
@@ -42,7 +42,7 @@ final class ChaosKeys {
     return key.startsWith(APPENDS);
   }
 
-  /** All that were used so far. */
+  /** Returns all keys used so far. */
   synchronized Set<String> used() {
     return new TreeSet<>(used);
   }

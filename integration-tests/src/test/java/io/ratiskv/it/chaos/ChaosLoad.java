@@ -20,9 +20,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Eight clients with up to four calls each unanswered: 56 % append, 8 % put, 3 % put if absent, 3 %
- * delete, 30 % get. Six know one server and learn the leader from it, two know all. A call has a
- * second.
+ * The load of a chaos run: eight clients, each with up to four calls in flight and a timeout of one
+ * second. The mix is 56 % append, 8 % put, 3 % put-if-absent, 3 % delete and 30 % get. Six clients
+ * know one server and discover the leader through it; two know all servers.
  */
 final class ChaosLoad implements AutoCloseable {
   private static final int CLIENTS = 8;
@@ -30,10 +30,16 @@ final class ChaosLoad implements AutoCloseable {
   private static final int CALLS_EACH = 4;
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-  /** Fast enough for a long history, slow enough to leave time for the servers. */
+  /**
+   * Limits the pause between calls: short enough for a long history, but leaving CPU time for the
+   * servers.
+   */
   private static final int MAX_PAUSE_MILLIS = 40;
 
-  /** After a failure: else a second without a leader would fill the history with unknown calls. */
+  /**
+   * The backoff after a failure. Without it, one second without a leader would fill the history
+   * with unknown outcomes.
+   */
   private static final int FAILED_PAUSE_MILLIS = 250;
 
   private final ChaosKeys keys = new ChaosKeys();
@@ -42,7 +48,7 @@ final class ChaosLoad implements AutoCloseable {
   private final AtomicLong answered = new AtomicLong();
   private final AtomicReference<@Nullable Throwable> broken = new AtomicReference<>();
 
-  /** One party for each slot and each resolve under way, and one for this object. */
+  /** Has one party per call slot, one per pending resolve, and one for this object. */
   private final Phaser running = new Phaser(1);
 
   private volatile boolean stopping;
@@ -62,7 +68,7 @@ final class ChaosLoad implements AutoCloseable {
     }
   }
 
-  /** A client that knows these servers. */
+  /** Returns a builder for a client that knows the given servers. */
   static KvClientBuilder builder(ChaosCluster cluster, List<String> ids) {
     return KvClient.builder()
         .endpoints(ids.stream().map(cluster::endpoint).toList())
@@ -80,7 +86,7 @@ final class ChaosLoad implements AutoCloseable {
     }
   }
 
-  /** The next call of one slot; its random numbers are drawn by one thread at a time. */
+  /** Makes the next call of one slot. Only one thread at a time uses the slot's {@code random}. */
   private void next(ChaosClient client, Random random) {
     if (stopping) {
       running.arriveAndDeregister();
@@ -131,7 +137,7 @@ final class ChaosLoad implements AutoCloseable {
     var unused = timer.schedule(() -> next(client, random), pause, TimeUnit.MILLISECONDS);
   }
 
-  /** Calls that were answered so far. */
+  /** Returns the number of successful calls so far. */
   long answered() {
     return answered.get();
   }
@@ -140,7 +146,7 @@ final class ChaosLoad implements AutoCloseable {
     return keys;
   }
 
-  /** Makes no more calls, and waits until nothing more is to be learnt of those that were made. */
+  /** Stops making calls, and waits for all pending calls and resolves. */
   void stop(Duration timeout) throws InterruptedException {
     stopping = true;
     int phase = running.arrive();

@@ -5,8 +5,8 @@ import java.util.Map;
 /**
  * The result of a run that passed.
  *
- * @param operations calls that were answered
- * @param calmRate calls a second that were answered before the first fault
+ * @param operations the number of successful calls
+ * @param calmRate successful calls per second before the first fault
  */
 record ChaosReport(
     long operations, long calmRate, Coverage coverage, Map<String, Schedule.Struck> faults) {

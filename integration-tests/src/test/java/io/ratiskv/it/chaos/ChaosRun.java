@@ -18,20 +18,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A load of clients on a cluster, one random fault after the other, and then the judgement: all
- * faults healed, one write by way of each server, all keys read, the history checked, the digests
- * equal.
+ * Puts a cluster under load and injects random faults, one at a time. Then it heals all faults,
+ * writes through each server, reads all keys, checks the history and compares the digests.
  *
- * <p>The seed fixes the faults, their order and length, and what clients call; how threads
- * interleave it can't fix.
+ * <p>The seed determines the faults, their order and duration, and the clients' calls, but not
+ * thread interleaving.
  */
 final class ChaosRun {
-  /** The lowest rate with enough operations to check. */
+  /** The lowest throughput, in calls per second, that yields enough operations to check. */
   private static final int MIN_CALM_RATE = 100;
 
   private static final Duration CALM = Duration.ofSeconds(2);
 
-  /** What is counted, or awaited, once all faults are healed. */
+  /** The events that are counted or awaited only after all faults are healed. */
   private static final Set<Event> COUNTED_LATER =
       EnumSet.of(Event.RESTART, Event.SNAPSHOT_INSTALL, Event.SESSION_EXPIRED);
 
@@ -47,7 +46,9 @@ final class ChaosRun {
   private long answered;
 
   /**
-   * @param duration of the faults; setting up and judging take some ten seconds more
+   * Creates a run.
+   *
+   * @param duration how long faults are injected; setup and checking add about ten seconds
    */
   ChaosRun(ChaosTarget target, long seed, Duration duration) {
     this.target = target;
@@ -55,23 +56,25 @@ final class ChaosRun {
     this.duration = duration;
   }
 
-  /** What must have happened by the end, for the run to count; it goes on for a while for that. */
+  /**
+   * Requires these events to occur for the run to pass. The run is extended for a while if needed.
+   */
   ChaosRun requiring(Set<Event> events) {
     required = events;
     return this;
   }
 
-  /** Goes on until each fault has struck once, however long that takes. */
+  /** Extends the run until each fault has been injected once, however long that takes. */
   ChaosRun withEveryFault() {
     everyFault = true;
     return this;
   }
 
   /**
-   * Runs it, on a cluster of its own.
+   * Executes the run on a new cluster.
    *
-   * @throws AssertionError naming seed, schedule and files, if a promise was broken or the run
-   *     proved too little
+   * @throws AssertionError with the seed, schedule and files, if a guarantee was violated or the
+   *     run covered too little
    */
   ChaosReport run() throws Exception {
     try (LogWatch log = LogWatch.begin(Failure.file(target, seed, "log"));
@@ -142,7 +145,7 @@ final class ChaosRun {
     }
   }
 
-  /** The load's clients have a timeout that servers which have just started cannot meet. */
+  /** Warms up the servers, which right after startup cannot meet the load's short timeout. */
   private static void warmUp(ChaosCluster cluster) {
     for (String id : cluster.ids()) {
       try (KvClient kv =
@@ -165,7 +168,7 @@ final class ChaosRun {
     }
   }
 
-  /** Waits until the rate of calls is high enough, or the timeout is over; returns the rate. */
+  /** Waits until the throughput is high enough or the timeout expires, and returns it. */
   private static long calmRate(ChaosLoad load) {
     long end = System.nanoTime() + Eventually.TIMEOUT.toNanos();
     long rate;
@@ -183,8 +186,8 @@ final class ChaosRun {
     long end = System.nanoTime() + duration.toNanos();
     long latest = end + Eventually.TIMEOUT.toNanos();
     while (System.nanoTime() - end < 0
-        || (everyFault && !schedule.isDealt())
-        || (isWanting() && System.nanoTime() - latest < 0)) {
+        || (everyFault && !schedule.hasInjectedAll())
+        || (isRequiredEventMissing() && System.nanoTime() - latest < 0)) {
       schedule.step();
       if (!log.found().isEmpty()) {
         throw new AssertionError("given up for what stands in the log");
@@ -193,15 +196,16 @@ final class ChaosRun {
     }
   }
 
-  /**
-   * Whether something that is required, and is counted while faults strike, hasn't happened yet.
-   */
-  private boolean isWanting() {
+  /** Returns whether a required event that is counted during the faults has not occurred yet. */
+  private boolean isRequiredEventMissing() {
     return required.stream()
         .anyMatch(event -> !COUNTED_LATER.contains(event) && coverage.of(event) == 0);
   }
 
-  /** The abandoned session may have expired on a server that was not watched. */
+  /**
+   * Abandons another session and awaits its expiry if none was seen. The first one may have expired
+   * while its leader was not being polled.
+   */
   private void awaitExpiry(ChaosCluster cluster) {
     if (required.contains(Event.SESSION_EXPIRED) && coverage.of(Event.SESSION_EXPIRED) == 0) {
       Eventually.until("a session that is left", () -> AbandonedSession.leave(cluster));

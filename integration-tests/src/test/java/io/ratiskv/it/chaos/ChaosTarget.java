@@ -1,10 +1,10 @@
 package io.ratiskv.it.chaos;
 
-/** Makes clusters of one kind, a new one for each run. */
+/** Creates clusters of one kind, a new one for each run. */
 interface ChaosTarget {
-  /** For progress lines, such as {@code in-jvm-5}. */
+  /** Returns the name for progress messages, such as {@code in-jvm-5}. */
   String name();
 
-  /** Starts one; it has had a leader when this returns. */
+  /** Starts a cluster, and returns once it has elected a leader. */
   ChaosCluster start() throws Exception;
 }

@@ -4,37 +4,38 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Counts rare events of a run: what never happened was not tested. Any thread may count. */
+/**
+ * Counts the rare events of a run, because an event that never occurred was not tested.
+ * Thread-safe.
+ */
 final class Coverage {
 
   /** The events that are counted. */
   enum Event {
     LEADER_CHANGE,
-    /** A server was started again. */
+    /** A server was restarted. */
     RESTART,
     /** A server was sent a snapshot by the leader. */
     SNAPSHOT_INSTALL,
-    /** A batch came again and was answered from the session table. */
+    /** A resent batch got its stored reply from the session table. */
     DUPLICATE,
-    /**
-     * A batch that came again, or its fence, was answered from a table that a snapshot had held.
-     */
+    /** A resent batch, or its fence, got a stored reply that was restored from a snapshot. */
     ANSWER_FROM_SNAPSHOT,
-    /** A batch came so late that its answer was gone: it was refused. */
+    /** A batch arrived after its reply had been discarded, and was rejected. */
     STALE,
     SESSION_EXPIRED,
-    /** A client was told that the outcome of a write is unknown. */
+    /** A write failed with an unknown outcome. */
     INDETERMINATE,
     RESOLVED_APPLIED,
     RESOLVED_NEVER,
-    /** A condition of a transaction did not hold: another client had changed the key. */
+    /** A transaction's condition failed because another client had changed the key. */
     CONFLICT,
     /** A client held a key with a lease for as long as it wanted. */
     LEASE_HELD,
     /** A client lost its lease before it was done. */
     LEASE_LOST,
     KEY_EXPIRED,
-    /** A new leader answered a read that was called after it was known to lead. */
+    /** A read succeeded that was called after a leader change had been observed. */
     READ_AT_NEW_LEADER
   }
 
@@ -58,7 +59,7 @@ final class Coverage {
     return counts.get(event).get();
   }
 
-  /** Adds all that another one counted. */
+  /** Adds the counts of another instance. */
   void addAll(Coverage other) {
     other.counts.forEach((event, count) -> add(event, count.get()));
   }

@@ -60,7 +60,7 @@ final class DyingDisks implements ProcessSetting {
           }
           ServerProcess server = lost.remove(0);
           cluster.start(server);
-          // Until then, a second fault would cost the quorum.
+          // Wait for the rejoin, because a second fault before then would cost the quorum.
           Eventually.until(
               server.id() + " has rejoined",
               () -> server.status().filter(ServerStatus::ready).isPresent());

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What is needed to examine a failed run and to repeat it. */
+/** Collects what is needed to investigate and reproduce a failed run. */
 final class Failure {
   private static final int MOST = 20;
 
@@ -27,7 +27,7 @@ final class Failure {
     this.cluster = cluster;
   }
 
-  /** Where something of a run is kept. */
+  /** Returns the path of a run's output file; {@code kind} is the file extension. */
   static Path file(ChaosTarget target, long seed, String kind) throws IOException {
     Path folder = Files.createDirectories(Path.of("target", "chaos"));
     return folder.resolve(target.name() + "-" + seed + "." + kind).toAbsolutePath();

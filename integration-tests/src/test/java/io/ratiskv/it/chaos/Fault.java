@@ -7,22 +7,21 @@ import java.util.Random;
  * on the same thread.
  */
 interface Fault {
-  /** For the schedule and the table of counters, such as {@code isolate-leader}. */
+  /** Returns the name for the schedule and the counters, such as {@code isolate-leader}. */
   String name();
 
   /**
-   * Does it. Chooses by the random numbers it is given alone, as far as the cluster lets it choose.
+   * Injects the fault. Choices depend only on {@code random}, as far as the cluster's state allows.
    *
-   * @return what was done to which server, for the schedule; empty if there was none to do it to
+   * @return the affected servers, for the schedule; empty if there was no suitable server
    */
   String strike(Random random) throws Exception;
 
   /**
-   * Undoes it, and returns once the servers are running and reach each other again, if not
-   * necessarily with a leader. Does nothing where it was not struck.
+   * Undoes the fault, and returns once the servers are running and reach each other, though not
+   * necessarily with a leader. Does nothing if the fault was not injected.
    *
-   * @return whether it was seen to have had an effect, such as another leader or a message held
-   *     back
+   * @return whether an effect was observed, such as a new leader or a message held back
    */
   boolean heal() throws Exception;
 }

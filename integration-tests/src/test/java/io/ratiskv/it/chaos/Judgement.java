@@ -23,7 +23,7 @@ final class Judgement {
   private static final int CLIENT = 1_000;
   private static final String PROGRESS = "appends-progress";
 
-  /** From the healing of the last fault to a write by way of each server. */
+  /** How long a write through each server may take after the last fault is healed. */
   private static final Duration PROGRESS_TIME = Duration.ofSeconds(15);
 
   private static final double MAX_UNKNOWN = 0.02;
@@ -37,7 +37,7 @@ final class Judgement {
     this.history = history;
   }
 
-  /** Each server takes one write, or leads the client to the one that does. */
+  /** Checks that a write succeeds through each server, either directly or through the leader. */
   void requireProgress() {
     int number = 0;
     for (String id : cluster.ids()) {
@@ -56,7 +56,7 @@ final class Judgement {
     }
   }
 
-  /** All that clients have used, as it is in the end. */
+  /** Records a final read of every key that the clients used. */
   void readAll(Set<String> keys) {
     try (AsyncKvClient kv =
         ChaosLoad.builder(cluster, cluster.ids()).timeout(Eventually.TIMEOUT).buildAsync()) {
@@ -80,7 +80,7 @@ final class Judgement {
             r -> Output.read(r.found(), r.found() ? r.valueAsString() : "", r.version()));
   }
 
-  /** Holds the history against what a store that does one thing after the other could show. */
+  /** Checks that the history is linearizable and has few unknown outcomes. */
   void judgeHistory() {
     List<Operation> all = history.operations();
     AppendChecker.check(of(all, true)).forEach(violation -> problems.add(violation.toString()));
@@ -109,7 +109,7 @@ final class Judgement {
     problems.add(problem);
   }
 
-  /** What is wrong; empty if the run passed. */
+  /** Returns the problems found; empty if the run passed. */
   List<String> problems() {
     return List.copyOf(problems);
   }

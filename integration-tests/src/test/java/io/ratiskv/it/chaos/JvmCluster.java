@@ -19,12 +19,14 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Servers in this JVM, with snapshots so often and log segments so short that logs are purged. */
+/** Servers in this JVM, with frequent snapshots and small segments so that logs get purged. */
 final class JvmCluster implements ChaosCluster {
   private static final SnapshotPolicy SNAPSHOTS = new SnapshotPolicy(256 << 10, -1);
   private static final long SEGMENT_BYTES = 16 << 10;
 
-  /** Far apart: an old leader goes on for a while beside the new one. */
+  /**
+   * The election timeouts are far apart, so an old leader overlaps with the new one for a while.
+   */
   private static final Duration ELECTION_MIN = Duration.ofMillis(500);
 
   private static final Duration ELECTION_MAX = Duration.ofMillis(1800);
@@ -93,13 +95,13 @@ final class JvmCluster implements ChaosCluster {
     return cluster.presentLeader();
   }
 
-  /** The leader; while there is none, any server. */
+  /** Returns the leader, or a random server while there is none. */
   String leaderOrAny(Random random) {
     String any = any(random);
     return leader().orElse(any);
   }
 
-  /** A server that does not lead. */
+  /** Returns a random server other than the leader. */
   String follower(Random random) {
     List<String> others = leader().map(cluster::idsBut).orElse(ids());
     return others.get(random.nextInt(others.size()));
@@ -109,7 +111,7 @@ final class JvmCluster implements ChaosCluster {
     return ids().get(random.nextInt(ids().size()));
   }
 
-  /** Starts a server again, which may be down. */
+  /** Restarts a server, whether it is running or down. */
   void restart(String id) throws IOException {
     cluster.restart(id);
     restored(id);
@@ -117,8 +119,9 @@ final class JvmCluster implements ChaosCluster {
   }
 
   /**
-   * A server's state began anew, perhaps with a snapshot. Each operation has the next version, and
-   * a state counts those that it has executed itself.
+   * Records the version from which a server's state was just reloaded. Every operation increments
+   * the version, and a state counts only the operations that it executed itself, so the difference
+   * is the snapshot's version.
    */
   void restored(String id) {
     KvState state = cluster.state(id);

@@ -44,9 +44,9 @@ final class JvmFaults {
         transferLeadership());
   }
 
-  // ---- between the servers
+  // ---- network faults between the servers
 
-  /** One that is effective where a message had to wait. */
+  /** Creates a link fault, which counts as effective if it held back a message. */
   private Fault link(String name, Strike strike) {
     long[] before = new long[1];
     return new ScriptedFault(
@@ -89,7 +89,7 @@ final class JvmFaults {
     return side.toString();
   }
 
-  // ---- single servers and all of them
+  // ---- faults of one server or all servers
 
   /** Chooses a server. */
   private interface Choice {
@@ -170,9 +170,11 @@ final class JvmFaults {
         () -> done[0]);
   }
 
-  // ---- a follower that is behind the log
+  // ---- a follower that needs a snapshot
 
-  /** It is down until the others have purged what it lacks. */
+  /**
+   * Creates a fault that keeps a follower down until the others have purged entries that it needs.
+   */
   private Fault install() {
     List<String> down = new ArrayList<>();
     Strike strike =
@@ -199,7 +201,10 @@ final class JvmFaults {
     return new ScriptedFault("install-snapshot", strike, heal);
   }
 
-  /** Its newest snapshot is one that it was sent since; says so to the target. */
+  /**
+   * Returns whether the server's latest snapshot is a new one from the leader, and if so records
+   * that in the target.
+   */
   private boolean hasInstalled(String id, long before) {
     long sent = cluster.links().sentSnapshot(id);
     if (sent <= before || sent != snapshotIndex(id)) {
@@ -209,7 +214,10 @@ final class JvmFaults {
     return true;
   }
 
-  /** The log is purged up to the older of two snapshots, as the load goes on. */
+  /**
+   * Takes a snapshot, and returns whether the log is purged beyond {@code had}. As the load
+   * continues, the log is purged up to the older of the last two snapshots.
+   */
   private boolean hasPurged(String id, long had) {
     cluster.snapshot(id);
     return cluster.division(id).getRaftLog().getStartIndex() > had;

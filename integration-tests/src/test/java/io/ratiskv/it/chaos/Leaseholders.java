@@ -22,17 +22,17 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * Three clients that take one key with a lease, in turns, and put keys that expire. No two may
- * believe at once that they hold the key, and no key may expire early.
+ * Three clients that compete for one leased key, and also put keys with a TTL. No two clients may
+ * believe at the same time that they hold the key, and no key may expire early.
  *
- * <p>Whether a lease is held is its client's own opinion, by its clock. All clients are in this
- * JVM, so one clock tells who was first.
+ * <p>Each client decides by its own clock whether its lease is held. All clients run in this JVM,
+ * so their times are comparable.
  */
 final class Leaseholders implements AutoCloseable {
   private static final int CLIENTS = 3;
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-  /** The shortest, and shorter than many faults last. */
+  /** The minimum lease TTL, which is shorter than many faults. */
   private static final Duration TTL = Duration.ofSeconds(1);
 
   private static final int MAX_PAUSE_MILLIS = 100;
@@ -46,10 +46,10 @@ final class Leaseholders implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
   private final Queue<String> problems = new ConcurrentLinkedQueue<>();
 
-  /** Those who may hold the key. Guarded by this. */
+  /** The clients that may still hold the key. Guarded by this. */
   private final List<Holder> holders = new ArrayList<>();
 
-  /** The keys that expire, with the moment before which they must be there. */
+  /** Maps each key with a TTL to its earliest allowed expiry, in {@code nanoTime}. */
   private final ConcurrentMap<String, Long> expiring = new ConcurrentHashMap<>();
 
   private volatile boolean stopping;
@@ -85,7 +85,7 @@ final class Leaseholders implements AutoCloseable {
           take(client, random);
           expire(client, ALL + client + "/" + number, random);
         } catch (KvException e) {
-          var unused = Lawful.of(e);
+          var unused = ExpectedFailures.of(e);
         }
         Pause.millis(random.nextInt(MAX_PAUSE_MILLIS));
       }
@@ -102,7 +102,8 @@ final class Leaseholders implements AutoCloseable {
       try {
         put = kv.put(HELD, Integer.toString(client), lease, If.absent());
       } catch (LeaseEndedException e) {
-        // A fault can delay the put beyond the TTL. The client must know that by then.
+        // A fault can delay the put beyond the TTL. By then the client must know that the lease is
+        // lost.
         if (lease.isHeld()) {
           throw e;
         }
@@ -117,7 +118,9 @@ final class Leaseholders implements AutoCloseable {
     }
   }
 
-  /** All holders of lower versions had to lose the key before the next one could take it. */
+  /**
+   * Records a new holder, and checks that all holders with lower versions have lost their leases.
+   */
   private synchronized void add(Holder taker) {
     holders.removeIf(holder -> !holder.lease().isHeld());
     holders.add(taker);
@@ -127,7 +130,7 @@ final class Leaseholders implements AutoCloseable {
         .forEach(holder -> problems.add(holder + " holds what was taken at version " + last));
   }
 
-  /** Puts a key that expires, and looks after all such keys. */
+  /** Puts a key with a TTL, and checks that no such key has expired early. */
   private void expire(int client, String key, Random random) {
     KvClient kv = clients.get(client);
     Duration ttl = Duration.ofMillis(1 + random.nextInt(1500));
@@ -148,7 +151,10 @@ final class Leaseholders implements AutoCloseable {
     }
   }
 
-  /** Ends the calls, waits on a healed cluster until all has expired, and returns what is wrong. */
+  /**
+   * Stops the clients, waits for all keys to expire, and returns the problems found. The cluster
+   * must be healed.
+   */
   List<String> judge() throws InterruptedException {
     stopping = true;
     for (Thread thread : threads) {

@@ -15,25 +15,24 @@ import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has this JVM's log for itself: it goes to a file, since faults make much of it, and is read on
- * the way. An error, or a condition that some code found broken, fails a run unless the faults
- * explain it.
+ * Redirects this JVM's log to a file, since faults produce a lot of output, and scans it. An error
+ * or a violated invariant fails the run unless a fault explains it.
  */
 final class LogWatch extends FileAppender<ILoggingEvent> implements AutoCloseable {
   private static final int MOST = 20;
 
-  /** Says that code met a state that it holds for impossible. */
+  /** Matches exceptions that indicate a violated invariant. */
   private static final Pattern BROKEN =
       Pattern.compile("IllegalStateException|Preconditions|AssertionError|NullPointerException");
 
   /** Messages that the faults explain, each with the reason. */
   private static final List<Pattern> ALLOWED =
       List.of(
-          // Messages that still come to a server that is being killed.
+          // Messages still arrive at a server that is being killed.
           Pattern.compile("ServerNotReadyException: \\S+ is not in \\[STARTING, RUNNING\\]"),
           Pattern.compile("SegmentedRaftLog is expected to be opened but it is CLOSED"),
-          // If a leader loses its leadership while it applies an entry, Ratis fails when it
-          // removes the entry from its closed limits. The entry is applied.
+          // If a leader steps down while it applies an entry, Ratis throws when it releases the
+          // entry from its already closed request limits. The entry is still applied.
           Pattern.compile("StateMachineUpdater: Exception while .* available = -\\d+ < 0"));
 
   private final Logger root = (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
@@ -83,7 +82,7 @@ final class LogWatch extends FileAppender<ILoggingEvent> implements AutoCloseabl
     return ALLOWED.stream().anyMatch(pattern -> pattern.matcher(text).find());
   }
 
-  /** Messages that no fault explains. */
+  /** Returns the log messages that no fault explains. */
   List<String> found() {
     return List.copyOf(found);
   }

@@ -6,17 +6,16 @@ import java.time.Duration;
 import java.util.Random;
 
 /**
- * Writes take effect and their answers are lost; a snapshot is taken on each server, and all
- * servers end. What they know of those writes when they start again they have from the snapshots,
- * and the clients ask for it.
+ * Drops the replies to applied writes, then snapshots and kills all servers. After the restart, the
+ * clients retry those writes, which the servers know only from their snapshots.
  */
 final class LostAnswers implements Fault {
-  /** Of different batches: that many clients will ask again, or nearly. */
+  /** The number of batches to wait for, so that about as many clients will retry. */
   private static final int ENOUGH = 6;
 
   /**
-   * The clients may just be coming back from the fault before, and find no way while they hear
-   * nothing.
+   * Bounds each wait: clients may still be recovering from the previous fault, and can't reconnect
+   * while all responses are dropped.
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -44,7 +43,7 @@ final class LostAnswers implements Fault {
     before = clients.unheardWrites();
     clients.setDeaf(true);
     Pause.until(TIMEOUT, () -> unheard() >= ENOUGH);
-    // A follower hears of what is committed a little later, with what comes next.
+    // Followers learn the commit index slightly later, with the next message.
     long applied = cluster.ids().stream().mapToLong(this::applied).max().orElse(0);
     Pause.until(TIMEOUT, () -> cluster.ids().stream().allMatch(id -> applied(id) >= applied));
     down = true;

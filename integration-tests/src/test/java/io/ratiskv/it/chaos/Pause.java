@@ -3,11 +3,11 @@ package io.ratiskv.it.chaos;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/** Pauses for the pace of a run, or until a fault shows its effect. */
+/** Sleeps to pace a run, or to wait for a fault's effect. */
 final class Pause {
   private Pause() {}
 
-  /** Waits until it is so; returns whether it was within so long. */
+  /** Waits for the condition; returns false on timeout. */
   static boolean until(Duration timeout, BooleanSupplier condition) {
     long end = System.nanoTime() + timeout.toNanos();
     while (!condition.getAsBoolean()) {

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Short runs on server processes, each fault once; see {@code SoakIT} for long ones, also on bad
- * disks and with clocks that jump.
+ * Short runs on server processes, with each fault once. {@code SoakIT} has long runs, which add
+ * full disks and clock jumps.
  */
 @Slow
 class ProcessChaosIT {

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/** Three servers, each in a process of its own, on files of this machine. */
+/** Three servers, each in a separate process with a local data directory. */
 final class ProcessCluster implements ChaosCluster {
   private final Path folder;
   private final ProcessSetting setting;
@@ -73,7 +73,7 @@ final class ProcessCluster implements ChaosCluster {
     return processes.leaderNow().map(ServerProcess::id);
   }
 
-  /** The leader; while there is none, any server. */
+  /** Returns the leader, or a random server while there is none. */
   ServerProcess leaderOrAny(Random random) {
     ServerProcess any = any(random);
     return processes.leaderNow().orElse(any);
@@ -83,13 +83,13 @@ final class ProcessCluster implements ChaosCluster {
     return processes.all().get(random.nextInt(KvProcesses.IDS.size()));
   }
 
-  /** Starts a server that is down, and waits until it answers. */
+  /** Starts a server that is down, and waits until it responds. */
   void start(ServerProcess server) throws IOException {
     processes.start(server);
     processes.awaitUp(server);
   }
 
-  /** Starts those that are down, all at once. */
+  /** Starts the given servers concurrently, and waits until they respond. */
   void start(List<ServerProcess> down) throws IOException {
     for (ServerProcess server : down) {
       processes.start(server);

@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** The faults of any process: signals. */
+/** The faults that work on any process: signals. */
 final class ProcessFaults {
-  /** How long a process sleeps: less than an election, about one, and much more. */
+  /** Pause lengths: shorter than an election timeout, about equal, and much longer. */
   private static final int[] PAUSES_MILLIS = {300, 1000, 5000};
 
-  /** Once in a while. */
+  /** The length of every tenth pause, on average. */
   private static final int LONG_PAUSE_MILLIS = 20_000;
 
   private final ProcessCluster cluster;

@@ -7,20 +7,20 @@ import java.util.List;
 
 /** The environment of three server processes, and the faults that it allows. */
 interface ProcessSetting extends AutoCloseable {
-  /** Where a server runs, and on what. */
+  /** Returns the environment in which a server runs. */
   Placement place(String id, Path folder);
 
-  /** What can be done to servers here. */
+  /** Returns the faults that this environment supports. */
   List<Fault> faults(ProcessCluster cluster);
 
-  /** Before {@link #close}: what would be lost with the setting goes to this folder. */
+  /** Copies the data that {@link #close} would destroy into the given directory. */
   default void keepData(Path folder) throws IOException {}
 
-  /** Leaves nothing behind. */
+  /** Releases everything that this environment created. */
   @Override
   void close();
 
-  /** No special environment; the faults are signals. */
+  /** Returns a setting without a special environment, whose faults are signals. */
   static ProcessSetting plain() {
     return new ProcessSetting() {
       @Override

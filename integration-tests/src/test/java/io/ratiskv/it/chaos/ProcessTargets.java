@@ -6,13 +6,13 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Server processes in each setting that this machine can give them. */
+/** Chaos targets that run server processes, one for each {@link ProcessSetting}. */
 final class ProcessTargets {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessTargets.class);
 
   private ProcessTargets() {}
 
-  /** Makes a setting for one run. */
+  /** Creates a setting for one run. */
   private interface Maker {
     ProcessSetting make() throws Exception;
   }
@@ -37,7 +37,7 @@ final class ProcessTargets {
     return target("processes-clocks", BadClocks::new);
   }
 
-  /** All that can run here; says which can't. */
+  /** Returns the targets that this machine supports, and logs those that it doesn't. */
   static List<ChaosTarget> possible() {
     List<ChaosTarget> targets = new ArrayList<>();
     targets.add(plain());
@@ -49,7 +49,7 @@ final class ProcessTargets {
   }
 
   private static void addIf(Tool tool, ChaosTarget target, List<ChaosTarget> targets) {
-    if (tool.isHere()) {
+    if (tool.isAvailable()) {
       targets.add(target);
     } else {
       LOG.warn("LEFT OUT: {}, since this machine lacks {}", target.name(), tool.need());

@@ -83,7 +83,7 @@ final class ProxiedCluster implements ChaosCluster {
   @Override
   public List<Fault> faults() {
     return List.of(
-        // The connections stay dropped: the servers have to replace them.
+        // Nothing to heal: the servers must replace the dropped connections themselves.
         new ScriptedFault(
             "connections-dropped", random -> servers.forgetAll() + " connections", () -> true),
         kill("kill-leader", random -> leader().orElse(DOOR)),

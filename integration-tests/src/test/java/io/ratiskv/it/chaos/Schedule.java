@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Faults in an order that chance shuffles, each of them once before any comes again; and what came
- * of each. For one thread.
+ * Injects faults in shuffled rounds, each fault once per round, and records their effects. Not
+ * thread-safe.
  */
 final class Schedule {
   private static final Logger LOG = LoggerFactory.getLogger(Schedule.class);
@@ -30,10 +30,10 @@ final class Schedule {
   private final long beginNanos = System.nanoTime();
 
   /**
-   * What a fault did in one run or several.
+   * The counters of one fault, for one or more runs.
    *
-   * @param times how often it struck
-   * @param effective how often that was seen to have had an effect
+   * @param times how often it was injected
+   * @param effective how often an effect was observed
    */
   record Struck(int times, int effective) {
     Struck plus(Struck other) {
@@ -51,7 +51,7 @@ final class Schedule {
     this.random = new Random(seed);
   }
 
-  /** Strikes with the next fault, holds it for a while, heals it, and leaves some calm. */
+  /** Injects the next fault, holds it for a while, heals it, and pauses briefly. */
   void step() throws Exception {
     if (deck.isEmpty()) {
       List<Fault> shuffled = new ArrayList<>(faults);
@@ -82,12 +82,12 @@ final class Schedule {
     lines.add(line);
   }
 
-  /** Whether each fault has struck once at least. */
-  boolean isDealt() {
+  /** Returns whether each fault has been injected at least once. */
+  boolean hasInjectedAll() {
     return struck.size() == faults.size();
   }
 
-  /** What was done when, for a person. */
+  /** Returns a human-readable timeline of the faults. */
   List<String> lines() {
     return List.copyOf(lines);
   }

@@ -2,7 +2,7 @@ package io.ratiskv.it.chaos;
 
 import java.util.Random;
 
-/** A fault of two pieces of code. */
+/** A fault defined by two functions: one injects it, and one heals it. */
 final class ScriptedFault implements Fault {
   /** See {@link Fault#strike}. */
   interface Strike {

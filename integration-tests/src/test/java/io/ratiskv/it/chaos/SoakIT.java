@@ -13,13 +13,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chaos for as long as one likes: {@code mvn verify -Psoak -Dsoak.minutes=30 -Dseed=17}. Runs of a
- * minute, each on a new cluster, the kinds of clusters in turn ({@code -Dsoak.only=NAME} takes one
- * of them, and asks for less); in the end everything that can happen must have happened. The first
- * run that fails ends it.
+ * Runs chaos tests for a given time: {@code mvn verify -Psoak -Dsoak.minutes=30 -Dseed=17}. Each
+ * run lasts a minute on a new cluster, cycling through the cluster kinds. By the end, every counted
+ * event must have occurred; {@code -Dsoak.only=NAME} selects one kind and skips that check. The
+ * first failed run stops the soak.
  *
- * <p>A run prints its own seed. That seed and {@code -Dsoak.minutes=1 -Dsoak.only=NAME} make its
- * schedule again.
+ * <p>Each run prints its seed. To repeat its schedule, pass that seed with {@code -Dsoak.minutes=1
+ * -Dsoak.only=NAME}.
  */
 @OnRequest
 class SoakIT {
@@ -52,7 +52,7 @@ class SoakIT {
     long end = System.nanoTime() + time.toNanos();
     for (int run = 0; run == 0 || System.nanoTime() - end < 0; run++) {
       ChaosTarget target = targets.get(run % targets.size());
-      // The first run has the seed itself, so that any run can be made again as a first one.
+      // The first run uses the given seed unchanged, so any run can be repeated as a first run.
       long itsSeed = run == 0 ? seed : new Random(seed + run).nextInt(1_000_000_000);
       LOG.warn("run {}: {} -Dseed={}", run + 1, target.name(), itsSeed);
       ChaosReport report = new ChaosRun(target, itsSeed, RUN).withEveryFault().run();

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What all runs of a soak together have seen. */
+/** The combined counters of all runs of a soak test. */
 final class SoakTable {
   private final Coverage coverage = new Coverage();
   private final Map<String, Struck> faults = new TreeMap<>();
@@ -30,7 +30,7 @@ final class SoakTable {
     return coverage;
   }
 
-  /** What never happened was not tested. */
+  /** Asserts that every event occurred and that every fault had an effect at least once. */
   void requireAll() {
     assertThat(Arrays.stream(Event.values()).filter(event -> coverage.of(event) == 0))
         .as("what never happened in %d runs", runs)

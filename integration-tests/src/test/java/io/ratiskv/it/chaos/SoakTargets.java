@@ -3,7 +3,7 @@ package io.ratiskv.it.chaos;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The clusters of a soak, in turn: a new one for each run. */
+/** The cluster kinds that a soak test cycles through. */
 final class SoakTargets {
   private SoakTargets() {}
 

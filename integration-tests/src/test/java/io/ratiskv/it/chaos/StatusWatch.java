@@ -13,14 +13,14 @@ final class StatusWatch implements AutoCloseable {
   private final Coverage coverage;
   private final Thread thread = new Thread(this::run, "status-watch");
 
-  /** By server: what it had counted when it was last asked. It begins at 0 with each start. */
+  /** Each server's count of expired sessions at the last poll. A restart resets the count to 0. */
   private final Map<String, Long> expired = new HashMap<>();
 
   private long term;
   private String leader = "";
   private volatile boolean over;
 
-  /** When the present leader was found to lead, if it is not the first; guarded by this. */
+  /** When the last leader change was observed. Guarded by this. */
   private long leaderSinceNanos;
 
   private boolean awaitsRead;
@@ -47,7 +47,7 @@ final class StatusWatch implements AutoCloseable {
   private void see(String id, ServerStatus status) {
     if (status.raft().role() == ServerStatus.Role.LEADER) {
       seeLeader(id, status.raft().term());
-      // All servers count the same expiries; a leader has proposed those that it counts.
+      // All servers count the same expiries, so take only the leader's count.
       long more = status.sessions().expired() - expired.getOrDefault(id, 0L);
       coverage.add(Event.SESSION_EXPIRED, Math.max(0, more));
     }
@@ -67,7 +67,7 @@ final class StatusWatch implements AutoCloseable {
     leader = id;
   }
 
-  /** A read that was called then has been answered. */
+  /** Records the success of a read that was called at {@code callNanos}. */
   synchronized void readAnswered(long callNanos) {
     if (awaitsRead && callNanos - leaderSinceNanos > 0) {
       coverage.count(Event.READ_AT_NEW_LEADER);

@@ -26,9 +26,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Three clients that transfer money between accounts, by transactions with and without conditions.
- * Before each they look at all accounts, by a scan or by a get of several keys. An account that
- * doesn't exist is at 0, and money is only moved: so the accounts add up to 0 at all times.
+ * Three clients that transfer money between accounts, using conditional and unconditional
+ * transactions. Before each transfer they read all accounts, with a scan or a multi-key get. A
+ * missing account has a balance of 0 and money is only moved, so the balances always sum to 0.
  */
 final class Transfers implements AutoCloseable {
   private static final int CLIENTS = 3;
@@ -82,7 +82,7 @@ final class Transfers implements AutoCloseable {
             coverage.count(Event.CONFLICT);
           }
         } catch (KvException e) {
-          var unused = Lawful.of(e);
+          var unused = ExpectedFailures.of(e);
         }
         Pause.millis(random.nextInt(MAX_PAUSE_MILLIS));
       }
@@ -121,7 +121,7 @@ final class Transfers implements AutoCloseable {
   }
 
   private void requireBalance(Map<String, Cell> accounts) {
-    // Once they don't, they never will again.
+    // Report only the first imbalance, because the sum stays wrong afterwards.
     if (problems.isEmpty() && accounts.values().stream().mapToLong(Transfers::money).sum() != 0) {
       problems.add("the accounts don't add up to 0: " + accounts);
     }
@@ -132,7 +132,9 @@ final class Transfers implements AutoCloseable {
   }
 
   /**
-   * @param seen the accounts as they were a moment ago
+   * Returns a random transfer.
+   *
+   * @param seen the accounts as they were last read
    */
   private static Transaction transfer(Map<String, Cell> seen, String mark, Random random) {
     int first = random.nextInt(NAMES.size());
@@ -160,7 +162,7 @@ final class Transfers implements AutoCloseable {
     return transaction.put(mark, "").otherwise().get(from).get(to).put(mark, "");
   }
 
-  /** Ends the calls, reads all keys of a healed cluster, and returns what is wrong. */
+  /** Stops the clients, reads all keys of the healed cluster, and returns the problems found. */
   List<String> judge() throws InterruptedException {
     stopping = true;
     for (Thread thread : threads) {
@@ -178,7 +180,7 @@ final class Transfers implements AutoCloseable {
     return wrong;
   }
 
-  /** All that was called, for a person. */
+  /** Returns the history in human-readable form. */
   List<String> lines() {
     return history.events().stream().map(Object::toString).toList();
   }

@@ -1,10 +1,9 @@
 /**
- * Random faults under a load of many clients, whose history is judged afterwards.
+ * Injects random faults while many clients run, and checks their history afterwards.
  *
- * <p>A {@link io.ratiskv.it.chaos.ChaosCluster} is what faults are done to, a {@link
- * io.ratiskv.it.chaos.Fault} one way to hurt it, and a {@link io.ratiskv.it.chaos.ChaosRun} does
- * both for a while and says whether the promises held. {@code ChaosIT} makes a few short runs;
- * {@code SoakIT}, on request, as many as there is time for.
+ * <p>A {@link io.ratiskv.it.chaos.ChaosRun} applies each {@link io.ratiskv.it.chaos.Fault} to a
+ * {@link io.ratiskv.it.chaos.ChaosCluster} and verifies the guarantees. {@code ChaosIT} has a few
+ * short runs; {@code SoakIT}, on request, runs for a given time.
  */
 @NullMarked
 package io.ratiskv.it.chaos;

@@ -9,33 +9,33 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Says what is wrong with a history of gets and of appends of {@link Token}s, each token once. It
- * is exact in both directions, and takes n log n time: a value says in which order the appends took
- * effect, so all that is left to see is whether time agrees.
+ * Checks a history of gets and of appends of unique {@link Token}s. It has no false positives or
+ * negatives, and takes O(n log n) time: a value shows the order in which the appends took effect,
+ * so it only remains to compare that order with real time.
  *
- * <p>Each key needs a final read, a get that was called when all acknowledged operations on the key
- * had returned.
+ * <p>Each key needs a final read: a get that was called after all acknowledged operations on the
+ * key had returned.
  *
- * <p>What orders the writes of a key is the length of the value just after them, which appends are
- * told. The versions that answers name must agree with that order.
+ * <p>A key's writes are ordered by the value's length after each one, which an append returns. The
+ * returned versions must agree with that order.
  */
 public final class AppendChecker {
 
   private AppendChecker() {}
 
   /**
-   * Judges linearizability, lengths and versions.
+   * Checks linearizability, lengths and versions.
    *
-   * @return what is wrong, by key; for each key twenty at most
-   * @throws IllegalArgumentException if there is a write that is no append of a new token
+   * @return the violations, sorted by key, and at most twenty per key
+   * @throws IllegalArgumentException if a write is not an append of a new token
    */
   public static List<Violation> check(List<Operation> history) {
     return check(history, false);
   }
 
   /**
-   * Demands, too, that each client's appends to a key stand in the order of their calls, though
-   * they were in flight together. That is meant for clients that one thread calls.
+   * Also checks that each client's appends to a key appear in call order, even if they were in
+   * flight together. Use it for clients that only one thread calls.
    */
   public static List<Violation> checkWithClientOrder(List<Operation> history) {
     return check(history, true);

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What the checker of appends takes and says. */
+/** Tests which input the append checker accepts, and what it reports. */
 class AppendCheckerTest {
   private static final String A = Token.of(1, 1);
   private static final String B = Token.of(2, 1);
@@ -60,7 +60,7 @@ class AppendCheckerTest {
   }
 
   @Test
-  void theCheckerRefusesHistoriesThatItCannotJudge() {
+  void theCheckerRejectsUnsupportedHistories() {
     Script put = new Script().put(1, "k", A, 0, 10);
     assertThatIllegalArgumentException().isThrownBy(() -> AppendChecker.check(put.operations()));
     Script other = new Script().append(1, "k", "x", 0, 10);
@@ -72,7 +72,7 @@ class AppendCheckerTest {
   }
 
   @Test
-  void aTokenOfAnotherFormIsRefused() {
+  void aMalformedTokenIsNotRecognized() {
     assertThat(Token.of(3, 17)).isEqualTo("[c3:17]");
     assertThat(Token.isToken("[c3:17]")).isTrue();
     assertThat(List.of("", "[c3:17", "[c3:17]]", "[c:17]", "[c3:]", "c3:17]", "[c3:17][c3:18]"))

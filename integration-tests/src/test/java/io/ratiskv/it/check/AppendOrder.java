@@ -9,23 +9,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The order in which the appends and gets of a key took effect, which the lengths give: an append
- * has the rank 2L - 1 and a get the rank 2L, where L is the value's length just after it. No two
- * appends have the same, and gets of the same rank may stand in any order.
+ * The order in which a key's appends and gets took effect, derived from the lengths: an append has
+ * rank 2L - 1 and a get rank 2L, where L is the value's length after the operation. Appends have
+ * distinct ranks, and gets of equal rank may be in any order.
  *
- * <p>So the history is linearizable if and only if no operation returned before one of a lower rank
- * was called.
+ * <p>The history is therefore linearizable if and only if no operation returned before an operation
+ * of lower rank was called.
  */
 final class AppendOrder {
   private final Map<String, Integer> ends;
   private final Violations found;
 
-  /** Answered ones, and appends of unknown outcome that took effect. */
+  /** The successful operations, and the appends with an unknown outcome that took effect. */
   private final List<Operation> operations;
 
   /**
-   * @param all of one key, with answers that agree with its final value
-   * @param ends where each token of the final value ends
+   * Creates the order for one key.
+   *
+   * @param all the key's operations, whose results agree with its final value
+   * @param ends the end offset of each token in the final value
    */
   AppendOrder(List<Operation> all, Map<String, Integer> ends, Violations found) {
     this.ends = ends;
@@ -46,7 +48,7 @@ final class AppendOrder {
     return 2L * length(operation) - (operation.kind() == Kind.GET ? 0 : 1);
   }
 
-  /** Goes through the calls and returns by time; at equal times calls come first. */
+  /** Checks the ranks against real time. At equal times, calls come before returns. */
   void checkTime() {
     List<Operation> byCall = new ArrayList<>(operations);
     byCall.sort(Comparator.comparingLong(Operation::callNanos));
@@ -86,7 +88,7 @@ final class AppendOrder {
     }
   }
 
-  /** Each append has a version of its own, and a longer value a greater one. */
+  /** Checks that equal values have equal versions, and longer values higher versions. */
   void checkVersions() {
     List<Operation> byRank = new ArrayList<>(operations);
     byRank.removeIf(operation -> operation.output().version() == Output.UNSAID);
@@ -106,7 +108,7 @@ final class AppendOrder {
     }
   }
 
-  /** Each client's appends stand in the order of its calls. */
+  /** Checks that each client's appends appear in call order. */
   void checkClients() {
     List<Operation> byNumber = new ArrayList<>(operations);
     byNumber.sort(Comparator.comparingInt(Operation::number));

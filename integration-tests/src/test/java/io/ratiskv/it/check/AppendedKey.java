@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The appends and gets of one key, held against its final value. */
+/** Checks the appends and gets of one key against its final value. */
 final class AppendedKey {
   private final String key;
   private final List<Operation> operations;
@@ -18,7 +18,7 @@ final class AppendedKey {
 
   private final Violations found;
 
-  /** Where each token of the final value ends. */
+  /** The end offset of each token in the final value. */
   private final Map<String, Integer> ends = new HashMap<>();
 
   AppendedKey(
@@ -48,7 +48,7 @@ final class AppendedKey {
       }
     }
     if (found.isEmpty()) {
-      // The order of the appends is known now, and each answer has its place in it.
+      // The order of the appends is now known, and every result fits into it.
       AppendOrder order = new AppendOrder(operations, ends, found);
       order.checkTime();
       order.checkVersions();
@@ -85,7 +85,7 @@ final class AppendedKey {
     }
   }
 
-  /** Whether each token of the get was appended to this key, could be there, and is there once. */
+  /** Returns whether each token read was appended to this key, did not fail, and appears once. */
   private boolean checkTokens(Operation get) {
     String value = get.output().value();
     if (get.output().found() && value.isEmpty()) {
@@ -117,7 +117,7 @@ final class AppendedKey {
     return false;
   }
 
-  /** Of a get with good tokens that is not how the final value begins. */
+  /** Reports why a get with valid tokens is not a prefix of the final value. */
   private void checkOrder(Operation get, Operation last) {
     int before = 0;
     for (String token : Token.split(get.output().value())) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Each kind of error that a store can make is found and named. */
+/** Tests that the checkers detect and classify each kind of consistency violation. */
 class BadHistoriesTest {
   private static final String A = Token.of(1, 1);
   private static final String B = Token.of(2, 1);
@@ -65,7 +65,7 @@ class BadHistoriesTest {
   }
 
   @Test
-  void aDoubledAppendIsFound() {
+  void aDuplicatedAppendIsFound() {
     rejected(
         Violation.Kind.DOUBLED, new Script().append(1, "k", A, 0, 10).get(2, "k", A + A, 20, 30));
   }
@@ -176,7 +176,7 @@ class BadHistoriesTest {
     rejected(new Script().put(1, "k", "a", 0, 10).failed().get(2, "k", "a", 20, 30));
     // A value was read before it was put.
     rejected(new Script().get(2, "k", "a", 0, 10).put(1, "k", "a", 20, 30));
-    // An older value came back.
+    // An older value reappeared.
     rejected(
         new Script()
             .put(1, "k", "a", 0, 10)
@@ -189,13 +189,13 @@ class BadHistoriesTest {
         new Script().append(1, "k", "a", 0, 10).put(1, "k", "b", 20, 30).get(2, "k", "ab", 40, 50));
     // Two keys were mixed up.
     rejected(new Script().put(1, "k", "a", 0, 10).put(1, "l", "b", 0, 10).get(2, "k", "b", 20, 30));
-    // An empty value is not the same as none.
+    // An empty value was reported as missing.
     rejected(new Script().put(1, "k", "", 0, 10).get(2, "k", null, 20, 30));
   }
 
   @Test
   void wrongVersionsAreFound() {
-    // No matter of linearizability: the general checker has no use for versions.
+    // Only the append checker finds these: the linearizability checker ignores versions.
     named(
         Violation.Kind.WRONG_VERSION,
         new Script()
@@ -218,14 +218,14 @@ class BadHistoriesTest {
   }
 
   @Test
-  void versionsOfDifferentKeysThatContradictTimeAreFound() {
-    // A write with the version of another one.
+  void versionsOfDifferentKeysThatContradictRealTimeAreFound() {
+    // Two writes have the same version.
     wrongOrder(new Script().put(1, "k", "a", 0, 10).version(7).put(2, "l", "b", 0, 10).version(7));
-    // A later write, and one after a get, without a greater version.
+    // A write's version is not higher than that of an earlier write or get.
     wrongOrder(
         new Script().put(1, "k", "a", 0, 10).version(8).append(2, "l", "b", 20, 30).version(7));
     wrongOrder(new Script().get(1, "k", "a", 0, 10).version(8).put(2, "l", "b", 20, 30).version(7));
-    // What overlaps may have any order, and a get may be of an old version.
+    // Concurrent writes may have any order, and a get may return an old version.
     assertThat(
             VersionOrder.check(
                 new Script()
@@ -246,12 +246,12 @@ class BadHistoriesTest {
   }
 
   @Test
-  void wrongAnswersToDeletesAndPutsIfAbsentAreFound() {
+  void wrongResultsOfDeletesAndPutsIfAbsentAreFound() {
     rejected(new Script().put(1, "k", "a", 0, 10).delete(1, "k", false, 20, 30));
     rejected(new Script().delete(1, "k", true, 0, 10));
     rejected(
         new Script().put(1, "k", "a", 0, 10).delete(1, "k", true, 20, 30).get(2, "k", "a", 40, 50));
-    // Two locks on one key, and one that was refused for no reason.
+    // Two puts-if-absent both succeed; then one fails although the key is missing.
     rejected(
         new Script().putIfAbsent(1, "k", "a", false, 0, 10).putIfAbsent(2, "k", "b", false, 0, 10));
     rejected(new Script().putIfAbsent(1, "k", "a", true, 0, 10));

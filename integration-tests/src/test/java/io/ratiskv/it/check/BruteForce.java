@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The oracle for the checkers, as plain as can be: it makes every order of a small history, with
- * every choice of the unknown operations, of all keys together, and asks of each whether it agrees
- * with time and with the answers. It shares nothing with the checkers but the records.
+ * A deliberately simple oracle for the checkers. It tries every order of a small history, across
+ * all keys and with every subset of the unknown operations, against real time and the results. It
+ * shares only the record types with the checkers.
  */
 final class BruteForce {
   private final List<Operation> operations;
@@ -33,7 +33,7 @@ final class BruteForce {
 
   private boolean someOrderAgrees() {
     if (!agreesWithTime() || !agreesWithAnswers()) {
-      // However it went on, it would not agree.
+      // No extension of this order can be valid.
       return false;
     }
     if (order.stream().filter(o -> o.status() == Status.OK).count() == answered) {

@@ -10,14 +10,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A call that a {@link History} is recording. It was called when it was made, and ends once: with
- * {@link #ok}, {@link #info} or {@link #fail}, or with the end of what {@link #sync} or {@link
- * #async} ran. Any thread may end it.
+ * A call that a {@link History} is recording. It starts when it is created, and completes once:
+ * through {@link #ok}, {@link #info} or {@link #fail}, or when the call made by {@link #sync} or
+ * {@link #async} completes. Any thread may complete it.
  */
 public final class Call {
   private final History history;
 
-  /** Of unknown outcome and without an end, until the call ends. */
+  /** Has an unknown outcome and no return time until the call completes. */
   private final AtomicReference<Operation> operation;
 
   private final Operation opened;
@@ -43,10 +43,10 @@ public final class Call {
   }
 
   /**
-   * Sends and awaits the call, records how it ended, and passes that on.
+   * Makes a blocking call, records its outcome, and returns its result or rethrows.
    *
    * @param send makes the call
-   * @param output what the answer says
+   * @param output converts the result to the recorded output
    */
   public <R> R sync(Supplier<R> send, Function<? super R, Output> output) {
     R answer;
@@ -62,10 +62,11 @@ public final class Call {
   }
 
   /**
-   * Sends the call. The future that is returned ends as that of the call does, after the record.
+   * Makes an asynchronous call. The returned future completes in the same way as the call's, after
+   * the outcome is recorded.
    *
    * @param send makes the call
-   * @param output what the answer says
+   * @param output converts the result to the recorded output
    */
   public <R> CompletableFuture<R> async(
       Supplier<CompletableFuture<R>> send, Function<? super R, Output> output) {
@@ -87,17 +88,17 @@ public final class Call {
         });
   }
 
-  /** It was answered. */
+  /** Records that the call succeeded. */
   public void ok(Output output) {
     end(Status.OK, history.nowNanos(), output);
   }
 
-  /** Whether it takes effect is not known. */
+  /** Records that the call's outcome is unknown. */
   public void info() {
     end(Status.INFO, history.nowNanos(), Output.NONE);
   }
 
-  /** It did not take effect, and never will. */
+  /** Records that the call did not take effect and never will. */
   public void fail() {
     end(Status.FAIL, history.nowNanos(), Output.NONE);
   }

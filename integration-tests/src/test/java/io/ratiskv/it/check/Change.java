@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Makes histories that are most likely wrong from ones that are right. */
+/** Mutates correct histories into ones that are probably incorrect. */
 final class Change {
 
   private Change() {}
@@ -37,7 +37,7 @@ final class Change {
         old.output());
   }
 
-  /** Gives one get another value; the same history if it has no get with an answer. */
+  /** Changes the value of one successful get; returns the history unchanged if it has none. */
   static List<Operation> value(List<Operation> history, SplittableRandom random) {
     List<Operation> gets = history.stream().filter(Operation::isOkGet).toList();
     if (gets.isEmpty()) {
@@ -64,7 +64,7 @@ final class Change {
     };
   }
 
-  /** Changes an answer, a status or a time of one operation. */
+  /** Changes the result, status or times of one operation. */
   static List<Operation> anything(List<Operation> history, SplittableRandom random) {
     Operation any = history.get(random.nextInt(history.size()));
     Output output = any.output();

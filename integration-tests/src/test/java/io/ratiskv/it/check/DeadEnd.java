@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** The longest order that a search came to, and why it could not be longer. */
+/** The longest valid order that a search found, and why it could not be extended. */
 final class DeadEnd {
   private static final int SHOWN = 12;
 
@@ -13,10 +13,10 @@ final class DeadEnd {
   private int[] placed = {};
   private int state;
 
-  /** The operations whose turn it could be. */
+  /** The operations that were candidates for the next position. */
   private List<Operation> waiting = List.of();
 
-  /** The one of them that was answered first. */
+  /** The candidate that returned first. */
   private int stuck = -1;
 
   DeadEnd(List<Operation> operations, Register register) {
@@ -24,7 +24,7 @@ final class DeadEnd {
     this.register = register;
   }
 
-  /** Keeps the dead end if no other was as far. */
+  /** Records this dead end if it is deeper than all earlier ones. */
   void note(Timeline timeline, int[] order, int depth, int reached) {
     if (stuck >= 0 && depth <= placed.length) {
       return;

@@ -3,15 +3,15 @@ package io.ratiskv.it.check;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The get of a key that says what became of all its appends. */
+/** Finds the get that determines the outcome of all appends to a key. */
 final class FinalRead {
 
   private FinalRead() {}
 
   /**
-   * The longest of the gets that were called when all acknowledged appends had returned, so that
-   * what it lacks was never seen. Null if there is none, or if a get that was called earlier had
-   * not returned: it could have seen an append of unknown outcome that came still later.
+   * Returns the longest of the gets called after all acknowledged appends had returned, so no get
+   * saw a token that it lacks. Returns null if there is none, or if an earlier get was still in
+   * flight: that get could have seen an unknown append that took effect even later.
    */
   static @Nullable Operation of(List<Operation> operations) {
     long appended = Long.MIN_VALUE;
@@ -32,7 +32,7 @@ final class FinalRead {
     return longest == null || longest.callNanos() <= otherGets ? null : longest;
   }
 
-  /** The later one counts as the longer if both are as long. */
+  /** Returns whether {@code get} read the longer value. On a tie, the later get wins. */
   private static boolean isLonger(Operation get, @Nullable Operation other) {
     if (other == null) {
       return true;

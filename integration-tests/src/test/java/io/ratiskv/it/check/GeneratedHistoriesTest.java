@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 
-/** The checkers on random histories, compared with an atomic store and with an oracle. */
+/** Tests the checkers on random histories, against an atomic store and an oracle. */
 @Slow
 class GeneratedHistoriesTest {
   private int good;
@@ -45,12 +45,12 @@ class GeneratedHistoriesTest {
   }
 
   @Test
-  void theCheckersAgreeWithTheOracleOnOneChange() {
+  void theCheckersAgreeWithTheOracleOnHistoriesWithOneRandomChange() {
     agree(5000, Change::anything);
   }
 
   @Test
-  void theCheckersAgreeWithTheOracleOnManyChanges() {
+  void theCheckersAgreeWithTheOracleOnHistoriesWithSeveralRandomChanges() {
     agree(
         5000,
         (history, random) ->
@@ -81,7 +81,7 @@ class GeneratedHistoriesTest {
     bothHappened(2 * count);
   }
 
-  /** Versions have a part in the verdict of one checker only. */
+  /** Removes the versions, because only one of the checkers considers them. */
   private static List<Operation> withoutVersions(List<Operation> history) {
     return history.stream()
         .map(
@@ -130,7 +130,7 @@ class GeneratedHistoriesTest {
     }
   }
 
-  /** Agreement says little where there is but one verdict. */
+  /** Asserts that both verdicts were frequent; otherwise agreement would prove little. */
   private void bothHappened(int histories) {
     if (Long.getLong("seed") == null) {
       assertThat(good).isGreaterThan(histories / 10);

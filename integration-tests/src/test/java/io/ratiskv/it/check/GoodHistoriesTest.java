@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Histories that look wrong and are right. */
+/** Tests that the checkers accept correct histories that look suspicious. */
 class GoodHistoriesTest {
   private static final String A = Token.of(1, 1);
   private static final String B = Token.of(2, 1);

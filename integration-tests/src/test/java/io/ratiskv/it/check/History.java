@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
- * Records what clients call and what they are answered. Any number of threads may use it at once.
+ * Records client calls and their results. Thread-safe.
  *
  * <pre>{@code
  * History history = new History(e -> e instanceof KvException k && k.outcome() == NOT_APPLIED);
@@ -23,46 +23,47 @@ import java.util.function.Predicate;
  * assertThat(LinearizabilityChecker.check(history.operations())).isEqualTo(Verdict.LINEARIZABLE);
  * }</pre>
  *
- * <p>Times are {@link System#nanoTime} of this JVM, counted from the making of the history: taken
- * before the sending and after the receiving, so that an interval may be too long and never too
- * short.
+ * <p>Times are {@link System#nanoTime} of this JVM, relative to the history's creation. They are
+ * taken before sending and after receiving, so an interval may be too long but never too short.
  */
 public final class History {
   private final long originNanos = System.nanoTime();
   private final Predicate<? super Throwable> neverApplied;
 
-  /** In the order of their numbers; guarded by itself. */
+  /** The calls in order of their numbers. Guarded by its own monitor. */
   private final List<Call> calls = new ArrayList<>();
 
   /**
+   * Creates an empty history.
+   *
    * @param neverApplied whether a failure proves that the call did not take effect and never will;
-   *     every other failure leaves the operation's outcome unknown
+   *     every other failure leaves the outcome unknown
    */
   public History(Predicate<? super Throwable> neverApplied) {
     this.neverApplied = Objects.requireNonNull(neverApplied, "neverApplied");
   }
 
-  /** Opens a get. */
+  /** Starts recording a get. */
   public Call get(int client, String key) {
     return open(client, Kind.GET, key, "");
   }
 
-  /** Opens a put. */
+  /** Starts recording a put. */
   public Call put(int client, String key, String value) {
     return open(client, Kind.PUT, key, value);
   }
 
-  /** Opens a put that does nothing if there is a value. */
+  /** Starts recording a put-if-absent. */
   public Call putIfAbsent(int client, String key, String value) {
     return open(client, Kind.PUT_IF_ABSENT, key, value);
   }
 
-  /** Opens a delete. */
+  /** Starts recording a delete. */
   public Call delete(int client, String key) {
     return open(client, Kind.DELETE, key, "");
   }
 
-  /** Opens an append. */
+  /** Starts recording an append. */
   public Call append(int client, String key, String tail) {
     return open(client, Kind.APPEND, key, tail);
   }
@@ -83,14 +84,14 @@ public final class History {
     return neverApplied.test(failure);
   }
 
-  /** The operations so far, by number; those without an answer yet are of unknown outcome. */
+  /** Returns the operations so far, by number. Pending operations have an unknown outcome. */
   public List<Operation> operations() {
     synchronized (calls) {
       return calls.stream().map(Call::operation).toList();
     }
   }
 
-  /** Writes the operations so far as lines of JSON, one each. */
+  /** Writes the operations so far as JSON, one per line. */
   public void writeTo(Path file) throws IOException {
     HistoryFile.write(file, operations());
   }

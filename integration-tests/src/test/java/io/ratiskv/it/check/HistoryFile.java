@@ -12,22 +12,22 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A history as lines of JSON, in ASCII. Each line has these fields in this order, and no spaces
- * outside its strings; a reader refuses all else.
+ * Stores a history as lines of ASCII JSON. Each line has these fields in this order, and no spaces
+ * outside its strings; the reader rejects anything else.
  *
  * <pre>
  * n        number
  * client   number
  * op       "get", "put", "put_if_absent", "append", "delete"
  * key      string
- * in       string   what was put or appended; else empty
+ * in       string   the value of a put or append; otherwise empty
  * call     number   nanoseconds
- * return   number   nanoseconds; -1: no end was seen
+ * return   number   nanoseconds; -1 if the call never completed
  * status   "ok", "info", "fail"
- * found    true, false: of a get, a delete and a put if absent
- * value    string   what was read; empty if nothing was
- * version  number   -1: the answer named none
- * length   number   -1: the answer named none
+ * found    boolean  whether a get, delete or put-if-absent found the key
+ * value    string   the value read; empty if there was none
+ * version  number   -1 if the result had none
+ * length   number   -1 if the result had none
  * </pre>
  */
 final class HistoryFile {

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** Judges the history that a failed test kept, again: -Dtest=HistoryReplayTest -Dhistory=FILE. */
+/** Rechecks the history that a failed test saved: -Dtest=HistoryReplayTest -Dhistory=FILE. */
 @EnabledIfSystemProperty(named = "history", matches = ".+")
 class HistoryReplayTest {
   private final List<Operation> history = read();
@@ -27,7 +27,7 @@ class HistoryReplayTest {
     assertThat(LinearizabilityChecker.check(history)).isEqualTo(Verdict.LINEARIZABLE);
   }
 
-  /** Passes over what is not for this checker: puts, and appends that are no tokens. */
+  /** Checks only histories that consist of gets and token appends. */
   @Test
   void aSavedHistoryLosesNoAppend() {
     if (history.stream().allMatch(o -> o.kind() == Kind.GET || Token.isToken(o.input()))) {

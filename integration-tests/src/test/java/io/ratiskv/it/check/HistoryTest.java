@@ -47,7 +47,7 @@ class HistoryTest {
     CompletableFuture<Integer> returned =
         history.append(1, "k", "x").async(() -> sent, length -> Output.appended(7, length));
 
-    // Without an answer yet, anything may become of it.
+    // While the call is pending, its outcome is unknown.
     Operation open = history.operations().get(0);
     assertThat(open.status()).isEqualTo(Status.INFO);
     assertThat(open.returnNanos()).isEqualTo(Operation.NEVER);
@@ -107,7 +107,7 @@ class HistoryTest {
   }
 
   @Test
-  void aCallCannotEndTwice() {
+  void aCallCannotCompleteTwice() {
     Call call = history.put(1, "k", "x");
     call.ok(Output.put(3));
     assertThatIllegalStateException().isThrownBy(call::info);
@@ -115,7 +115,7 @@ class HistoryTest {
   }
 
   @Test
-  void manyThreadsMayRecordAtOnce() throws Exception {
+  void manyThreadsMayRecordConcurrently() throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(8);
     try {
       List<Future<?>> clients = new ArrayList<>();
@@ -170,14 +170,14 @@ class HistoryTest {
   }
 
   @Test
-  void aDamagedFileIsRefusedWithItsLine(@TempDir Path folder) throws IOException {
+  void aCorruptFileIsRejectedWithTheLineNumber(@TempDir Path folder) throws IOException {
     history.put(1, "k", "v").ok(Output.put(3));
     history.put(1, "k", "v").ok(Output.put(4));
     Path file = folder.resolve("history.jsonl");
     history.writeTo(file);
     String whole = Files.readString(file);
     int secondLine = whole.indexOf('\n') + 1;
-    // Cut anywhere within the second line.
+    // Truncate the file at every position in the second line.
     for (int length = secondLine + 1; length < whole.stripTrailing().length(); length++) {
       Files.writeString(file, whole.substring(0, length));
       assertThatExceptionOfType(IOException.class)

@@ -1,11 +1,11 @@
 package io.ratiskv.it.check;
 
-/** An object of JSON on one line whose fields come in an order that writer and reader know. */
+/** A single-line JSON object whose field order is known to both writer and reader. */
 final class JsonLine {
 
   private JsonLine() {}
 
-  /** Writes the fields in the order of the calls. */
+  /** Writes the fields in call order. */
   static final class Writer {
     private final StringBuilder line = new StringBuilder();
 
@@ -42,7 +42,7 @@ final class JsonLine {
     }
   }
 
-  /** Takes the fields in the order of the calls; what it does not await is illegal. */
+  /** Reads the fields in call order, and rejects any unexpected input. */
   static final class Reader {
     private final String line;
     private int at;

@@ -5,16 +5,15 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Looks for an order of one key's operations that agrees with time and with the answers: the search
- * of Wing and Gong (Testing and Verifying Concurrent Objects, 1993), which remembers the
- * configurations it has been in as Lowe's does (Testing for Linearizability, 2017).
+ * Searches for an order of one key's operations that agrees with real time and with the results.
+ * This is the algorithm of Wing and Gong (Testing and Verifying Concurrent Objects, 1993), with
+ * Lowe's memoization of visited configurations (Testing for Linearizability, 2017).
  *
- * <p>A configuration is the set of the operations that have their place, and the state that they
- * lead to. A set's hash is the exclusive or of its members' random numbers, so that a step makes
- * the next one from the last.
+ * <p>A configuration is the set of operations placed so far, plus the resulting state. A set's hash
+ * is the XOR of its members' random numbers, so each step updates it incrementally.
  *
- * <p>Operations of unknown outcome need no place: they could have it after all others. They are
- * tried last, so that none is used up where it was not needed.
+ * <p>Operations with an unknown outcome need not be placed, since they could follow all others.
+ * They are tried last, so that none is used up unnecessarily.
  */
 final class KeySearch {
   private static final int MAX_NODES = 4_000_000;
@@ -27,7 +26,7 @@ final class KeySearch {
   private final long[] high;
   private final long[] low;
 
-  /** The operations that have their place, and the states that they met. */
+  /** The operations placed so far, and the state before each of them. */
   private final int[] placed;
 
   private final int[] met;
@@ -39,7 +38,9 @@ final class KeySearch {
   private final DeadEnd deadEnd;
 
   /**
-   * @param operations of one key; no gets of unknown outcome, and none that failed
+   * Creates a search.
+   *
+   * @param operations the operations of one key, without failed ones or gets of unknown outcome
    */
   KeySearch(List<Operation> operations) {
     int count = operations.size();
@@ -50,7 +51,7 @@ final class KeySearch {
     this.placed = new int[count];
     this.met = new int[count];
     this.deadEnd = new DeadEnd(operations, register);
-    // Any numbers do; the same each time make a search repeatable.
+    // Any random numbers work; a fixed seed makes the search repeatable.
     SplittableRandom random = new SplittableRandom(count);
     this.high = random.longs(count).toArray();
     this.low = random.longs(count).toArray();
@@ -69,7 +70,7 @@ final class KeySearch {
       if (operation != Timeline.NONE) {
         operation = place(operation) ? timeline.first() : timeline.next(operation);
       } else {
-        // One returned, and neither it nor one that was in flight with it can come next.
+        // Backtrack: neither the operation that returned first nor a concurrent one can come next.
         deadEnd.note(timeline, placed, depth, state);
         if (depth == 0) {
           return Verdict.notLinearizable(deadEnd.describe());
@@ -89,9 +90,7 @@ final class KeySearch {
     return operations.get(0).key();
   }
 
-  /**
-   * Gives the operation the next place, unless that can't be or leads where the search has been.
-   */
+  /** Places the operation next, unless that is invalid or leads to a visited configuration. */
   private boolean place(int operation) {
     int after = register.step(state, operation);
     if (after == Register.REFUSED || isHopeless(operation, after)) {
@@ -114,10 +113,10 @@ final class KeySearch {
   }
 
   /**
-   * Whether the operation that must come before the next ones are even called can't follow. Until
-   * it does, the value only grows, but by a put or a delete that was called by now. Without this, a
-   * get that contradicts a choice made long before is tried after every order of the unknown
-   * appends.
+   * Returns whether placing the operation makes the earliest-returning unplaced operation
+   * impossible. Until that one is placed, the value can only grow, except through a put or delete
+   * that has already been called. Without this pruning, a get that contradicts a much earlier
+   * choice would be tried after every order of the unknown appends.
    */
   private boolean isHopeless(int operation, int after) {
     int goal = timeline.firstReturned();
@@ -132,7 +131,7 @@ final class KeySearch {
     return true;
   }
 
-  /** Takes its place from the last operation that was given one. */
+  /** Undoes the last placement, and returns its operation. */
   private int takeBack() {
     depth--;
     int operation = placed[depth];

@@ -10,14 +10,13 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Says whether a history of gets, puts, appends and deletes is linearizable: whether each operation
- * could have taken effect in one instant between its call and its return, one after the other, with
- * the answers that were given. Each operation stands for itself, so clients may have several at
- * once.
+ * Checks whether a history of gets, puts, appends and deletes is linearizable: whether each
+ * operation could have taken effect atomically between its call and its return, with the recorded
+ * results. Operations are independent, so a client may have several in flight.
  *
- * <p>Of the answers it uses what gets read, the lengths that appends were told, and whether deletes
- * and puts if absent met a value, but not the versions. It is exact, and takes exponential time at
- * the worst: keep to 200 operations per key, and to 2 % unknown outcomes.
+ * <p>It uses the values that gets read, the lengths that appends returned, and whether deletes and
+ * puts-if-absent found a value, but not the versions. It is exact, and exponential in the worst
+ * case: stay within 200 operations per key and 2 % unknown outcomes.
  */
 public final class LinearizabilityChecker {
   private static final long MAX_STATES_PER_KEY = 5_000_000;
@@ -26,8 +25,8 @@ public final class LinearizabilityChecker {
   private LinearizabilityChecker() {}
 
   /**
-   * Judges each key by itself. The first key that is not linearizable decides; else, the first that
-   * is not known.
+   * Checks each key separately. Returns the verdict of the first key that is not linearizable, or
+   * else of the first that is undecided.
    */
   public static Verdict check(List<Operation> history) {
     return check(history, MAX_STATES_PER_KEY, MAX_TIME_PER_KEY);
@@ -52,7 +51,7 @@ public final class LinearizabilityChecker {
     return worst;
   }
 
-  /** What failed did nothing, and a get without an answer did nothing that is known. */
+  /** Returns whether the operation matters: failed operations and gets without a result don't. */
   private static boolean saysSomething(Operation operation) {
     return operation.isOk() || (operation.status() == Status.INFO && operation.kind() != Kind.GET);
   }

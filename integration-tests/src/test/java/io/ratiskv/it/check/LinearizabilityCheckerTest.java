@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** What the general checker says besides yes and no. */
+/** Tests the linearizability checker's explanations and resource limits. */
 class LinearizabilityCheckerTest {
   private static final Duration LONG = Duration.ofMinutes(1);
 
@@ -24,7 +24,7 @@ class LinearizabilityCheckerTest {
             .operations();
     Verdict verdict = LinearizabilityChecker.check(history);
     assertThat(verdict.kind()).isEqualTo(Verdict.Kind.NOT_LINEARIZABLE);
-    // How far it came, with the value, and all that could have come next.
+    // The explanation has the longest order, the resulting value and all candidates.
     assertThat(verdict.explanation())
         .contains("key k: the longest order has 2 of 4 operations")
         .containsSubsequence("#1 client 1 append k \"a\"", "#2 client 2 append k \"b\"")
@@ -35,28 +35,28 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void theCheckerGivesUpAtItsLimitOfStates() {
+  void theCheckerGivesUpAtItsStateLimit() {
     Verdict verdict = LinearizabilityChecker.check(hard(12), 1000, LONG);
     assertThat(verdict.kind()).isEqualTo(Verdict.Kind.UNKNOWN);
     assertThat(verdict.explanation()).contains("key k").contains("1001 states");
   }
 
   @Test
-  void theCheckerGivesUpAtItsLimitOfTime() {
+  void theCheckerGivesUpAtItsTimeLimit() {
     Verdict verdict = LinearizabilityChecker.check(hard(12), Long.MAX_VALUE, Duration.ofMillis(1));
     assertThat(verdict.kind()).isEqualTo(Verdict.Kind.UNKNOWN);
     assertThat(verdict.explanation()).contains("PT0.001S");
   }
 
   @Test
-  void theCheckerGivesUpAtItsLimitOfMemory() {
+  void theCheckerGivesUpAtItsMemoryLimit() {
     Verdict verdict = LinearizabilityChecker.check(hard(12), Long.MAX_VALUE, LONG);
     assertThat(verdict.kind()).isEqualTo(Verdict.Kind.UNKNOWN);
     assertThat(verdict.explanation()).contains("states");
   }
 
   @Test
-  void theCheckerGoesOnAfterAKeyThatItGaveUp() {
+  void theCheckerContinuesAfterGivingUpOnOneKey() {
     Script script = new Script();
     overlapping(script, 12);
     List<Operation> history = script.put(1, "z", "a", 0, 1).get(1, "z", "b", 2, 3).operations();
@@ -81,7 +81,7 @@ class LinearizabilityCheckerTest {
         .isEqualTo(LinearizabilityChecker.check(history));
   }
 
-  /** Appends in flight all at once, and a value that no order of them gives. */
+  /** Returns a history of concurrent appends and a get that no order of them explains. */
   private static List<Operation> hard(int appends) {
     Script script = new Script();
     overlapping(script, appends);

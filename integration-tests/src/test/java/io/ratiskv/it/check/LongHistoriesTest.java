@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 
-/** The checkers on histories as long as those of a soak run. Times are reported, not asserted. */
+/** Runs the checkers on histories as long as a soak run's. Times are reported, not asserted. */
 @Slow
 class LongHistoriesTest {
 

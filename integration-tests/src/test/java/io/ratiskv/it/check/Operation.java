@@ -4,13 +4,13 @@ import java.util.Locale;
 import java.util.Objects;
 
 /**
- * One call of a client and what came of it.
+ * One client call and its outcome.
  *
- * @param number the operation's place in the order in which the calls were recorded
- * @param client who called; operations of one client may overlap
- * @param input what a put puts or an append appends; empty for a get or a delete
- * @param callNanos a time at or before the sending
- * @param returnNanos a time at or after the receiving; {@link #NEVER} if nothing was received
+ * @param number the operation's position in the order in which calls were recorded
+ * @param client the caller; operations of one client may overlap
+ * @param input the value of a put or an append; empty for a get or a delete
+ * @param callNanos a time at or before the request was sent
+ * @param returnNanos a time at or after the response was received; {@link #NEVER} without one
  * @param output {@link Output#NONE} unless the status is OK
  */
 public record Operation(
@@ -24,12 +24,12 @@ public record Operation(
     Status status,
     Output output) {
 
-  /** Later than everything. */
+  /** A time later than all others. */
   public static final long NEVER = Long.MAX_VALUE;
 
   private static final int SHOWN_CHARS = 60;
 
-  /** What was called. */
+  /** The type of an operation. */
   public enum Kind {
     GET,
     PUT,
@@ -42,13 +42,13 @@ public record Operation(
     }
   }
 
-  /** What is known of the effect. */
+  /** What is known about an operation's outcome. */
   public enum Status {
-    /** It was answered. */
+    /** The call succeeded. */
     OK,
-    /** Nothing is known: it may have taken effect, may yet, or never will. */
+    /** The outcome is unknown: the call may have taken effect, may do so later, or never. */
     INFO,
-    /** It did not take effect, and never will. */
+    /** The call did not take effect and never will. */
     FAIL;
 
     String lowerCase() {
@@ -75,7 +75,7 @@ public record Operation(
     return isOk() && kind == Kind.GET;
   }
 
-  /** Whether the version that its answer names is its own, and not that of an earlier write. */
+  /** Returns whether the result's version is this operation's own, not that of an earlier write. */
   boolean hasOwnVersion() {
     return switch (kind) {
       case GET -> false;
@@ -85,7 +85,7 @@ public record Operation(
     };
   }
 
-  /** The time by which it has taken effect: unknown ones may do so at any time after the call. */
+  /** Returns the latest time at which it can take effect; {@link #NEVER} unless it succeeded. */
   long endNanos() {
     return isOk() ? returnNanos : NEVER;
   }
@@ -103,7 +103,7 @@ public record Operation(
     return text.append(returnNanos == NEVER ? "" : returnNanos).append(" ns]").toString();
   }
 
-  /** Keeps the end, where appends differ. */
+  /** Shortens a text to its tail, which is where appended values differ. */
   static String shorten(String text) {
     return text.length() <= SHOWN_CHARS
         ? text

@@ -4,19 +4,19 @@ import io.ratiskv.it.check.Operation.Kind;
 import java.util.Objects;
 
 /**
- * What an answer said.
+ * The result of an operation.
  *
- * @param found of a get, a delete and a put if absent: whether there was a value
- * @param value of a get: the value, empty if there was none
+ * @param found for a get, delete or put-if-absent: whether the key existed
+ * @param value for a get: the value, or empty if there was none
  * @param version the key's version after the operation, or {@link #UNSAID}
- * @param length of an append: the length in bytes of the value just after it, or {@link #UNSAID}
+ * @param length for an append: the value's new length in bytes, or {@link #UNSAID}
  */
 public record Output(boolean found, String value, long version, int length) {
 
-  /** A version or length that the answer did not name. */
+  /** Marks a version or length that the result did not include. */
   public static final int UNSAID = -1;
 
-  /** Of operations without an answer. */
+  /** The output of an operation without a result. */
   public static final Output NONE = new Output(false, "", UNSAID, UNSAID);
 
   public Output {
@@ -26,22 +26,22 @@ public record Output(boolean found, String value, long version, int length) {
     }
   }
 
-  /** The answer to a get. */
+  /** Returns the result of a get. */
   public static Output read(boolean found, String value, long version) {
     return new Output(found, value, version, UNSAID);
   }
 
-  /** The answer to a put. */
+  /** Returns the result of a put. */
   public static Output put(long version) {
     return new Output(false, "", version, UNSAID);
   }
 
-  /** The answer to a delete or a put if absent, which says whether it met a value. */
+  /** Returns the result of a delete or put-if-absent, which reports whether the key existed. */
   public static Output met(boolean found, long version) {
     return new Output(found, "", version, UNSAID);
   }
 
-  /** The answer to an append. */
+  /** Returns the result of an append. */
   public static Output appended(long version, int length) {
     return new Output(false, "", version, length);
   }

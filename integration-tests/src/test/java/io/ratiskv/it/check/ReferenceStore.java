@@ -13,14 +13,14 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Executes one transaction after the other, as simply as can be, and remembers each key as it was
- * at every version. Keys and values are ASCII.
+ * A minimal sequential store that executes transactions and keeps every version of every key. Keys
+ * and values are ASCII.
  */
 final class ReferenceStore {
-  /** By key and version; {@link Cell#MISSING} from a deletion on. */
+  /** The cells by key and version. A deletion is stored as {@link Cell#MISSING}. */
   private final NavigableMap<String, NavigableMap<Long, Cell>> keys = new TreeMap<>();
 
-  /** Executes a transaction, which must have a greater version than the one before. */
+  /** Executes a transaction, whose version must be higher than that of the previous one. */
   Answer execute(Transaction transaction, long version) {
     boolean holds = transaction.getWhenList().stream().allMatch(this::holds);
     List<Long> numbers = new ArrayList<>();
@@ -92,7 +92,7 @@ final class ReferenceStore {
     return cells == null ? Cell.MISSING : cells.lastEntry().getValue();
   }
 
-  /** The keys with a prefix that existed at a version. */
+  /** Returns the keys with the prefix that existed at the given version. */
   Map<String, Cell> at(long version, String prefix) {
     Map<String, Cell> found = new TreeMap<>();
     keys.subMap(prefix, prefix + Character.MAX_VALUE)

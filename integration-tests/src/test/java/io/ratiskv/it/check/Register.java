@@ -6,11 +6,11 @@ import io.ratiskv.it.check.Operation.Kind;
 import java.util.List;
 
 /**
- * What one key does when it is called: the model that histories are held against. Its states are
- * {@link Values}.
+ * The sequential model of one key, against which histories are checked. Its states are {@link
+ * Values}.
  */
 final class Register {
-  /** No state: the operation can't have been answered so in the state that it met. */
+  /** Returned instead of a state if the operation's result is impossible in the current state. */
   static final int REFUSED = -1;
 
   private final Values values = new Values();
@@ -18,10 +18,10 @@ final class Register {
   private final byte[][] inputs;
   private final int[] lengths;
 
-  /** What a get read, or what a put puts; {@link Values#ABSENT} for a delete. */
+  /** The value that a get read or a put wrote; {@link Values#ABSENT} for a delete. */
   private final int[] whole;
 
-  /** Whether a delete or a put if absent was answered, and so said whether it met a value. */
+  /** Whether each operation succeeded. Only then is {@code met} (the key existed) known. */
   private final boolean[] answered;
 
   private final boolean[] met;
@@ -51,7 +51,7 @@ final class Register {
     }
   }
 
-  /** The state after the operation, or {@link #REFUSED}. */
+  /** Returns the state after the operation, or {@link #REFUSED}. */
   int step(int state, int operation) {
     return switch (kinds[operation]) {
       case GET -> state == whole[operation] ? state : REFUSED;
@@ -76,7 +76,7 @@ final class Register {
     return values.append(state, tail);
   }
 
-  /** Whether, as far as one can see, appends could lead from the state to one the goal can meet. */
+  /** Returns false if no appends can lead from the state to one in which {@code goal} is valid. */
   boolean mayLeadTo(int state, int goal) {
     return switch (kinds[goal]) {
       case GET -> values.isPrefix(state, whole[goal]);
@@ -88,7 +88,7 @@ final class Register {
     };
   }
 
-  /** Whether the operation replaces the value, and appends could lead from there to the goal. */
+  /** Returns whether the operation replaces the value with one that may lead to {@code goal}. */
   boolean replacesAndMayLeadTo(int operation, int goal) {
     return switch (kinds[operation]) {
       case GET, APPEND -> false;
@@ -96,7 +96,7 @@ final class Register {
     };
   }
 
-  /** How much memory the states take, in nodes of about 17 bytes. */
+  /** Returns the memory that the states use, in nodes of about 17 bytes. */
   int nodes() {
     return values.size();
   }

@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Histories made by hand: operations of client 1, 2, ... from one time to another. */
+/**
+ * Builds handwritten histories. Each operation has a client number, a call time and an end time.
+ */
 final class Script {
   private final List<Operation> operations = new ArrayList<>();
 
@@ -28,7 +30,7 @@ final class Script {
     return add(client, Kind.DELETE, key, "", call, end, Output.met(found, Output.UNSAID));
   }
 
-  /** A null value was not found. */
+  /** Adds a get. A null value means that the key was not found. */
   Script get(int client, String key, @Nullable String value, long call, long end) {
     Output output = Output.read(value != null, value == null ? "" : value, Output.UNSAID);
     return add(client, Kind.GET, key, "", call, end, output);
@@ -41,23 +43,23 @@ final class Script {
     return this;
   }
 
-  /** The last operation had no answer. */
+  /** Gives the last operation an unknown outcome. */
   Script unknown() {
     return replaceLast(Status.INFO, Output.NONE);
   }
 
-  /** The last operation failed. */
+  /** Marks the last operation as failed. */
   Script failed() {
     return replaceLast(Status.FAIL, Output.NONE);
   }
 
-  /** The last append was told this length. */
+  /** Sets the length that the last append returned. */
   Script length(int length) {
     Output old = last().output();
     return replaceLast(Status.OK, new Output(old.found(), old.value(), old.version(), length));
   }
 
-  /** The last operation was told this version. */
+  /** Sets the version that the last operation returned. */
   Script version(long version) {
     Output old = last().output();
     return replaceLast(Status.OK, new Output(old.found(), old.value(), version, old.length()));

@@ -4,7 +4,7 @@ import io.ratiskv.testing.TestSeed;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
-/** Runs a test with many seeds, or with the one of -Dseed, and names the seed that fails. */
+/** Runs a test with many seeds, or only with -Dseed if given, and reports the seed that fails. */
 final class Seeds {
 
   private Seeds() {}

@@ -1,20 +1,20 @@
 package io.ratiskv.it.check;
 
 /**
- * A set of 128-bit hashes with open addressing. It takes hashes for what they stand for: two of
- * five million things have the same one with a chance of less than one in 10^25.
+ * A set of 128-bit hashes with open addressing. Collisions are ignored: among five million entries,
+ * their probability is below 1 in 10^25.
  */
 final class SeenSet {
   private static final int FIRST_CAPACITY = 1 << 8;
 
-  /** Two longs each; two zeros are a free place. */
+  /** Two longs per slot; two zeros mark a free slot. */
   private long[] slots = new long[2 * FIRST_CAPACITY];
 
   private int size;
 
-  /** False if it was there. */
+  /** Adds a hash; returns false if it was already present. */
   boolean add(long high, long low) {
-    // Nothing hashes to the mark of a free place but by the same small chance.
+    // Remap the all-zero hash, which marks a free slot. It is as unlikely as a collision.
     long stored = high == 0 && low == 0 ? 1 : low;
     if (!insert(slots, high, stored)) {
       return false;

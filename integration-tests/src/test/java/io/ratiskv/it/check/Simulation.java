@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * Makes linearizable histories: clients whose operations overlap call an atomic store, which does
- * each one at a random instant between its call and its return. Of those without an answer some are
- * done late, and some never; failed ones never.
+ * Generates linearizable histories: concurrent clients call an atomic store, which executes each
+ * operation at a random instant between its call and its return. Operations with an unknown outcome
+ * are executed late or never; failed operations are never executed.
  */
 final class Simulation {
-  /** What the clients do, with chances in percent. */
+  /** The workload, with probabilities in percent. */
   record Plan(
       int clients,
       int keys,
@@ -26,21 +26,21 @@ final class Simulation {
       int failedPercent,
       boolean tokens) {
 
-    /** For {@link BruteForce}: many times are equal, and so are many values. */
+    /** Returns a plan small enough for {@link BruteForce}, with many equal times and values. */
     static Plan tiny(boolean tokens) {
       return new Plan(3, tokens ? 1 : 2, 5, 40, tokens ? 0 : 25, 20, 10, tokens);
     }
 
-    /** As a test of a cluster makes them. */
+    /** Returns a plan that resembles the load of a cluster test. */
     static Plan usual(int operations, int keys, boolean tokens) {
       return new Plan(16, keys, operations, 30, tokens ? 0 : 10, 2, 1, tokens);
     }
   }
 
-  /** An operation and the instant at which the store does it. */
+  /** An operation and the instant at which the store executes it. */
   private record Step(Operation operation, double instant) {}
 
-  /** What {@link Plan#putPercent} is about. */
+  /** The kinds of operation that {@link Plan#putPercent} covers. */
   private static final List<Kind> REPLACING = List.of(Kind.PUT, Kind.PUT_IF_ABSENT, Kind.DELETE);
 
   private static final double NEVER_DONE = Double.POSITIVE_INFINITY;
@@ -52,7 +52,7 @@ final class Simulation {
   private final Map<String, String> store = new HashMap<>();
   private final Map<String, Long> versions = new HashMap<>();
 
-  /** That of the last write. */
+  /** The version of the last write. */
   private long version;
 
   private long end;
@@ -62,7 +62,7 @@ final class Simulation {
     this.random = random;
   }
 
-  /** A history in which the last operations are one get for each key. */
+  /** Generates a history that ends with one get for each key. */
   static List<Operation> run(Plan plan, SplittableRandom random) {
     return new Simulation(plan, random).run();
   }

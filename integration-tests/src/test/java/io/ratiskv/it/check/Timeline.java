@@ -6,25 +6,25 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * The calls and returns of operations in the order of time, as a doubly linked list that operations
- * can be lifted out of and put back into, last out first in; and, in a list of their own, the calls
- * of those of unknown outcome, which have no return.
+ * The calls and returns of operations in time order, as a doubly linked list. Operations can be
+ * removed and then restored in reverse order. Operations with an unknown outcome have no return,
+ * and their calls are in a separate list.
  *
- * <p>At equal times calls come before returns: that orders fewer operations, and so can't make a
- * false alarm.
+ * <p>At equal times, calls come before returns. That imposes fewer constraints, so it can't cause a
+ * false positive.
  */
 final class Timeline {
-  /** No operation. */
+  /** Returned when there is no further candidate. */
   static final int NONE = -1;
 
   private final List<Operation> operations;
   private final int[] next;
   private final int[] previous;
 
-  /** The end before the first event and after the last one. */
+  /** The sentinel node before the first event and after the last. */
   private final int ends;
 
-  /** The same for the calls of unknown outcome. */
+  /** The sentinel node of the list of calls with an unknown outcome. */
   private final int unknownEnds;
 
   Timeline(List<Operation> operations) {
@@ -90,14 +90,14 @@ final class Timeline {
   }
 
   /**
-   * The first of the operations that were called before any in the list returned, or {@link #NONE}
-   * if all that were answered are lifted.
+   * Returns the first candidate: an operation called before any in the list returned. Returns
+   * {@link #NONE} if all successful operations have been removed.
    */
   int first() {
     return candidate(next[ends]);
   }
 
-  /** The one after it, or {@link #NONE}. Those of unknown outcome come after all others. */
+  /** Returns the next candidate, or {@link #NONE}. Those with an unknown outcome come last. */
   int next(int operation) {
     int event = next[callOf(operation)];
     return isKnown(operation) ? candidate(event) : unknownCandidate(event);
@@ -123,7 +123,7 @@ final class Timeline {
     return event;
   }
 
-  /** The operation in the list that returned first. */
+  /** Returns the operation in the list that returned first. */
   int firstReturned() {
     return operation(firstReturn());
   }
@@ -135,7 +135,7 @@ final class Timeline {
     }
   }
 
-  /** Undoes the last lift that was not yet undone, which must be this operation's. */
+  /** Restores the most recently removed operation, which must be the given one. */
   void unlift(int operation) {
     if (isKnown(operation)) {
       putBack(returnOf(operation));
@@ -147,7 +147,7 @@ final class Timeline {
     link(previous[event], next[event]);
   }
 
-  /** The event still knows between which two it stood. */
+  /** Relinks a removed event, which still points to its former neighbours. */
   private void putBack(int event) {
     next[previous[event]] = event;
     previous[next[event]] = event;

@@ -4,14 +4,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What clients append where each append must be recognized: "[c3:17]" is the 17th of client 3.
- * Tokens are ASCII, so that a value's length in chars is its length in bytes.
+ * A unique string for clients to append: "[c3:17]" is the 17th token of client 3. Tokens are ASCII,
+ * so a value's length in chars equals its length in bytes.
  */
 public final class Token {
 
   private Token() {}
 
-  /** The token with these two numbers, which must not be negative. */
+  /** Returns the token for these two numbers, which must not be negative. */
   public static String of(int client, long number) {
     if (client < 0 || number < 0) {
       throw new IllegalArgumentException("client " + client + ", number " + number);
@@ -23,7 +23,7 @@ public final class Token {
     return !text.isEmpty() && endOfToken(text, 0) == text.length();
   }
 
-  /** The tokens that a value is made of; the last one is no token if the rest isn't any. */
+  /** Splits a value into tokens. An unparsable remainder becomes the last element. */
   static List<String> split(String value) {
     List<String> tokens = new ArrayList<>();
     int at = 0;
@@ -38,7 +38,7 @@ public final class Token {
     return tokens;
   }
 
-  /** Where the token ends that begins there; negative if none does. */
+  /** Returns the end of the token at {@code start}, or -1 if no token starts there. */
   private static int endOfToken(String text, int start) {
     if (!text.startsWith("[c", start)) {
       return -1;
@@ -51,7 +51,9 @@ public final class Token {
     return text.startsWith("]", close) ? close + 1 : -1;
   }
 
-  /** A place where nothing stands that could go on, if there are no digits. */
+  /**
+   * Returns the index after the digits, or the text's length if there are none, so parsing fails.
+   */
   private static int endOfDigits(String text, int start) {
     int at = start;
     while (at < text.length() && text.charAt(at) >= '0' && text.charAt(at) <= '9') {

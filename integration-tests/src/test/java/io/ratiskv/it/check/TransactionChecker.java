@@ -14,25 +14,23 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 
 /**
- * Says whether transactions on several keys took effect one after the other, in an order that
- * agrees with time and with all answers.
+ * Checks that multi-key transactions are strictly serializable: they took effect in one order that
+ * agrees with real time and with all results.
  *
- * <p>There is nothing to search for, since the versions give the order. Each transaction puts a key
- * of its own, its mark, whether or not its conditions held. So one last read of all keys says which
- * transactions took effect, and at which versions: also of those that no client had an answer to.
- * Then
+ * <p>No search is needed, because the versions give the order. Each transaction puts a unique key,
+ * its mark, whether or not its conditions held. One final read of all keys therefore shows which
+ * transactions took effect and at which versions, including those with an unknown outcome. Then:
  *
  * <ul>
- *   <li>each acknowledged transaction must have left its mark, and none that failed;
- *   <li>they are executed again in the order of their versions, by a store that does one thing at a
- *       time, which must give the same answers;
- *   <li>each read must show all its keys as they were at one version;
- *   <li>nothing may have its place before what had returned when it was called. A read has the
- *       earliest place that it can have, which leaves the most room to what is called after it.
+ *   <li>every acknowledged transaction must have left its mark, and no failed one;
+ *   <li>replaying them in version order on a sequential store must give the same results;
+ *   <li>each read must show all its keys as of one version;
+ *   <li>no event may be ordered before one that had returned when it was called. A read gets its
+ *       earliest possible position, which constrains later events the least.
  * </ul>
  *
- * <p>That is exact: if a history is refused, no store with this order of versions can have answered
- * so.
+ * <p>The check is exact: if it rejects a history, no correct store with this version order could
+ * have produced it.
  */
 public final class TransactionChecker {
   private final Read last;
@@ -40,7 +38,7 @@ public final class TransactionChecker {
   private final NavigableMap<Long, Commit> order = new TreeMap<>();
   private final List<String> found = new ArrayList<>();
 
-  /** An event and the version that the store had right after it. */
+  /** An event and the store's version right after it. */
   private record Placed(Event event, long version) {}
 
   private TransactionChecker(Read last) {
@@ -48,10 +46,10 @@ public final class TransactionChecker {
   }
 
   /**
-   * Judges a history.
+   * Checks a history.
    *
-   * @param history its last event is a read of all keys, called when all others had ended
-   * @return what is wrong
+   * @param history ends with a read of all keys, called after all other events had completed
+   * @return the problems found
    */
   public static List<String> check(List<Event> history) {
     if (history.isEmpty() || !(history.get(history.size() - 1) instanceof Read last)) {
@@ -119,9 +117,7 @@ public final class TransactionChecker {
     }
   }
 
-  /**
-   * The first version, from that of the latest event on, at which the keys were as they were read.
-   */
+  /** Returns the first version, not before {@code latest}, at which the store matches the read. */
   private long place(Read read, Placed latest) {
     long version = latest.version();
     while (!store.at(version, read.prefix()).equals(read.cells())) {

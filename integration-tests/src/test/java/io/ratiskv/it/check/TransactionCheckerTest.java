@@ -17,7 +17,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Right histories of transactions pass; one wrong answer, or one that came too late, is found. */
+/**
+ * Tests that correct transaction histories pass, and that one wrong or stale result is detected.
+ */
 class TransactionCheckerTest {
   private static final String ACCOUNTS = "account/";
 
@@ -26,7 +28,7 @@ class TransactionCheckerTest {
   private long version;
   private long nanos;
 
-  /** Executes a transaction, from 10 ns after the last event on, for 5 ns. */
+  /** Executes a transaction that starts 10 ns after the previous event and takes 5 ns. */
   private Commit commit(Transaction transaction) {
     var parts = TransactionParts.of(transaction);
     version += 3;
@@ -68,7 +70,7 @@ class TransactionCheckerTest {
   }
 
   @Test
-  void transactionsOfEveryKindAreAcceptedWithTheirRightAnswers() {
+  void transactionsOfEveryKindAreAcceptedIfTheirResultsAreCorrect() {
     Commit first = transfer(5);
     assertThat(first.answer()).isEqualTo(new Answer(3, true, List.of(-5L, 5L, 0L), List.of()));
     read(ACCOUNTS, Map.of("account/a", new Cell("-5", 3), "account/b", new Cell("5", 3)));
@@ -159,10 +161,10 @@ class TransactionCheckerTest {
   }
 
   @Test
-  void twoReadsThatSeeTimeGoBackAreFound() {
+  void nonMonotonicReadsAreFound() {
     transfer(5);
     Map<String, Cell> old = store.at(version, ACCOUNTS);
-    // Under way during both reads, so that either value is right for each alone.
+    // This transfer overlaps both reads, so each read alone could return either value.
     Commit slow = transfer(5);
     replace(slow, new Commit(slow.parts(), slow.callNanos(), 1000, Status.OK, slow.answer()));
     read(ACCOUNTS, store.at(version, ACCOUNTS));

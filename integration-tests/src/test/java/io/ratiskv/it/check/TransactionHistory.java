@@ -15,14 +15,11 @@ import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.TextFormat;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Records transactions, and reads of several keys at once, for the {@link TransactionChecker}. Any
- * number of threads may use it at once.
- */
+/** Records transactions and multi-key reads for the {@link TransactionChecker}. Thread-safe. */
 public final class TransactionHistory {
   private final long originNanos = System.nanoTime();
 
-  /** In the order of their ends; guarded by itself. */
+  /** The events in completion order. Guarded by its own monitor. */
   private final List<Event> events = new ArrayList<>();
 
   /** A key's value and version. */
@@ -31,15 +28,15 @@ public final class TransactionHistory {
   }
 
   /**
-   * The answer to a transaction.
+   * The result of a transaction.
    *
    * @param applied whether its conditions held
-   * @param numbers of the operations that were executed
-   * @param values what the gets among them read
+   * @param numbers the numeric results of the executed operations
+   * @param values the values that its gets read
    */
   record Answer(long version, boolean applied, List<Long> numbers, List<Cell> values) {}
 
-  /** Something that was called. It returned {@link Operation#NEVER} if there was no answer. */
+  /** A recorded call. Its return time is {@link Operation#NEVER} if it had no result. */
   public sealed interface Event {
     long callNanos();
 
@@ -55,7 +52,7 @@ public final class TransactionHistory {
       Transaction parts, long callNanos, long returnNanos, Status status, @Nullable Answer answer)
       implements Event {
 
-    /** The key that its last operation puts, in either branch, and no other transaction. */
+    /** Returns the unique key that the last operation of both branches puts. */
     String mark() {
       return parts.getThen(parts.getThenCount() - 1).getKey().toStringUtf8();
     }
@@ -75,7 +72,7 @@ public final class TransactionHistory {
   /**
    * A read of all keys with a prefix.
    *
-   * @param cells those that exist
+   * @param cells the keys that exist
    */
   record Read(String prefix, Map<String, Cell> cells, long callNanos, long returnNanos)
       implements Event {}
@@ -122,9 +119,9 @@ public final class TransactionHistory {
   }
 
   /**
-   * Reads all keys with a prefix.
+   * Reads all keys with a prefix. A failed read is not recorded.
    *
-   * @param send reads those that exist, at one point of the log; what fails is not recorded
+   * @param send reads the existing keys at one log position
    */
   public Map<String, Cell> read(String prefix, Supplier<Map<String, Cell>> send) {
     long call = nowNanos();
@@ -133,7 +130,7 @@ public final class TransactionHistory {
     return cells;
   }
 
-  /** What has ended so far. */
+  /** Returns the events that have completed so far. */
   public List<Event> events() {
     synchronized (events) {
       return List.copyOf(events);

@@ -4,20 +4,20 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The values that a key can have, each with a small number: equal values have equal numbers, so
- * that a search never compares strings.
+ * Interns the values of a key as small integers: equal values have equal numbers, so the search
+ * never compares strings.
  *
- * <p>A value is a node of a tree of bytes: the path from {@link #EMPTY} to the node spells it. What
- * an append makes is found by walking on from the node that it is appended to.
+ * <p>A value is a node in a byte trie, spelled by the path from {@link #EMPTY}. An append walks
+ * down from the node of the old value.
  */
 final class Values {
-  /** There is no value. */
+  /** The key is missing. */
   static final int ABSENT = 0;
 
-  /** There is a value, of no bytes. */
+  /** The key has an empty value. */
   static final int EMPTY = 1;
 
-  /** Marks the end of a list of children; no node has {@link #ABSENT} for its child. */
+  /** Marks the end of a child list; {@link #ABSENT} is never a child. */
   private static final int NONE = ABSENT;
 
   private static final int FIRST_CAPACITY = 256;
@@ -33,7 +33,7 @@ final class Values {
     return append(EMPTY, value);
   }
 
-  /** What the value is after the bytes were appended to it; to none, too. */
+  /** Returns the value after appending the bytes. An absent value counts as empty. */
   int append(int value, byte[] tail) {
     int node = value == ABSENT ? EMPTY : value;
     for (byte next : tail) {
@@ -67,7 +67,7 @@ final class Values {
     last = Arrays.copyOf(last, capacity);
   }
 
-  /** Whether appends, or none, make the value out of the other; they never make it absent. */
+  /** Returns whether zero or more appends can turn {@code prefix} into {@code value}. */
   boolean isPrefix(int prefix, int value) {
     if (prefix == ABSENT || value == ABSENT) {
       return prefix == ABSENT;
@@ -79,12 +79,12 @@ final class Values {
     return node == prefix;
   }
 
-  /** In bytes. */
+  /** Returns the value's length in bytes. */
   int length(int value) {
     return length[value];
   }
 
-  /** How many nodes there are. */
+  /** Returns the number of nodes. */
   int size() {
     return size;
   }

@@ -3,22 +3,22 @@ package io.ratiskv.it.check;
 import java.util.Objects;
 
 /**
- * What the {@link LinearizabilityChecker} found. Only {@link #LINEARIZABLE} is a pass: a test that
- * knows nothing has proved nothing, and needs fewer operations per key or fewer unknown outcomes.
+ * The result of the {@link LinearizabilityChecker}. Only {@link #LINEARIZABLE} passes: an undecided
+ * check proves nothing, and needs fewer operations per key or fewer unknown outcomes.
  *
- * @param explanation why it is not linearizable, or why that is not known; empty otherwise
+ * @param explanation why the history is not linearizable or undecided; empty otherwise
  */
 public record Verdict(Kind kind, String explanation) {
 
-  /** All three of them. */
+  /** The possible results of a check. */
   public enum Kind {
     LINEARIZABLE,
     NOT_LINEARIZABLE,
-    /** The search was given up. */
+    /** The search reached a resource limit. */
     UNKNOWN
   }
 
-  /** The one that passes. */
+  /** The only passing verdict. */
   public static final Verdict LINEARIZABLE = new Verdict(Kind.LINEARIZABLE, "");
 
   public Verdict {

@@ -9,14 +9,14 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks what versions promise across all keys: no two writes have the same, and a write has a
- * greater one than any that was answered before its call. So a version is a fencing token.
+ * Checks the version guarantees across all keys: each write has a unique version, higher than any
+ * version returned before the write was called. This makes a version a fencing token.
  */
 public final class VersionOrder {
 
   private VersionOrder() {}
 
-  /** Judges a history; returns what is wrong. */
+  /** Checks a history, and returns the violations. */
   public static List<Violation> check(List<Operation> history) {
     List<Violation> found = new ArrayList<>();
     Map<Long, Operation> writes = new HashMap<>();

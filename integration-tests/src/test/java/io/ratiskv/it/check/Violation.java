@@ -4,42 +4,44 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Something that the {@link AppendChecker} found wrong.
+ * A violation found by the {@link AppendChecker}.
  *
- * @param what says it in words
- * @param operations those that contradict each other
+ * @param what a human-readable description
+ * @param operations the operations that contradict each other
  */
 public record Violation(Kind kind, String key, String what, List<Operation> operations) {
 
-  /** What can be wrong. */
+  /** The types of violation. */
   public enum Kind {
-    /** Nothing can be judged: no get was called after all acknowledged operations had returned. */
+    /**
+     * The key can't be checked: no get was called after all acknowledged operations had returned.
+     */
     NO_FINAL_READ,
-    /** An acknowledged append is not in the final value, or a token that was read is not. */
+    /** The final value lacks an acknowledged append, or a token that was read earlier. */
     LOST,
-    /** A token stands in a value twice. */
+    /** A token appears twice in a value. */
     DOUBLED,
-    /** A value has bytes that are no token, or a token that was never appended, or is empty. */
+    /** A value is empty, or has bytes that are not a token, or a token that was never appended. */
     FROM_NOWHERE,
     /** A value has a token that was appended to another key. */
     OTHER_KEY,
     /** A value has the token of an append that failed. */
     FAILED_APPLIED,
-    /** Tokens of a get stand in another order than in the final value. */
+    /** A get has its tokens in a different order than the final value. */
     READ_REORDERED,
-    /** A get has tokens of the final value in its order, but not from the first on. */
+    /** A get has its tokens in the right order, but is not a prefix of the final value. */
     NON_PREFIX_READ,
     /** A get lacks an append that had returned before it, or a token that an earlier get had. */
     STALE_READ,
     /** A get has a token whose append was called after the get had returned. */
     FUTURE_READ,
-    /** An append stands before another that had returned when it was called. */
+    /** An append appears before one that had already returned when it was called. */
     REORDERED,
-    /** An append was told another length than the one that the value had after it. */
+    /** An append returned a length that differs from the value's length after it. */
     WRONG_LENGTH,
-    /** A write has no greater version than one before it, or a value has two versions. */
+    /** A write's version is not higher than an earlier one's, or a value has two versions. */
     WRONG_VERSION,
-    /** A client's appends stand in another order than it called them in. */
+    /** A client's appends do not appear in call order. */
     CLIENT_ORDER
   }
 

@@ -3,7 +3,7 @@ package io.ratiskv.it.check;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What was found wrong with a key; when there is much of it, what was found first. */
+/** Collects the violations of one key, and keeps only the first twenty. */
 final class Violations {
   private static final int MAX_PER_KEY = 20;
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Programs that were written against a release still compile and run, as japicmp judges it. */
+/** Uses japicmp to check that programs written against a release still compile and run. */
 @Slow
 class PublicApiTest {
   /** The libraries that users import, and {@code KvServer} with its configuration. */
@@ -66,7 +66,7 @@ class PublicApiTest {
 
   @ParameterizedTest
   @EnumSource
-  void whatAProgramCouldUseIsSourceAndBinaryCompatible(Release release) throws IOException {
+  void thePublicApiIsSourceAndBinaryCompatibleWithEachRelease(Release release) throws IOException {
     JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
     options.setAccessModifier(AccessModifier.PROTECTED);
     options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true);
@@ -89,7 +89,7 @@ class PublicApiTest {
     Set<String> broken = new TreeSet<>();
     for (JApiClass type : types) {
       if (!visible.contains(type.getFullyQualifiedName().replaceFirst("\\$.*", ""))) {
-        continue; // It is nested in a package-private type.
+        continue; // Skip types nested in a package-private type.
       }
       String name = "api " + type.getFullyQualifiedName();
       add(broken, name, type);
@@ -114,7 +114,7 @@ class PublicApiTest {
         .containsExactlyInAnyOrderElementsOf(release.exceptions("api "));
   }
 
-  /** Whether it was public or protected in the release, or is new. */
+  /** Returns whether the element was public or protected in the release, or is new. */
   private static boolean wasVisible(JApiHasAccessModifier element) {
     return element
         .getAccessModifier()
@@ -143,7 +143,7 @@ class PublicApiTest {
 
   @ParameterizedTest
   @EnumSource
-  void theFilesOfAReleaseAreAsTheyWereGenerated(Release release) throws Exception {
+  void theFilesOfEachReleaseMatchTheirChecksums(Release release) throws Exception {
     List<String> sums = Files.readAllLines(release.file("SHA256SUMS"));
 
     assertThat(sums).hasSizeGreaterThan(5);

@@ -1,4 +1,4 @@
-/** What 0.1.0 promised to programs, data and servers of other versions, as files that it left. */
+/** Tests of compatibility with earlier releases, against the files that each release left. */
 @NullMarked
 package io.ratiskv.it.compatibility;
 

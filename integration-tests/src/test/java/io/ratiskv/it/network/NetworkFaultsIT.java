@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Firewalls, slow links, distance and load balancers. */
+/** Tests clusters behind firewalls, slow links, high latency and load balancers. */
 @Slow
 class NetworkFaultsIT {
   private static final byte[] MEGABYTE = new byte[1_000_000];
@@ -105,7 +105,7 @@ class NetworkFaultsIT {
     }
   }
 
-  /** The session has another route, and gRPC's own pings would take 15 s to notice. */
+  /** Only the watch is routed through the follower; gRPC's own pings would take 15 s to notice. */
   @Test
   void aMirrorBehindALoadBalancerLeavesAFollowerThatHangs() throws IOException {
     var leader = servers.listener(servers.leader());
@@ -146,7 +146,7 @@ class NetworkFaultsIT {
     }
     long missed = servers.status(servers.leader()).orElseThrow().raft().commitIndex();
     TcpProxy link = servers.peerProxy(follower);
-    // Longer than Ratis's timeout for a request.
+    // At this rate, the transfer takes longer than Ratis's request timeout.
     link.throttle(600_000);
     long before = link.carried();
 
@@ -164,7 +164,7 @@ class NetworkFaultsIT {
     TcpProxy link = servers.peerProxy(servers.follower());
     link.throttle(100_000);
     long before = link.carried();
-    // Twice the window of unacknowledged bytes.
+    // Write twice as much as the window of unacknowledged bytes.
     try (KvClient kv = client().build()) {
       for (int i = 0; i < 32; i++) {
         kv.put("interrupted", MEGABYTE);

@@ -92,7 +92,7 @@ public final class ProxiedServers implements AutoCloseable {
     running.remove(id).kill();
   }
 
-  /** Where the client port really listens. No fault affects it. */
+  /** Returns the real address of the client port, which bypasses the proxy's faults. */
   public Member.Endpoint listener(String id) {
     return ports.get(id).client();
   }
@@ -109,7 +109,7 @@ public final class ProxiedServers implements AutoCloseable {
     return IDS.stream().flatMap(id -> Stream.of(clientProxy(id), peerProxy(id))).toList();
   }
 
-  /** The client addresses that the servers advertise. */
+  /** Returns the client addresses that the servers advertise. */
   public List<String> advertised() {
     return IDS.stream().map(id -> clientProxy(id).endpoint().toString()).toList();
   }
@@ -127,7 +127,7 @@ public final class ProxiedServers implements AutoCloseable {
     }
   }
 
-  /** The leader of the highest term; empty while there is none. */
+  /** Returns the leader with the highest term, or empty while there is none. */
   public Optional<String> leaderNow() {
     return IDS.stream()
         .flatMap(id -> status(id).stream().map(status -> Map.entry(id, status.raft())))
@@ -146,7 +146,7 @@ public final class ProxiedServers implements AutoCloseable {
     return IDS.get((IDS.indexOf(leader()) + 1) % IDS.size());
   }
 
-  /** The value of a gauge without labels. */
+  /** Returns the value of a gauge without labels. */
   public double metric(String id, String name) {
     return running.get(id).metrics().scrape().stream()
         .filter(metric -> metric.getMetadata().getName().equals(name))
@@ -156,7 +156,7 @@ public final class ProxiedServers implements AutoCloseable {
         .getValue();
   }
 
-  /** Waits until all servers have applied the same entries, with the same result. */
+  /** Waits until all servers have the same applied index and digest. */
   public void awaitEqualDigests() {
     Eventually.eventually(
         "all servers have the same state",

@@ -34,7 +34,7 @@ public final class TcpProxy implements AutoCloseable {
   private volatile long maxBytes = Long.MAX_VALUE;
   private volatile long bytesPerSecond = Long.MAX_VALUE;
 
-  /** Bytes and when they arrive; no bytes mark the end. */
+  /** Bytes and their delivery time. An empty chunk marks the end of the stream. */
   @SuppressWarnings("ArrayRecordComponent") // Chunks are never compared.
   private record Chunk(byte[] bytes, long dueNanos) {}
 
@@ -56,7 +56,7 @@ public final class TcpProxy implements AutoCloseable {
     delayNanos = roundTrip.toNanos() / 2;
   }
 
-  /** Limits each direction of each connection. */
+  /** Limits the bandwidth of each connection, in each direction. */
   public void throttle(long bytesEachSecond) {
     bytesPerSecond = bytesEachSecond;
   }
@@ -76,7 +76,7 @@ public final class TcpProxy implements AutoCloseable {
     return all.size();
   }
 
-  /** The bytes delivered so far, in both directions. */
+  /** Returns the number of bytes delivered so far, in both directions. */
   public long carried() {
     return carried.get();
   }

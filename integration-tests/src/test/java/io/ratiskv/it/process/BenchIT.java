@@ -10,13 +10,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code kv bench --start}, with the three processes that it starts. */
+/** Tests {@code kv bench --start}, which starts its own three server processes. */
 @Slow
 class BenchIT {
   @TempDir Path folder;
 
   @Test
-  void kvBenchMeasuresServersOfItsOwnAndRemovesTheirData() throws IOException {
+  void kvBenchStartsItsOwnServersMeasuresThemAndRemovesTheirData() throws IOException {
     Path data = folder.resolve("data");
     Path json = folder.resolve("result.json");
     KvProgram.Result bench =

@@ -12,13 +12,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Wall clocks of server processes, which jump when told so. Time as it passes, the monotonic clock,
- * is left alone. It needs libfaketime.
+ * Makes the wall clocks of server processes jump. The monotonic clock is unaffected. Requires
+ * libfaketime.
  */
 public final class Clocks {
   private final Map<String, Clock> clocks = new TreeMap<>();
 
-  /** One of them: a file that the library reads each time it is asked. */
+  /** One clock: a file with an offset, which libfaketime rereads on every time query. */
   static final class Clock {
     private final Path file;
 
@@ -40,7 +40,7 @@ public final class Clocks {
           library().orElse(Path.of("libfaketimeMT.so.1")).toString(),
           "FAKETIME_TIMESTAMP_FILE",
           file.toString(),
-          // Else timed waits of the JVM go wrong.
+          // Without this, the JVM's timed waits misbehave.
           "FAKETIME_FORCE_MONOTONIC_FIX",
           "0",
           "FAKETIME_NO_CACHE",
@@ -62,14 +62,14 @@ public final class Clocks {
     }
   }
 
-  /** What the server runs with then. */
+  /** Returns the placement with an adjustable clock added. */
   public Placement place(Placement placement, String id, Path folder) throws IOException {
     Clock clock = new Clock(folder.toAbsolutePath().resolve(id + ".clock"));
     clocks.put(id, clock);
     return placement.with(clock.environment());
   }
 
-  /** Sets the clock of a server beside the real time by this much. */
+  /** Sets a server's clock to the real time plus the offset. */
   public void turn(String id, Duration offset) throws IOException {
     clocks.get(id).turnBy(offset);
   }

@@ -20,15 +20,15 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Session timeouts while the wall clocks of all servers jump by an hour and by a year, in both
+ * Tests session timeouts while all servers' wall clocks jump by an hour and by a year, in both
  * directions.
  */
 @Slow
-@ExtendWith(ServersTell.class)
+@ExtendWith(ServerDiagnostics.class)
 class ClocksIT {
   private static final Duration TTL = Duration.ofSeconds(2);
 
-  /** More than an answer takes where there is one. */
+  /** Longer than any response takes, unless it is lost. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   @TempDir Path folder;
@@ -61,7 +61,7 @@ class ClocksIT {
   void sessionsExpireInRealTimeThoughClocksJump() throws IOException {
     try (KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT);
         KvClient idle = servers.client().build()) {
-      // Once it is answered there is a leader that is ready.
+      // Once this write succeeds, there is a ready leader.
       idle.append("k", "a");
       ServerProcess leader = servers.leader();
       assertThat(admin.changeSessionTtl(leader.endpoint(), TTL)).isEqualTo(TTL);

@@ -25,11 +25,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Restoring a cluster from a backup, and forking it after its majority is lost. */
+/** Tests restoring a cluster from a backup, and forking it after quorum loss. */
 @Slow
-@ExtendWith(ServersTell.class)
+@ExtendWith(ServerDiagnostics.class)
 class DisasterIT {
-  /** More than it takes to fork a cluster on a busy machine. */
+  /** Longer than forking a cluster takes on a busy machine. */
   private static final Duration FORK = Duration.ofMinutes(3);
 
   @TempDir Path folder;
@@ -61,7 +61,7 @@ class DisasterIT {
       assertThat(load.failures()).isEmpty();
       load.verify(reader);
 
-      // The new cluster has the same name, and other servers at other addresses.
+      // The new cluster has the same name, but new servers at different addresses.
       Path data = folder.resolve("new");
       try (KvProcesses restored = KvProcesses.prepare(data)) {
         done(
@@ -74,14 +74,14 @@ class DisasterIT {
             "--servers",
             restored.members());
         restored.startAll();
-        // The start of a cluster takes long on a busy machine.
+        // Wait for a leader first, because startup is slow on a busy machine.
         ServerProcess unused = restored.leader();
         try (KvClient client = restored.client().build()) {
           assertThat(client.get("before").valueAsString()).isEqualTo("the backup");
           assertThat(client.get("after").found()).isFalse();
           client.put("new", "write");
           assertThat(client.get("new").version()).isGreaterThan(client.get("before").version());
-          // The backup is of one moment: what it has of the load is a prefix.
+          // The backup is a point-in-time copy, so its appended value is a prefix of the final one.
           assertThat(reader.get("shared").valueAsString())
               .startsWith(client.get("shared").valueAsString());
           restored.awaitEqualDigests();
@@ -98,7 +98,7 @@ class DisasterIT {
       load.awaitMore(200);
       old.put("old", "acknowledged").join();
 
-      // One server is down and behind. Of the other two, one loses its disk.
+      // One server is down and lagging. Of the other two, one loses its disk.
       ServerProcess behind = servers.follower();
       behind.kill();
       load.awaitMore(200);
@@ -115,7 +115,7 @@ class DisasterIT {
                   .isPresent());
       lost.kill();
 
-      // The fork takes the folder that has all acknowledged writes.
+      // The fork chooses the data directory that has all acknowledged writes.
       Path forked = folder.resolve("forked");
       KvProgram.Result fork =
           done(
@@ -145,13 +145,12 @@ class DisasterIT {
       RequestId request = failure.requestId().orElseThrow();
       assertThat(old.resolve(request).join()).isInstanceOf(Resolution.Lost.class);
 
-      // The client goes on with a new session.
+      // The client continues with a new session.
       old.put("old", "and new").join();
       assertThat(old.get("old").thenApply(GetResult::valueAsString).join()).isEqualTo("and new");
       load.awaitMore(100);
 
-      // The lost server comes back with its old data and address, and has no part in the new
-      // cluster.
+      // The lost server returns with its old data and address, but stays out of the new cluster.
       lost.kill();
       servers.start(lost);
       load.awaitMore(100);

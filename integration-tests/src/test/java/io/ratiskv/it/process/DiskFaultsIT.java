@@ -19,13 +19,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Disks that are full, or that fail once. The server exits with the code for that; the others go
- * on, and no call fails.
+ * Tests disks that are full or fail once. The affected server exits with the documented code, the
+ * others remain available, and no call fails.
  */
 @Slow
-@ExtendWith(ServersTell.class)
+@ExtendWith(ServerDiagnostics.class)
 class DiskFaultsIT {
-  /** As {@code kv --help} has it: its log can't be written. */
+  /** The exit code of a server that can't write its log, as listed in {@code kv --help}. */
   private static final int LOG_FAILED = 20;
 
   private static final int NOT_STARTED = 5;
@@ -66,7 +66,7 @@ class DiskFaultsIT {
   }
 
   @Test
-  void aServerExitsOnAFullDiskAndRestartsOnceThereIsRoom() throws IOException {
+  void aServerExitsOnAFullDiskAndRestartsOnceSpaceIsFreed() throws IOException {
     try (AppendLoad load = AppendLoad.start(4, servers::asyncClient);
         KvClient kv = servers.client().build()) {
       load.awaitMore(200);
@@ -77,7 +77,7 @@ class DiskFaultsIT {
         assertThat(server.awaitEnd(NOTICED)).as("exit code").isEqualTo(LOG_FAILED);
         assertThat(server.lastOutput()).contains("LOG_FAILED");
 
-        // The others go on; the server starts again once there is room.
+        // The others remain available, and the server restarts once space is freed.
         load.awaitMore(100);
         disks.free(server.id());
         servers.start(server);
@@ -88,9 +88,9 @@ class DiskFaultsIT {
     }
   }
 
-  /** Disks of one size fill together. */
+  /** Equally sized disks fill up at the same time. */
   @Test
-  void aClusterWithFullDisksComesBackByItselfOnceThereIsRoom() throws IOException {
+  void aClusterRecoversWhenDiskSpaceIsFreed() throws IOException {
     Supervisor supervisor = new Supervisor(servers);
     try (KvClient kv = servers.client().build()) {
       kv.put("greeting", "hello");
@@ -141,7 +141,7 @@ class DiskFaultsIT {
     }
   }
 
-  /** Ratis leaves the file of the term and the vote empty then, with which no server starts. */
+  /** After such a failure Ratis leaves the term and vote file empty, which prevents a restart. */
   @Test
   void aServerThatCannotWriteItsVoteKeepsTheLastOne() throws IOException {
     Tool.STRACE.require();
@@ -150,11 +150,11 @@ class DiskFaultsIT {
       load.awaitMore(200);
       ServerProcess leader = servers.leader();
       ServerProcess voter = servers.follower();
-      // If it stands itself.
+      // The server exits if the write fails during its own candidacy.
       voter.expectEnd(LOG_FAILED);
       try (FailingDisk disk = FailingDisk.withoutRoomFor(voter, temporary(voter, "raft-meta"))) {
         leader.kill();
-        // For a moment: each time that it stands, the file is left empty again.
+        // The restored vote lasts only briefly, because each candidacy empties the file again.
         eventually(
             "vote is put back",
             () -> {
@@ -177,9 +177,11 @@ class DiskFaultsIT {
     }
   }
 
-  /** Likewise; and where its log is shortened, they stand nowhere else. */
+  /**
+   * Ratis leaves this file empty too, and after log compaction it is the only copy of the members.
+   */
   @Test
-  void aServerThatCannotWriteTheMembersKeepsTheLastOnes() throws IOException {
+  void aServerThatCannotWriteItsRaftConfigurationKeepsTheLastOne() throws IOException {
     Tool.STRACE.require();
     try (AppendLoad load = AppendLoad.start(4, servers::asyncClient);
         KvClient kv = servers.client().build()) {
@@ -188,7 +190,8 @@ class DiskFaultsIT {
       ServerProcess server = servers.follower();
       try (FailingDisk disk =
           FailingDisk.withoutRoomFor(server, temporary(server, "raft-meta.conf"))) {
-        // Each leader begins with an entry that has the members.
+        // Each new leader first appends a configuration entry, which makes followers write the
+        // file.
         leader.kill();
         eventually(
             "no room for the members",
@@ -207,7 +210,7 @@ class DiskFaultsIT {
     }
   }
 
-  /** One of the two that Ratis keeps beside its log. */
+  /** Returns one of the two metadata files that Ratis keeps next to its log. */
   private static Path file(ServerProcess server, String name) throws IOException {
     try (Stream<Path> groups = Files.list(server.data().resolve("raft"))) {
       return groups.findAny().orElseThrow().resolve("current").resolve(name);
@@ -218,7 +221,7 @@ class DiskFaultsIT {
     return file(server, name + ".tmp").toAbsolutePath();
   }
 
-  /** So much that the log needs another file. */
+  /** Writes enough to make the log roll over to a new segment. */
   private static void enlarge(KvClient kv) {
     for (int i = 0; i < 12; i++) {
       kv.put("large", "x".repeat(20_000));

@@ -15,16 +15,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Servers whose folders are empty at each start, as in containers without a volume. */
+/**
+ * Tests servers whose data directory is empty at every start, as in containers without a volume.
+ */
 @Slow
-@ExtendWith(ServersTell.class)
+@ExtendWith(ServerDiagnostics.class)
 class DisklessIT {
   @TempDir Path folder;
 
   @Test
   void aRollingRestartUnderLoadLosesNothing() throws IOException {
     try (KvProcesses servers = KvProcesses.start(folder, (id, data) -> diskless(data))) {
-      // The start of a cluster takes long on a busy machine.
+      // Wait for a leader first, because startup is slow on a busy machine.
       ServerProcess unused = servers.leader();
       restartEach(servers);
     }
@@ -40,7 +42,7 @@ class DisklessIT {
         servers.start(server);
         // Starting a JVM takes long on a busy machine, and is not part of the rejoin.
         Eventually.until(server.id() + " responds", () -> server.status().isPresent());
-        // As Kubernetes does, before it stops the next one.
+        // Wait for readiness before stopping the next server, as Kubernetes does.
         Eventually.until(
             server.id() + " is ready",
             () -> server.status().filter(ServerStatus::ready).isPresent());

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** System calls of a server that fail, from now on until this is closed. It needs strace. */
+/** Injects faults into a server's system calls until it is closed. Requires strace. */
 public final class FailingDisk implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -18,15 +18,15 @@ public final class FailingDisk implements AutoCloseable {
   }
 
   /**
-   * The first fsync of each thread fails with an input/output error, and those after it succeed: as
-   * on a disk that lost what was to be written, and tells only once.
+   * Makes the first fsync of each thread fail with an I/O error, while later ones succeed. This
+   * imitates a disk that loses a write and reports it only once.
    */
   public static FailingDisk of(ServerProcess server) throws IOException {
     return start(
         server, "-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:error=EIO:when=1");
   }
 
-  /** Each fsync hangs until this is closed. */
+  /** Makes every fsync hang until the returned object is closed. */
   public static FailingDisk hanging(ServerProcess server) throws IOException {
     return start(
         server,
@@ -36,7 +36,7 @@ public final class FailingDisk implements AutoCloseable {
         "inject=fsync,fdatasync:delay_enter=600000000");
   }
 
-  /** As on a full disk, what is written to this file fails; it may not be there yet. */
+  /** Makes writes to the file fail as on a full disk. The file need not exist yet. */
   public static FailingDisk withoutRoomFor(ServerProcess server, Path file) throws IOException {
     return start(
         server,
@@ -48,7 +48,7 @@ public final class FailingDisk implements AutoCloseable {
         "inject=write,pwrite64,writev:error=ENOSPC");
   }
 
-  /** Returns when the process is being traced. */
+  /** Starts strace, and returns once it has attached to the server. */
   private static FailingDisk start(ServerProcess server, String... faults) throws IOException {
     List<String> command = new ArrayList<>(List.of("strace", "-f", "-o", "/dev/null"));
     command.addAll(List.of(faults));
@@ -64,7 +64,7 @@ public final class FailingDisk implements AutoCloseable {
     }
   }
 
-  /** It says "strace: Process 123 attached", or why it can't. */
+  /** Waits until strace prints "strace: Process 123 attached"; throws if it exits first. */
   private static void awaitAttached(Process strace) throws IOException {
     StringBuilder said = new StringBuilder();
     while (said.indexOf("attached") < 0) {
@@ -76,7 +76,7 @@ public final class FailingDisk implements AutoCloseable {
     }
   }
 
-  /** Ends the faults. */
+  /** Stops injecting faults. */
   @Override
   public void close() {
     strace.destroy();

@@ -23,11 +23,11 @@ import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
 /**
- * A cluster of three servers, each a process of its own: for tests that kill, pause or upgrade
- * servers, and for faults of the disk, the network and the clock. {@link io.ratiskv.it.KvCluster}
- * is the other way to start a cluster, inside this JVM.
+ * A cluster of three servers in separate processes, for tests that kill, pause or upgrade servers,
+ * or inject disk, network and clock faults. {@link io.ratiskv.it.KvCluster} runs a cluster inside
+ * this JVM instead.
  *
- * <p>Snapshots are frequent: one after each 256 KiB of log.
+ * <p>Snapshots are frequent: one after every 256 KiB of log.
  */
 public final class KvProcesses implements AutoCloseable {
   public static final String CLUSTER = "processes";
@@ -51,10 +51,10 @@ public final class KvProcesses implements AutoCloseable {
               id, placement, FreePorts.next(), FreePorts.next(), folder.resolve(id + ".out")));
     }
     Runtime.getRuntime().addShutdownHook(shutdownHook);
-    ServersTell.add(this);
+    ServerDiagnostics.add(this);
   }
 
-  /** Three servers that aren't started yet, with their data and output in {@code folder}. */
+  /** Prepares three servers without starting them, with their data and output in {@code folder}. */
   static KvProcesses prepare(Path folder) {
     return new KvProcesses(folder, (id, data) -> Placement.plain(data));
   }
@@ -67,8 +67,8 @@ public final class KvProcesses implements AutoCloseable {
   /**
    * Starts three servers.
    *
-   * @param folder for their output
-   * @param places where each runs, by its id and the folder that it would have
+   * @param folder the directory for their output
+   * @param places returns a server's placement, given its id and default data directory
    */
   public static KvProcesses start(Path folder, BiFunction<String, Path, Placement> places)
       throws IOException {
@@ -77,7 +77,7 @@ public final class KvProcesses implements AutoCloseable {
     return processes;
   }
 
-  /** Starts all servers; kills those that run already if one can't be started. */
+  /** Starts all servers. If one can't be started, kills those that are already running. */
   void startAll() throws IOException {
     Files.createDirectories(folder);
     try {
@@ -90,12 +90,12 @@ public final class KvProcesses implements AutoCloseable {
     }
   }
 
-  /** From now on servers are started with this class path. */
+  /** Sets the class path for servers started from now on. */
   void runFrom(String otherClassPath) {
     classPath = otherClassPath;
   }
 
-  /** From now on servers are started as if their version knew no higher feature level. */
+  /** Sets the highest feature level that servers started from now on support. */
   void runAt(int newestFeatureLevel) {
     featureLevel = newestFeatureLevel;
   }
@@ -103,19 +103,19 @@ public final class KvProcesses implements AutoCloseable {
   /**
    * Starts a server that is down.
    *
-   * @param expectedCodes the exit codes that its end may have
+   * @param expectedCodes the exit codes that the test allows
    */
   public void start(ServerProcess server, Integer... expectedCodes) throws IOException {
     run(server, serverCommand(server, server.data()), expectedCodes);
   }
 
-  /** Runs another command of {@code kv} in place of a server that is down, as {@link #start}. */
+  /** Runs a custom {@code kv} command as the process of a server that is down. */
   void run(ServerProcess server, List<String> arguments, Integer... expectedCodes)
       throws IOException {
     server.start(KvProgram.command(classPath, featureLevel, arguments), Set.of(expectedCodes));
   }
 
-  /** The arguments by which a server starts on this data folder. */
+  /** Returns the arguments that start a server on the given data directory. */
   List<String> serverCommand(ServerProcess server, Path data) {
     List<String> command = new ArrayList<>();
     command.addAll(List.of("server", "--id", server.id(), "--cluster", CLUSTER));
@@ -125,7 +125,7 @@ public final class KvProcesses implements AutoCloseable {
     return command;
   }
 
-  /** The members as {@code --servers} takes them. */
+  /** Returns the members in the format of {@code --servers}. */
   String members() {
     return all().stream().map(ServerProcess::member).collect(Collectors.joining(","));
   }
@@ -142,12 +142,12 @@ public final class KvProcesses implements AutoCloseable {
     return server;
   }
 
-  /** Those that are not {@code other}. */
+  /** Returns all servers except {@code other}. */
   public List<ServerProcess> allBut(ServerProcess other) {
     return all().stream().filter(server -> server != other).toList();
   }
 
-  /** The leader of the highest term; empty while there is none. */
+  /** Returns the leader with the highest term, or empty while there is none. */
   public Optional<ServerProcess> leaderNow() {
     ServerProcess leader = null;
     long term = -1;
@@ -174,7 +174,7 @@ public final class KvProcesses implements AutoCloseable {
     return found.get(0);
   }
 
-  /** A follower, once it has applied what the leader had applied. */
+  /** Returns a follower, once it has caught up with the leader's current applied index. */
   public ServerProcess follower() {
     ServerProcess leader = leader();
     ServerProcess follower = allBut(leader).get(0);
@@ -185,7 +185,7 @@ public final class KvProcesses implements AutoCloseable {
     return follower;
   }
 
-  /** A client of all servers, with the timeout of the tests. */
+  /** Returns a builder for a client that knows all servers and has the standard test timeout. */
   public KvClientBuilder client() {
     return KvClient.builder()
         .endpoints(all().stream().map(ServerProcess::endpoint).toList())
@@ -197,7 +197,7 @@ public final class KvProcesses implements AutoCloseable {
     return client().buildAsync();
   }
 
-  /** Waits until a server answers. */
+  /** Waits until a server responds. */
   public void awaitUp(ServerProcess server) {
     Eventually.until(
         server.id() + " answers",
@@ -211,8 +211,8 @@ public final class KvProcesses implements AutoCloseable {
 
   /**
    * Waits until all servers have applied the same entries, and compares their digests. A status
-   * reads the applied index and the digest at different moments, so it also names the digest's own
-   * index.
+   * samples the applied index and the digest at different moments, so the digest's own index must
+   * match too.
    */
   public void awaitEqualDigests() {
     List<ServerStatus> all = new ArrayList<>();
@@ -235,12 +235,12 @@ public final class KvProcesses implements AutoCloseable {
         .hasSize(1);
   }
 
-  /** Each unexpected end of a server. */
+  /** Returns a description of each unexpected server exit. */
   public List<String> unexpectedEnds() {
     return all().stream().flatMap(server -> server.unexpectedEnds().stream()).toList();
   }
 
-  /** A server's newest file whose name begins so, in the order of names. */
+  /** Returns the last of a server's files with the given name prefix, in path order. */
   public static Optional<Path> newest(ServerProcess server, String nameBegins) throws IOException {
     try (var files = Files.walk(server.data())) {
       return files
@@ -249,17 +249,17 @@ public final class KvProcesses implements AutoCloseable {
     }
   }
 
-  /** Copies a folder with all that is in it. */
+  /** Copies a directory recursively. */
   public static void copy(Path from, Path to) throws IOException {
     Rot.copy(from, to);
   }
 
-  /** Deletes a folder with all that is in it. */
+  /** Deletes a directory recursively. */
   public static void delete(Path folder) throws IOException {
     Rot.delete(folder);
   }
 
-  /** Kills each server, also after one that doesn't end, and then reports those. */
+  /** Kills every server, even if some don't exit, and then reports those. */
   private void killAll() {
     AssertionError stuck = new AssertionError("servers that did not end");
     for (ServerProcess server : all()) {
@@ -274,13 +274,13 @@ public final class KvProcesses implements AutoCloseable {
     }
   }
 
-  /** Kills all servers. Their files stay. */
+  /** Kills all servers, but keeps their files. */
   @Override
   public void close() {
     try {
       killAll();
     } finally {
-      ServersTell.remove(this);
+      ServerDiagnostics.remove(this);
       Hooks.remove(shutdownHook);
     }
   }

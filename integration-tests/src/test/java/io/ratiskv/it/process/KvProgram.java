@@ -12,10 +12,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Runs {@code kv} in a process of its own, from the classes of this build.
+ * Runs {@code kv} in a separate process, from the classes of this build.
  *
- * <p>Tests start some hundred servers. As the launcher does, they share an archive of the loaded
- * classes, which halves the time of a start.
+ * <p>The tests start hundreds of servers. Like the launcher, they use a class data sharing archive,
+ * which halves the startup time.
  */
 final class KvProgram {
   private static final String MAIN = "io.ratiskv.cli.Kv";
@@ -30,10 +30,10 @@ final class KvProgram {
 
   private KvProgram() {}
 
-  /** A command that has ended, with what it printed on both streams. */
+  /** The exit code of a command, and its combined standard output and error. */
   record Result(int exitCode, String output) {}
 
-  /** The libraries and modules of this build, without the tests' own classes. */
+  /** Returns the class path of this build's libraries and modules, without the test classes. */
   static String classPath() {
     return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator, -1))
         .filter(entry -> !Path.of(entry).toAbsolutePath().startsWith(HERE))
@@ -41,9 +41,9 @@ final class KvProgram {
   }
 
   /**
-   * The command that runs {@code kv} from this class path with these arguments.
+   * Returns the command that runs {@code kv} from this class path with these arguments.
    *
-   * @param featureLevel the highest that a server knows
+   * @param featureLevel the highest feature level that a server supports
    */
   static List<String> command(String classPath, int featureLevel, List<String> arguments) {
     List<String> flags = new ArrayList<>(ARCHIVE);
@@ -55,7 +55,7 @@ final class KvProgram {
     return command(flags, classPath, arguments);
   }
 
-  /** Runs {@code kv} to its end, which has to come within two minutes. */
+  /** Runs {@code kv} and waits for it to exit; fails after two minutes. */
   static Result run(String... arguments) throws IOException {
     Path output = Files.createTempFile("kv-", ".out");
     try {
@@ -88,7 +88,7 @@ final class KvProgram {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(JVM);
     if (Runtime.version().feature() >= 24) {
-      // As the launcher does. Otherwise the JVM's warnings about Netty are part of the output.
+      // The launcher sets these too. Without them, the output includes JVM warnings about Netty.
       command.add("--enable-native-access=ALL-UNNAMED");
       command.add("--sun-misc-unsafe-memory-access=allow");
     }
@@ -98,7 +98,10 @@ final class KvProgram {
     return command;
   }
 
-  /** Flags to use the archive; none where classes are in folders, which Java doesn't archive. */
+  /**
+   * Creates the class archive and returns the flags that use it. Returns no flags if the class path
+   * has directories, which Java can't archive.
+   */
   private static List<String> archive() {
     boolean jars =
         Arrays.stream(classPath().split(File.pathSeparator, -1))
@@ -115,7 +118,7 @@ final class KvProgram {
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .start();
-      // Generous, because on a busy machine every later start would otherwise cost twice as much.
+      // Wait generously: without the archive, every later start takes twice as long.
       process.waitFor(3, TimeUnit.MINUTES);
       process.destroyForcibly().waitFor();
       return Files.exists(file)

@@ -5,8 +5,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Names of what would outlive this JVM if it were killed: each carries its pid, so that the next
- * one finds what a dead one left.
+ * Names the resources that would outlive this JVM if it were killed. Each name includes the pid, so
+ * a later JVM can find and remove what a dead one left.
  */
 final class Leftovers {
   private static final String PREFIX = "ratiskv-";
@@ -18,7 +18,7 @@ final class Leftovers {
     return PREFIX + ProcessHandle.current().pid() + "-" + what;
   }
 
-  /** Whether this is the name of something that belonged to a JVM that is gone. */
+  /** Returns whether the named resource belongs to a JVM that no longer exists. */
   static boolean isOrphan(String name) {
     Matcher matcher = NAME.matcher(name);
     if (!matcher.matches()) {

@@ -17,13 +17,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a client sees of changes when the leader goes without a word. */
+/** Tests how soon a watching client sees changes after the leader fails silently. */
 @Slow
-@ExtendWith(ServersTell.class)
+@ExtendWith(ServerDiagnostics.class)
 class LostLeaderIT {
   private static final Logger LOG = LoggerFactory.getLogger(LostLeaderIT.class);
 
-  /** More than it takes on a busy machine, and less than gRPC needs to notice a dead connection. */
+  /** Longer than failover takes on a busy machine, but shorter than gRPC's keepalive detection. */
   private static final Duration SOON = Duration.ofSeconds(6);
 
   @TempDir Path folder;
@@ -42,13 +42,13 @@ class LostLeaderIT {
   }
 
   @Test
-  void aClientThatOnlyWatchesSeesChangesSoonAfterWritesGoOn() throws IOException {
+  void aClientThatOnlyWatchesSeesChangesSoonAfterWritesResume() throws IOException {
     servers = KvProcesses.start(folder);
     assertSeenSoonAfter("a kill", ServerProcess::kill, server -> servers.start(server));
     assertSeenSoonAfter("a freeze", ServerProcess::pause, ServerProcess::resume);
   }
 
-  /** Its clients still reach it. */
+  /** Clients can still reach the partitioned leader. */
   @Test
   void aClientThatOnlyWatchesLeavesALeaderThatTheOthersHaveReplaced() throws IOException {
     Tool.NETWORK.require();

@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  * Where and how a server process runs.
  *
  * @param host the address that it listens on
- * @param data its data folder
- * @param prefix a command that runs the server's command; empty: none
- * @param environment variables that it has besides those of this process
- * @param arguments further arguments of {@code kv server}
- * @param operator what a test shows to see its status; null: the server takes plain text
+ * @param data its data directory
+ * @param prefix a wrapper command that runs the server's command; empty for none
+ * @param environment variables in addition to those of this process
+ * @param arguments additional arguments for {@code kv server}
+ * @param operator the credentials for reading its status; null if the server uses plaintext
  */
 public record Placement(
     String host,
@@ -31,18 +31,18 @@ public record Placement(
     arguments = List.copyOf(arguments);
   }
 
-  /** On the loopback device, with nothing around it. */
+  /** Returns a plaintext placement on the loopback interface. */
   public static Placement plain(Path data) {
     return new Placement(
         "127.0.0.1", data, List.of(), Map.of(), List.of("--insecure-plain-text"), null);
   }
 
-  /** On the loopback device, with the options for TLS among its arguments. */
+  /** Returns a placement on the loopback interface; {@code arguments} must have the TLS options. */
   public static Placement withTls(Path data, List<String> arguments, Tls operator) {
     return new Placement("127.0.0.1", data, List.of(), Map.of(), arguments, operator);
   }
 
-  /** The same with further arguments. */
+  /** Returns a copy with additional arguments. */
   public Placement withArguments(List<String> more) {
     List<String> both = new ArrayList<>(arguments);
     both.addAll(more);

@@ -7,12 +7,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A network of this JVM's own: a bridge that it reaches, and for each server a namespace with one
- * address on it. What comes from and goes to the other servers can be lost, in either direction;
- * clients are not cut off. It needs root, {@code ip} and {@code nft}.
+ * A private network: a bridge that this JVM reaches, and for each server a network namespace with
+ * one address on it. Packets between servers can be dropped in either direction; clients are
+ * unaffected. Requires root, {@code ip} and {@code nft}.
  */
 public final class PrivateNetwork implements AutoCloseable {
-  /** A range that is reserved for measurements. */
+  /** An address range that is reserved for benchmarking. */
   private static final String RANGE = "198.18.";
 
   private static final String DROP = "counter drop";
@@ -20,18 +20,18 @@ public final class PrivateNetwork implements AutoCloseable {
   private static final Pattern COUNTER = Pattern.compile("counter packets (\\d+)");
   private static final int FIRST_HOST = 2;
 
-  /** The longest that a device may have is 15 characters. */
+  /** A device name may have at most 15 characters. */
   private static final String DEVICE = "rkv" + ProcessHandle.current().pid();
 
   private final List<String> ids;
   private final String subnet = RANGE + ProcessHandle.current().pid() % 256 + ".";
-  private final Thread lastHelp = new Thread(this::remove, "network-end");
+  private final Thread shutdownHook = new Thread(this::remove, "network-end");
 
-  /** Makes it. */
+  /** Creates the bridge and one namespace per server. */
   public PrivateNetwork(List<String> ids) throws IOException {
     this.ids = List.copyOf(ids);
     dropOrphans();
-    Runtime.getRuntime().addShutdownHook(lastHelp);
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
     try {
       Shell.run("ip", "link", "add", DEVICE, "type", "bridge");
       Shell.run("ip", "addr", "add", subnet + "1/24", "dev", DEVICE);
@@ -74,39 +74,39 @@ public final class PrivateNetwork implements AutoCloseable {
     return subnet + (FIRST_HOST + ids.indexOf(id));
   }
 
-  /** Where the server runs then. */
+  /** Returns the placement moved into the server's namespace. */
   public Placement place(Placement placement, String id) {
     return placement.at(host(id), List.of("ip", "netns", "exec", namespace(id)));
   }
 
-  /** Nothing of what the others send arrives. */
+  /** Drops all packets from the other servers to this one. */
   public void dropIncoming(String id) throws IOException {
     rules(id, DROP, "");
   }
 
-  /** Nothing arrives at the others. */
+  /** Drops all packets from this server to the others. */
   public void dropOutgoing(String id) throws IOException {
     rules(id, "", DROP);
   }
 
-  /** Neither. */
+  /** Drops all packets between this server and the others. */
   public void isolate(String id) throws IOException {
     rules(id, DROP, DROP);
   }
 
-  /** So many of a hundred packets get lost, each way. */
+  /** Drops the given percentage of packets in each direction. */
   public void lose(String id, int percent) throws IOException {
     String loss = "numgen random mod 100 < " + percent + " " + DROP;
     rules(id, loss, loss);
   }
 
-  /** Connections to the others are broken, and so is each new one. */
+  /** Resets all existing and new connections to the other servers. */
   public void reset(String id) throws IOException {
     rules(id, RESET, RESET);
   }
 
   private void rules(String id, String incoming, String outgoing) throws IOException {
-    // Not the bridge itself, where the clients are.
+    // Exclude the bridge's own address, which the clients use.
     String servers = subnet + FIRST_HOST + "-" + subnet + "254";
     List<String> rules = new ArrayList<>(List.of("flush ruleset", "table ip cut {"));
     if (!incoming.isEmpty()) {
@@ -123,7 +123,7 @@ public final class PrivateNetwork implements AutoCloseable {
     apply(id, String.join("\n", rules) + "\n");
   }
 
-  /** How many packets the present rules have met. */
+  /** Returns how many packets the current rules have matched. */
   public long dropped(String id) throws IOException {
     String rules = Shell.run("ip", "netns", "exec", namespace(id), "nft", "list", "ruleset");
     Matcher counters = COUNTER.matcher(rules);
@@ -134,7 +134,7 @@ public final class PrivateNetwork implements AutoCloseable {
     return packets;
   }
 
-  /** All of it arrives. */
+  /** Removes the server's rules, so that all packets arrive. */
   public void heal(String id) throws IOException {
     apply(id, "flush ruleset\n");
   }
@@ -148,10 +148,10 @@ public final class PrivateNetwork implements AutoCloseable {
     Shell.succeeds("ip", "link", "del", DEVICE);
   }
 
-  /** Removes it, whatever still runs in it. */
+  /** Removes the network, even if processes still run in it. */
   @Override
   public void close() {
     remove();
-    Hooks.remove(lastHelp);
+    Hooks.remove(shutdownHook);
   }
 }

@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Servers that are killed by {@code kill -9}. */
+/** Tests servers that are killed with {@code kill -9}. */
 @Slow
-@ExtendWith(ServersTell.class)
+@ExtendWith(ServerDiagnostics.class)
 class ProcessesIT {
   @TempDir Path folder;
 
@@ -42,21 +42,21 @@ class ProcessesIT {
         KvClient kv = KvClient.builder().endpoints(servers.leader().endpoint()).build()) {
       load.awaitMore(500);
 
-      // The leader is killed under load, and starts again.
+      // Kill the leader under load, and restart it.
       ServerProcess leader = servers.leader();
       leader.kill();
       load.awaitMore(300);
       servers.start(leader);
       load.awaitMore(300);
 
-      // The same for a follower.
+      // Do the same with a follower.
       ServerProcess follower = servers.follower();
       follower.kill();
       load.awaitMore(200);
       servers.start(follower);
       load.awaitMore(200);
 
-      // All of them are killed at once, with writes under way.
+      // Kill all servers simultaneously, with writes in flight.
       servers.all().forEach(ServerProcess::sendKill);
       servers.all().forEach(ServerProcess::kill);
       for (ServerProcess server : servers.all()) {
@@ -75,14 +75,14 @@ class ProcessesIT {
   }
 
   @Test
-  void aLogEntryCutShortByACrashIsRemovedAndReplaced() throws IOException {
+  void aLogEntryTornByACrashIsRemovedAndReplaced() throws IOException {
     try (AppendLoad load = AppendLoad.start(2, servers::asyncClient);
         KvClient kv = KvClient.builder().endpoints(servers.leader().endpoint()).build()) {
       load.awaitMore(200);
       load.stop();
       servers.awaitEqualDigests();
 
-      // All servers are killed, and one lacks the end of its last log entry.
+      // Kill all servers, and simulate a torn write of one server's last log entry.
       servers.all().forEach(ServerProcess::kill);
       ServerProcess torn = servers.get("n2");
       long zeroed = zeroTail(KvProcesses.newest(torn, "log_inprogress_").orElseThrow().toFile(), 6);
@@ -91,7 +91,7 @@ class ProcessesIT {
         servers.start(server);
       }
 
-      // It reports that, starts, and gets the entry from the others.
+      // The server reports the torn entry, starts, and gets the entry from the others.
       Eventually.until(
           "the server reports the torn entry",
           () -> torn.output().contains("is incomplete after a crash"));
@@ -101,9 +101,9 @@ class ProcessesIT {
   }
 
   /**
-   * Replaces the last bytes that aren't zero by zeros.
+   * Overwrites the bytes just before the file's trailing zeros with zeros.
    *
-   * @return the offset of the first
+   * @return the offset of the first overwritten byte
    */
   private static long zeroTail(File file, int bytes) throws IOException {
     try (RandomAccessFile access = new RandomAccessFile(file, "rw")) {

@@ -18,11 +18,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members that lost data rejoin under a new id, and changes of the members that would do harm. */
+/**
+ * Tests that members that lost data rejoin under a new id, and that unsafe membership changes are
+ * rejected.
+ */
 @Slow
-@ExtendWith(ServersTell.class)
+@ExtendWith(ServerDiagnostics.class)
 class RejoinIT {
-  /** As {@code kv --help} has it: the data folder is damaged, in use or another server's. */
+  /** The exit code for a data directory that is corrupt, in use or another server's. */
   private static final int DATA_UNUSABLE = 7;
 
   @TempDir Path folder;
@@ -41,24 +44,24 @@ class RejoinIT {
   }
 
   @Test
-  void aServerWithADamagedLogRejoinsByTheCommandThatItPrints() throws IOException {
+  void aServerWithACorruptLogRejoinsWithTheCommandThatItPrints() throws IOException {
     try (AppendLoad load = AppendLoad.start(3, servers::asyncClient);
         KvClient reader = servers.client().build()) {
       load.awaitMore(300);
 
-      // A follower is killed, and one bit of its log changes.
+      // Kill a follower, and flip one bit of its log.
       ServerProcess damaged = servers.follower();
       damaged.kill();
       Path segment = KvProcesses.newest(damaged, "log_inprogress_").orElseThrow();
       Rot.flipBit(segment, 0.1, 0.5, new Random(1));
 
-      // It refuses to start, and names the file, the offset and the command.
+      // It refuses to start, and prints the file, the offset and the rejoin command.
       servers.start(damaged, DATA_UNUSABLE);
       assertThat(damaged.awaitEnd(Eventually.TIMEOUT)).isEqualTo(DATA_UNUSABLE);
       assertThat(damaged.lastOutput())
           .contains("log_inprogress_", "offset", "rejoin --id " + damaged.id());
 
-      // That command brings it back under a new id, while the clients go on.
+      // That command rejoins it under a new id, while the clients continue.
       String rejoined = damaged.id() + "-2";
       servers.run(damaged, damaged.printedCommand("rejoin"));
       Eventually.until(
@@ -71,7 +74,7 @@ class RejoinIT {
       load.awaitMore(200);
       assertThat(members()).contains(rejoined).doesNotContain(damaged.id()).hasSize(3);
 
-      // It votes: without the leader, it is half of the majority.
+      // It is a voter: without the leader, the quorum needs it.
       ServerProcess leader = servers.leader();
       leader.kill();
       load.awaitMore(200);
@@ -86,7 +89,7 @@ class RejoinIT {
       load.verify(reader);
       servers.awaitEqualDigests();
 
-      // The printed server command starts it again.
+      // The printed server command restarts it.
       damaged.kill();
       servers.run(damaged, startAgain);
       servers.awaitEqualDigests();
@@ -101,16 +104,16 @@ class RejoinIT {
       wiped.kill();
       Rot.delete(wiped.data());
 
-      // It neither starts as before …
+      // The wiped server can neither start with its old command …
       servers.start(wiped, DATA_UNUSABLE);
       assertThat(wiped.awaitEnd(Eventually.TIMEOUT)).isEqualTo(DATA_UNUSABLE);
       assertThat(wiped.lastOutput()).contains("is empty, but the cluster exists", "rejoin --id");
 
-      // … nor joins as a new member.
+      // … nor join as a new member.
       join(wiped);
       assertThat(wiped.lastOutput()).contains("is already a member of the cluster", "rejoin --id");
 
-      // While the other servers are down it waits; one of them is enough to refuse it.
+      // While the others are down, it waits. One running server is enough to reject it.
       List<ServerProcess> others = servers.allBut(wiped);
       others.forEach(ServerProcess::kill);
       servers.start(wiped, DATA_UNUSABLE);
@@ -121,7 +124,7 @@ class RejoinIT {
       assertThat(wiped.awaitEnd(Eventually.TIMEOUT)).isEqualTo(DATA_UNUSABLE);
       servers.start(others.get(1));
 
-      // The printed command brings it back under a new id.
+      // The printed command rejoins it under a new id.
       servers.run(wiped, wiped.printedCommand("rejoin"));
       Eventually.until(
           wiped + " has caught up", () -> wiped.lastOutput().contains("has caught up"));
@@ -131,7 +134,7 @@ class RejoinIT {
   }
 
   @Test
-  void changesOfTheMembersThatWouldLoseDataAreRefused() throws IOException {
+  void membershipChangesThatWouldLoseDataAreRejected() throws IOException {
     ServerProcess leader = servers.leader();
     ServerProcess follower = servers.follower();
     ServerProcess third =
@@ -142,7 +145,7 @@ class RejoinIT {
     follower.kill();
     assertRefused(member(leader, "remove", third.id()), "no majority");
 
-    // The server that is down can be removed, and removed again; its id is never used again.
+    // The server that is down can be removed, even twice. Its id is never reused.
     for (int i = 0; i < 2; i++) {
       KvProgram.Result removed = member(leader, "remove", follower.id());
       assertThat(removed.exitCode()).as(removed.output()).isZero();
@@ -154,9 +157,9 @@ class RejoinIT {
     assertThat(follower.lastOutput()).contains("was a member of the cluster before");
   }
 
-  /** With exit code 0, so that systemd doesn't start it again. */
+  /** The exit code is 0, so that systemd doesn't restart the server. */
   @Test
-  void aServerThatWasRemovedEndsByItself() throws IOException {
+  void aRemovedServerExitsAutomatically() throws IOException {
     ServerProcess removed = servers.follower();
     removed.expectEnd(0);
     KvProgram.Result result = member(servers.leader(), "remove", removed.id());
@@ -165,7 +168,7 @@ class RejoinIT {
     assertThat(removed.lastOutput()).contains("is no longer a member of its cluster");
   }
 
-  /** Starts a server as a new member, which it refuses. */
+  /** Starts a server with {@code --join}, and asserts that it refuses to start. */
   private void join(ServerProcess server) throws IOException {
     List<String> command = servers.serverCommand(server, server.data());
     command.add("--join");

@@ -18,14 +18,14 @@ public enum Release {
   V0_2_0("0.2.0", 3),
   V0_3_0("0.3.0", 4);
 
-  /** The cluster that their data directories belong to; the server is n1. */
+  /** The cluster name in the releases' data directories. The server id is n1. */
   static final String CLUSTER = "kept";
 
   private static final Path RELEASES = Path.of("releases").toAbsolutePath();
 
   private final String version;
 
-  /** The highest feature level that it supports. */
+  /** The highest feature level that the release supports. */
   public final int featureLevel;
 
   Release(String version, int featureLevel) {
@@ -37,7 +37,7 @@ public enum Release {
     return RELEASES.resolve(version).resolve(name);
   }
 
-  /** The deliberate differences from this release that start with a prefix. */
+  /** Returns the deliberate differences from this release that start with the prefix. */
   public List<String> exceptions(String prefix) throws IOException {
     return Files.readAllLines(RELEASES.resolve("exceptions.txt")).stream()
         .filter(line -> line.startsWith(version + " | " + prefix))
@@ -45,12 +45,12 @@ public enum Release {
         .toList();
   }
 
-  /** The contents of its data directory, as {@code kv scan --json} printed them. */
+  /** Returns the contents of the release's data, as {@code kv scan --json} printed them. */
   List<String> contents() throws IOException {
     return Files.readAllLines(file("contents.jsonl"));
   }
 
-  /** Its programs with the library versions that it shipped, which Maven fetches once. */
+  /** Returns the class path of the release and its original libraries, which Maven fetches once. */
   synchronized String classPath() throws IOException {
     Path libraries = Path.of("target", "releases", version).toAbsolutePath();
     Path done = libraries.resolveSibling(version + ".done");
@@ -76,7 +76,7 @@ public enum Release {
     }
   }
 
-  /** Starts its {@code kv} command, which writes both streams to {@code output}. */
+  /** Starts the release's {@code kv} command, with both output streams in {@code output}. */
   public Process start(List<String> arguments, Path output) throws IOException {
     return new ProcessBuilder(KvProgram.command(classPath(), featureLevel, arguments))
         .redirectErrorStream(true)
@@ -84,7 +84,7 @@ public enum Release {
         .start();
   }
 
-  /** Copies the data directory of its server to a new directory. */
+  /** Copies the release's data directory to a new directory. */
   void copyData(Path to) throws IOException {
     try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(file("data.zip")))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {

@@ -32,13 +32,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Data and programs of the releases, with those of this version. The data of every release is
- * opened; the programs are those of the oldest and of the previous release.
+ * Tests this version against the data and programs of earlier releases. It opens the data of every
+ * release, and runs the programs of the oldest and the previous release.
  */
 @Slow
-@ExtendWith(ServersTell.class)
+@ExtendWith(ServerDiagnostics.class)
 class ReleaseIT {
-  /** Each kind of call, and what one after the other prints. */
+  /** Shell commands for each kind of call. {@link #PRINTED} is their expected output. */
   private static final List<String> COMMANDS =
       List.of(
           "put a 1",
@@ -75,7 +75,7 @@ class ReleaseIT {
 
   @ParameterizedTest
   @EnumSource
-  void aServerGoesOnWithTheDataFolderOfTheRelease(Release release) throws IOException {
+  void aServerStartsFromTheDataDirectoryOfEachRelease(Release release) throws IOException {
     release.copyData(folder.resolve("data"));
     List<Integer> ports = FreePorts.next(2);
     Member self = Member.parse("n1=127.0.0.1:" + ports.get(0) + "/127.0.0.1:" + ports.get(1));
@@ -142,7 +142,7 @@ class ReleaseIT {
 
   @ParameterizedTest
   @CsvSource({"V0_1_0, true", "V0_1_0, false", "V0_3_0, true", "V0_3_0, false"})
-  void programsAndServersOfBothVersionsUnderstandEachOther(Release release, boolean areServersOld)
+  void clientsAndServersOfDifferentVersionsInteroperate(Release release, boolean areServersOld)
       throws IOException, InterruptedException {
     if (areServersOld) {
       servers.runFrom(release.classPath());
@@ -190,7 +190,7 @@ class ReleaseIT {
 
       servers.runFrom(KvProgram.classPath());
       servers.runAt(FeatureLevel.NEWEST);
-      // The leader first, so that old and new servers lead the others.
+      // Upgrade the leader first, so that both a new and an old server get to be the leader.
       List<ServerProcess> order = new ArrayList<>(servers.allBut(first));
       order.add(0, first);
       for (ServerProcess server : order) {
@@ -229,7 +229,7 @@ class ReleaseIT {
     }
   }
 
-  /** A program of the release that appends lines to a key, for as long as it gets some. */
+  /** A process of the release that appends each line of its input to a key. */
   private static final class OldAppends implements AutoCloseable {
     static final String KEY = "old";
 
@@ -262,7 +262,7 @@ class ReleaseIT {
       process.getOutputStream().flush();
     }
 
-    /** Returns all lines, once the program has said that each was appended. */
+    /** Closes the input, checks that the program succeeded, and returns all lines. */
     String end() throws IOException, InterruptedException {
       process.getOutputStream().close();
       assertThat(process.waitFor(Eventually.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();

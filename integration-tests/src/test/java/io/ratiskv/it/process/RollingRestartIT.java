@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Servers that restart one after the other while clients go on. */
+/** Tests rolling restarts while clients keep running. */
 @Slow
 class RollingRestartIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -32,7 +32,7 @@ class RollingRestartIT {
 
   private void start() throws IOException {
     servers.startAll();
-    // The calls' timeout is shorter than the start of a cluster on a busy machine.
+    // Wait for a leader first: on a busy machine, startup takes longer than the calls' timeout.
     ServerProcess unused = servers.leader();
   }
 
@@ -41,9 +41,9 @@ class RollingRestartIT {
     servers.close();
   }
 
-  /** Nothing else is written, so no entry says how the time passes. */
+  /** Nothing else is written, so no client entry advances the cluster's time. */
   @Test
-  void aKeyExpiresInTimeThoughAllServersOfAQuietClusterRestart() throws IOException {
+  void aKeyExpiresOnTimeEvenIfAllServersOfAnIdleClusterRestart() throws IOException {
     start();
     Duration ttl = Duration.ofSeconds(15);
     try (KvClient kv = servers.client().build()) {
@@ -59,7 +59,7 @@ class RollingRestartIT {
       Eventually.until("the key has expired", () -> !kv.get("brief").found());
       long expired = System.nanoTime();
       assertThat(Duration.ofNanos(expired - called)).isGreaterThanOrEqualTo(ttl);
-      // However long the restarts took: the last leader didn't give it its time again.
+      // However long the restarts took, the last leader did not restart the TTL.
       assertThat(Duration.ofNanos(expired - killed)).isLessThan(ttl);
     }
   }
@@ -80,7 +80,7 @@ class RollingRestartIT {
       assertThat(next.status().orElseThrow().raft().term()).isGreaterThan(term);
       load.awaitMore(100);
       next.stop();
-      // An election timeout after its end would have taken longer.
+      // A new leader exists already, which would not be so after waiting for an election timeout.
       assertThat(servers.allBut(next)).anyMatch(ServerProcess::leads);
       load.awaitMore(100);
       load.stop();

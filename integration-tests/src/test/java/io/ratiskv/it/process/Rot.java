@@ -13,7 +13,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Damages and copies files. */
+/** Corrupts, copies and deletes files. */
 final class Rot {
   private Rot() {}
 
@@ -25,7 +25,7 @@ final class Rot {
     Files.write(file, content);
   }
 
-  /** Cuts off the last bytes that were written, and what is preallocated behind them. */
+  /** Truncates the last written bytes, together with the preallocated zeros after them. */
   static void cutEnd(Path file, int bytes) throws IOException {
     byte[] content = Files.readAllBytes(file);
     Files.write(file, Arrays.copyOf(content, Math.max(0, written(content) - bytes)));
@@ -41,7 +41,7 @@ final class Rot {
     Files.write(file, content);
   }
 
-  /** Replaces the first match. */
+  /** Replaces the first match of the pattern in a text file. */
   static void replace(Path file, String regex, String text) throws IOException {
     Files.writeString(file, Files.readString(file).replaceFirst(regex, text));
   }
@@ -54,7 +54,7 @@ final class Rot {
     return end;
   }
 
-  /** The files below a folder whose name begins so, in the order of their names. */
+  /** Returns the files under a directory that have the given name prefix, sorted by path. */
   static List<Path> files(Path folder, String nameBegins) throws IOException {
     try (Stream<Path> files = Files.walk(folder)) {
       return files

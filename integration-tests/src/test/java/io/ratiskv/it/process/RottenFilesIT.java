@@ -28,16 +28,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Damages files of one server while it is down. The server then either reaches the same state as
- * the others, or refuses to start and names the file. The others go on meanwhile.
+ * Corrupts one server's files while it is down. The server must then either reach the same state as
+ * the others, or refuse to start and name the file. The others remain available.
  */
 @Slow
 @TestInstance(Lifecycle.PER_CLASS)
-@ExtendWith(ServersTell.class)
+@ExtendWith(ServerDiagnostics.class)
 class RottenFilesIT {
   private static final Logger LOG = LoggerFactory.getLogger(RottenFilesIT.class);
 
-  /** As {@code kv --help} has it: its data folder is damaged, in use or another's. */
+  /** The exit code for a data directory that is corrupt, in use or another server's. */
   private static final int DATA_UNUSABLE = 7;
 
   private static final Duration REFUSAL = Eventually.TIMEOUT;
@@ -50,7 +50,7 @@ class RottenFilesIT {
   private static final String VICTIM = "n3";
   private static final long SEED = TestSeed.next();
 
-  /** A damage to a data folder. */
+  /** Corrupts a data directory. */
   @FunctionalInterface
   private interface Edit {
     void apply(Path data, Random random) throws IOException;
@@ -60,14 +60,14 @@ class RottenFilesIT {
   private enum End {
     STARTS,
     /**
-     * It starts without entries that it had acknowledged. The leader doesn't send what it knows to
-     * be there: they come from the next one.
+     * It starts without entries that it had acknowledged. The current leader doesn't resend those,
+     * so it gets them from the next leader.
      */
     STARTS_SHORT,
     REFUSES
   }
 
-  /** The file is one that the refusal has to name. */
+  /** One kind of corruption. {@code file} is the file that the startup error must name. */
   private record Damage(String what, End end, String file, Edit edit) {
     @Override
     public String toString() {
@@ -80,7 +80,7 @@ class RottenFilesIT {
   private KvProcesses servers;
   private KvClient kv;
 
-  /** Damage after which the server must start. */
+  /** Returns the kinds of corruption after which the server must start. */
   static Stream<Damage> harmless() {
     return Stream.of(
         startsShort("the log's last 6 bytes zero", (f, r) -> Rot.zeroEnd(last(f, OPEN), 6)),
@@ -93,7 +93,7 @@ class RottenFilesIT {
         starts("the newest snapshot gone", (f, r) -> Files.delete(last(f, SNAPSHOT))));
   }
 
-  /** Damage that could lose acknowledged writes or let the server vote twice. */
+  /** Returns the kinds of corruption that could lose acknowledged writes or allow a second vote. */
   static Stream<Damage> harmful() {
     return Stream.of(
         refuses(
@@ -133,7 +133,7 @@ class RottenFilesIT {
     }
   }
 
-  /** The folder itself stays, as a mount point does whose disk was replaced. */
+  /** Empties the directory but keeps it, like a mount point whose disk was replaced. */
   private static void deleteAll(Path data) throws IOException {
     Rot.delete(data);
     Files.createDirectory(
@@ -152,13 +152,13 @@ class RottenFilesIT {
         .orElseThrow();
   }
 
-  /** By number, for names that don't have it at a fixed width. */
+  /** Returns the log index in a file name, because the names don't sort numerically. */
   private static long index(Path file) {
     String digits = file.getFileName().toString().replaceAll(".*_", "").replaceAll("\\D.*", "");
     return digits.isEmpty() ? 0 : Long.parseLong(digits);
   }
 
-  /** One in the middle of the log. */
+  /** Returns a closed segment from the middle of the log. */
   private static Path closed(Path data) throws IOException {
     List<Path> closed =
         Rot.files(data, CLOSED).stream().filter(file -> !file.toString().contains(OPEN)).toList();
@@ -180,8 +180,8 @@ class RottenFilesIT {
     LOG.warn("-Dseed={}", SEED);
     servers = KvProcesses.start(folder);
     kv = servers.client().build();
-    // Two snapshots, and log before and behind each. One that the leader sends to a victim that was
-    // late at the start would be the only one, with no log before it.
+    // Take two snapshots, with log entries before and after each. Wait for the victim first: if it
+    // lagged and was sent a snapshot, it would have only that one and no earlier log.
     for (int i = 0; i < 2; i++) {
       write();
       servers.awaitEqualDigests();
@@ -193,7 +193,7 @@ class RottenFilesIT {
     servers.awaitEqualDigests();
   }
 
-  /** Several segments of the log. */
+  /** Writes enough to fill several log segments. */
   private void write() {
     for (int i = 0; i < 12; i++) {
       kv.put("filler-" + i, "x".repeat(16_000));
@@ -203,7 +203,7 @@ class RottenFilesIT {
   @AfterAll
   void stop() throws IOException {
     try {
-      // As it was before the last damage, it comes to the same state too.
+      // With its files restored, the victim must reach the same state too.
       ServerProcess victim = down();
       servers.start(victim);
       servers.awaitUp(victim);
@@ -216,10 +216,10 @@ class RottenFilesIT {
 
   @ParameterizedTest
   @MethodSource("harmless")
-  void aServerRecoversFromHarmlessDamage(Damage damage) throws IOException {
+  void aServerRecoversFromHarmlessCorruption(Damage damage) throws IOException {
     ServerProcess victim = down();
     damage.edit().apply(victim.data(), new Random(SEED));
-    // The others go on.
+    // The others remain available.
     kv.append("log", "without " + VICTIM + ", ");
     servers.start(victim);
     servers.awaitUp(victim);
@@ -236,7 +236,8 @@ class RottenFilesIT {
 
   @ParameterizedTest
   @MethodSource("harmful")
-  void aServerRefusesToStartOnHarmfulDamageAndNamesTheFile(Damage damage) throws IOException {
+  void aServerRefusesToStartAfterHarmfulCorruptionAndNamesTheFile(Damage damage)
+      throws IOException {
     ServerProcess victim = down();
     Path good = folder.resolve("good");
     Rot.copy(victim.data(), good);

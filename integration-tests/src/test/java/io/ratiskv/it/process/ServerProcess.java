@@ -19,13 +19,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One server of {@link KvProcesses}: {@code kv server} in a process of its own, which ends when
- * this JVM does.
+ * One server of {@link KvProcesses}: {@code kv server} in a separate process, which exits when this
+ * JVM does.
  *
- * <p>Any thread may ask for its state; one thread at a time starts and ends it.
+ * <p>Any thread may query its state; only one thread at a time may start or stop it.
  */
 public final class ServerProcess {
-  /** More than an answer takes on a busy machine. */
+  /** Longer than a response takes on a busy machine. */
   private static final Duration ANSWER = Duration.ofSeconds(2);
 
   private final String id;
@@ -68,7 +68,7 @@ public final class ServerProcess {
     return placement.data();
   }
 
-  /** Where clients connect, also while it is down. */
+  /** Returns the client address, even while the server is down. */
   public String endpoint() {
     return placement.host() + ":" + clientPort;
   }
@@ -81,17 +81,17 @@ public final class ServerProcess {
     return raftPort;
   }
 
-  /** As it stands on the command line of all servers. */
+  /** Returns this server's entry in {@code --servers}. */
   String member() {
     return id + "=" + endpoint() + "/" + placement.host() + ":" + raftPort;
   }
 
-  /** How often it was started. */
+  /** Returns how many times the server was started. */
   public int starts() {
     return starts;
   }
 
-  /** Starts it; these exit codes are expected from the beginning. */
+  /** Starts the process, and allows it the given exit codes. */
   synchronized void start(List<String> command, Set<Integer> expectedCodes) throws IOException {
     if (isRunning()) {
       throw new IllegalStateException(id + " is running");
@@ -119,12 +119,12 @@ public final class ServerProcess {
     }
   }
 
-  /** Expects one more exit code of the running process. */
+  /** Allows one more exit code for the running process. */
   public void expectEnd(int code) {
     run().expectedCodes().add(code);
   }
 
-  /** Each unexpected end, with its exit code and what the process printed. */
+  /** Returns each unexpected exit, with its code and the process's output. */
   public synchronized List<String> unexpectedEnds() {
     return List.copyOf(unexpectedEnds);
   }
@@ -154,19 +154,19 @@ public final class ServerProcess {
     return paused && isRunning();
   }
 
-  /** Sends SIGKILL, and doesn't wait for the end. */
+  /** Sends SIGKILL without waiting for the exit. */
   public void sendKill() {
     expectEnd(128 + 9);
     process().destroyForcibly();
   }
 
-  /** Sends SIGKILL, and waits for the end. */
+  /** Sends SIGKILL, and waits for the exit. */
   public void kill() {
     sendKill();
     awaitEnd(Duration.ofSeconds(30));
   }
 
-  /** Sends SIGTERM, and waits until the server has ended in order. */
+  /** Sends SIGTERM, and waits for the graceful shutdown. */
   public void stop() {
     expectEnd(0);
     process().destroy();
@@ -186,10 +186,10 @@ public final class ServerProcess {
   }
 
   /**
-   * Waits until the process has ended.
+   * Waits for the process to exit.
    *
    * @return its exit code
-   * @throws AssertionError if it goes on for longer
+   * @throws AssertionError on timeout
    */
   public int awaitEnd(Duration timeout) {
     OptionalInt code = endWithin(timeout);
@@ -199,7 +199,7 @@ public final class ServerProcess {
     return code.getAsInt();
   }
 
-  /** Waits until the process has ended; empty if it goes on. */
+  /** Waits for the process to exit, and returns its exit code; empty on timeout. */
   public OptionalInt endWithin(Duration timeout) {
     Process now = process();
     try {
@@ -211,7 +211,7 @@ public final class ServerProcess {
     }
   }
 
-  /** As it sees the cluster and itself; empty if it is down, paused, or doesn't answer. */
+  /** Returns the server's status; empty if it is down, paused or unresponsive. */
   public Optional<ServerStatus> status() {
     if (!isRunning() || paused) {
       return Optional.empty();
@@ -227,12 +227,12 @@ public final class ServerProcess {
     return status().filter(status -> status.raft().role() == ServerStatus.Role.LEADER).isPresent();
   }
 
-  /** What it printed in all its runs. */
+  /** Returns the output of all runs. */
   public String output() throws IOException {
     return Files.exists(output) ? Files.readString(output) : "";
   }
 
-  /** What it printed since its last start. */
+  /** Returns the output since the last start. */
   public String lastOutput() {
     try (RandomAccessFile file = new RandomAccessFile(output.toFile(), "r")) {
       byte[] bytes = new byte[(int) Math.max(0, file.length() - outputStart)];
@@ -245,8 +245,8 @@ public final class ServerProcess {
   }
 
   /**
-   * The arguments of the last {@code kv} command of this name that the server printed for its
-   * operator.
+   * Returns the arguments of the last {@code kv} command with this name that the server printed for
+   * its operator.
    */
   List<String> printedCommand(String name) {
     String mark = " " + name + " --id ";
@@ -256,7 +256,7 @@ public final class ServerProcess {
     return words.subList(1, words.size());
   }
 
-  /** In a line: whether it runs, and how it sees the cluster. */
+  /** Returns one line with the process's state and its view of the cluster. */
   String describe() {
     Run now = lastRun;
     if (now != null && !now.process().isAlive()) {

@@ -6,21 +6,21 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Commands of the operating system, each waited for. */
+/** Runs operating system commands and waits for them. */
 final class Shell {
   private Shell() {}
 
   /**
-   * Runs one.
+   * Runs a command.
    *
-   * @return what it printed
-   * @throws IOException if it isn't there or fails: names it, and what it printed
+   * @return its output
+   * @throws IOException with the command and its output, if it is missing or fails
    */
   static String run(String... command) throws IOException {
     return feed("", command);
   }
 
-  /** As {@link #run}, with this as its standard input. */
+  /** Runs a command like {@link #run}, with the given standard input. */
   static String feed(String input, String... command) throws IOException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     try (OutputStream in = process.getOutputStream()) {
@@ -40,7 +40,7 @@ final class Shell {
     }
   }
 
-  /** Whether it runs and succeeds. */
+  /** Runs a command, and returns whether it succeeded. */
   static boolean succeeds(String... command) {
     try {
       run(command);

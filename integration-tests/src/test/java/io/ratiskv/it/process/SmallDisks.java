@@ -8,19 +8,19 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Small file systems, one for each server, which can be filled up. They need root. */
+/** One small file system per server, which a test can fill up. Requires root. */
 public final class SmallDisks implements AutoCloseable {
   private static final String FILLER = "filler";
   private static final int PIECE = 4096;
 
-  /** Where Linux says what is mounted. */
+  /** Linux's table of mounted file systems. */
   private static final Path MOUNTS = Path.of("/proc/mounts");
 
   private final Map<String, Path> mounts = new TreeMap<>();
-  private final Thread lastHelp = new Thread(this::unmountAll, "disks-end");
+  private final Thread shutdownHook = new Thread(this::unmountAll, "disks-end");
 
   public SmallDisks() {
-    Runtime.getRuntime().addShutdownHook(lastHelp);
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
     dropOrphans();
   }
 
@@ -40,7 +40,7 @@ public final class SmallDisks implements AutoCloseable {
     }
   }
 
-  /** Where the server's data goes then: on a file system of so many megabytes. */
+  /** Returns the placement with its data on a new file system of the given size. */
   public Placement place(Placement placement, String id, int megabytes) throws IOException {
     return placement.on(mount(id, megabytes).resolve("data"));
   }
@@ -53,7 +53,7 @@ public final class SmallDisks implements AutoCloseable {
     return folder;
   }
 
-  /** Leaves no room on the server's disk. */
+  /** Fills the server's disk completely. */
   public void fill(String id) throws IOException {
     byte[] piece = new byte[PIECE];
     try (OutputStream out = Files.newOutputStream(filler(id))) {
@@ -65,19 +65,19 @@ public final class SmallDisks implements AutoCloseable {
                 out.write(piece);
               }
             } catch (IOException e) {
-              // Else the server has just made some.
+              // If space is left, the server has just freed some, so keep filling.
               return mounts.get(id).toFile().getUsableSpace() < PIECE;
             }
           });
     }
   }
 
-  /** Gives the room back. */
+  /** Frees the space that {@link #fill} took. */
   public void free(String id) throws IOException {
     Files.deleteIfExists(filler(id));
   }
 
-  /** Where the server's disk is mounted. */
+  /** Returns the mount point of the server's disk. */
   public Path folder(String id) {
     return mounts.get(id);
   }
@@ -87,9 +87,9 @@ public final class SmallDisks implements AutoCloseable {
   }
 
   private static void unmount(Path folder) {
-    // Lazily: a process that is just ending may still have files open there.
+    // Unmount lazily: an exiting process may still have files open there.
     Shell.succeeds("umount", "-l", folder.toString());
-    // Also where nothing was mounted; what still is stays, since it is busy.
+    // This also cleans up after a failed mount. It fails harmlessly if the mount is still busy.
     Shell.succeeds("rmdir", folder.toString());
   }
 
@@ -98,10 +98,10 @@ public final class SmallDisks implements AutoCloseable {
     mounts.clear();
   }
 
-  /** Unmounts all; what was on them is gone. */
+  /** Unmounts all disks, which discards their contents. */
   @Override
   public void close() {
     unmountAll();
-    Hooks.remove(lastHelp);
+    Hooks.remove(shutdownHook);
   }
 }

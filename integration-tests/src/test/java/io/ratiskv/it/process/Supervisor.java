@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Properties;
 
-/** Starts servers again that have ended, as systemd does with the unit of the package. */
+/** Restarts servers that have exited, as systemd does with the Debian package's unit. */
 final class Supervisor {
   private static final Path UNIT =
       Path.of("../distribution/kv-dist/src/main/deb/systemd/ratis-kv.service");
@@ -31,8 +31,8 @@ final class Supervisor {
   /**
    * Starts the servers that are down.
    *
-   * @param codes with which they may end again
-   * @throws AssertionError if one has ended with a code after which systemd leaves it alone
+   * @param codes the exit codes that are allowed for the new processes
+   * @throws AssertionError if a server exited with a code after which systemd wouldn't restart it
    */
   void look(Integer... codes) throws IOException {
     for (ServerProcess server : servers.all()) {

@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Assumptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tools of the machine that some faults need. */
+/** System tools that some faults require. */
 public enum Tool {
-  /** Small file systems of one's own. */
+  /** Mounting small file systems. */
   TMPFS("to mount a tmpfs (as root)") {
     @Override
     boolean look() throws IOException {
@@ -26,14 +26,14 @@ public enum Tool {
       }
     }
   },
-  /** System calls that fail. */
+  /** Injecting system call failures. */
   STRACE("strace, and to trace other processes") {
     @Override
     boolean look() {
       return Shell.succeeds("strace", "-e", "inject=fsync:error=EIO:when=1", "true");
     }
   },
-  /** Networks of one's own, and faults in them. */
+  /** Creating private networks and dropping their packets. */
   NETWORK("ip and nft, and network namespaces (as root)") {
     @Override
     boolean look() throws IOException {
@@ -51,7 +51,7 @@ public enum Tool {
     }
   },
 
-  /** Clocks that jump. */
+  /** Making wall clocks jump. */
   FAKETIME("libfaketime") {
     @Override
     boolean look() throws IOException {
@@ -84,8 +84,8 @@ public enum Tool {
 
   abstract boolean look() throws IOException;
 
-  /** Whether the tool is installed and works; the result is cached. */
-  public boolean isHere() {
+  /** Returns whether the tool is installed and works. The result is cached. */
+  public boolean isAvailable() {
     return FOUND.computeIfAbsent(this, Tool::isFound);
   }
 
@@ -104,9 +104,9 @@ public enum Tool {
     return Files.isExecutable(system) ? system.toString() : name;
   }
 
-  /** Skips the running test with a notice if the tool is missing; with CI=true, fails it. */
+  /** Skips the running test with a notice if the tool is missing, or fails it if CI=true. */
   public void require() {
-    if (!isHere()) {
+    if (!isAvailable()) {
       if ("true".equals(System.getenv("CI"))) {
         throw new AssertionError("CI=true allows no skipped test, but this machine lacks " + need);
       }
@@ -116,7 +116,7 @@ public enum Tool {
     }
   }
 
-  /** What it is, for a notice. */
+  /** Returns a description of the requirement, for a notice. */
   public String need() {
     return need;
   }

@@ -1,9 +1,9 @@
 /**
- * Servers as their users run them, each in a process of its own, and what can be done to a process:
- * signals, a full or failing disk, a cut network, a clock that jumps, files that rot.
+ * Tests of servers in separate processes, as users run them, under signals, full or failing disks,
+ * network partitions, clock jumps and file corruption.
  *
- * <p>Some of it needs root and a tool of Linux. {@link io.ratiskv.it.process.Tool} says whether
- * that is here; where it isn't, a test that needs it is skipped and says so.
+ * <p>Some faults require root and a Linux tool. {@link io.ratiskv.it.process.Tool} detects those,
+ * and a test whose tool is missing is skipped with a notice.
  */
 @NullMarked
 package io.ratiskv.it.process;

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the role and the name in a certificate allow. */
+/** Tests authorization by the role and name in a certificate. */
 @Slow
 class AccessIT {
   @TempDir static Path folder;
@@ -67,7 +67,7 @@ class AccessIT {
     }
   }
 
-  /** The servers accept each other's certificates for this: the leader asks the others. */
+  /** The leadership check works only if the servers accept each other's certificates. */
   @Test
   void readsAddNothingToTheLogWithTls() throws IOException {
     try (KvClient kv = client("client", "writer")) {
@@ -95,13 +95,13 @@ class AccessIT {
       assertThat(kv.get("shared/1").valueAsString()).isEqualTo("y");
       assertDenied(() -> kv.put("other", "secret"));
       assertDenied(() -> kv.get("billing/1"));
-      // The client goes on after a refusal.
+      // The client remains usable after a denied call.
       kv.append("billing/1", "z");
     }
   }
 
   @Test
-  void aForbiddenWriteFailsAloneAmongThoseThatAreSentWithIt() throws IOException {
+  void aForbiddenWriteDoesNotFailTheWritesBatchedWithIt() throws IOException {
     try (KvClient kv = client("client", "billing")) {
       List<KvFuture<AppendResult>> allowed = new ArrayList<>();
       List<KvFuture<AppendResult>> forbidden = new ArrayList<>();
@@ -117,7 +117,7 @@ class AccessIT {
   }
 
   @Test
-  void theRoleReadOnlyNeverWrites() throws IOException {
+  void theReadOnlyRoleCannotWrite() throws IOException {
     try (KvClient kv = client("read-only", "dashboard")) {
       assertThat(kv.get("shared/nothing").found()).isFalse();
       assertDenied(() -> kv.put("shared/1", "x"));
@@ -125,7 +125,7 @@ class AccessIT {
   }
 
   @Test
-  void onlyTheRoleAdminCallsTheAdminService() throws IOException {
+  void onlyTheAdminRoleMayCallTheAdminService() throws IOException {
     String leader = servers.leader().endpoint();
     try (KvAdmin ops = servers.admin(servers.admin);
         KvAdmin client = servers.admin(files.client(files.clients, "client", "nosy"))) {
@@ -155,9 +155,9 @@ class AccessIT {
     }
   }
 
-  /** Not those of the server, which uses all keys with its own certificate. */
+  /** The server's own certificate may access all keys, so it must not be used for the request. */
   @Test
-  void aRequestByHttpHasTheRightsOfItsCertificateAtEachServer() throws IOException {
+  void anHttpRequestHasThePermissionsOfItsCertificateOnEveryServer() throws IOException {
     files.client(files.clients, "client", "billing");
     files.client(files.clients, "read-only", "dashboard");
     for (ServerProcess server : servers.all()) {
@@ -202,7 +202,7 @@ class AccessIT {
         KvClient second = client("client", "writer2")) {
       first.put("shared/session", "1");
       long epoch = servers.leader().status().map(ServerStatus::epoch).orElseThrow();
-      // Session ids are counted up, so they can be guessed. The second client has no session yet.
+      // Session ids are sequential, so they can be guessed. The second client has no session yet.
       List<String> answers = new ArrayList<>();
       for (int session = 1; session <= 20; session++) {
         answers.add(answer(second, new RequestId(epoch, session, 1, 0)));

@@ -17,13 +17,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a page of another web site can do to the ports that aren't for browsers. */
+/** Tests that a cross-site request from a browser can't use the gRPC ports. */
 @Slow
 class BrowserIT {
   @TempDir Path folder;
 
   @Test
-  void aRequestOfABrowserGetsNoAnswerFromThePortsForGrpc() throws IOException {
+  void theGrpcPortsRejectBrowserRequests() throws IOException {
     List<Integer> ports = FreePorts.next(3);
     Member member = new Member("n1", endpoint(ports.get(0)), endpoint(ports.get(1)));
     ServerConfig config =
@@ -51,7 +51,7 @@ class BrowserIT {
     return new Member.Endpoint("127.0.0.1", port);
   }
 
-  /** What a form sends, up to the end of the connection. */
+  /** Sends a POST like an HTML form, and returns all that arrives until the connection closes. */
   private static String post(int port) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout(10_000);

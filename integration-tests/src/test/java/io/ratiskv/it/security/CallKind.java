@@ -125,7 +125,7 @@ enum CallKind {
     }
   },
 
-  // From here on, the calls of KvAdmin.
+  // The remaining constants are KvAdmin calls.
 
   BACKUP(Needs.LEADER, "Backup") {
     @Override
@@ -162,7 +162,7 @@ enum CallKind {
   ADD_MEMBER(Needs.LEADER, "AddMember") {
     @Override
     void make(Caller c) {
-      // The id is taken, so that the leader rejects it without connecting to these addresses.
+      // The id is already taken, so the leader rejects it without connecting to these addresses.
       var twin = new ClusterMembers.Member("n1", "127.0.0.1:1", "127.0.0.1:2");
       isRejectedByTheLeader(() -> c.admin().addMember(c.endpoint(), twin));
     }
@@ -199,16 +199,16 @@ enum CallKind {
   enum Needs {
     LEADER,
     LOCAL_STATE,
-    /** Also a state that lacks entries of the server's log. */
+    /** Any local state, even one that has not replayed the server's whole log. */
     ANY_STATE,
-    /** The call is open to every role, and has no data. */
+    /** The call is open to every role and accesses no data. */
     NOTHING
   }
 
   /**
    * One principal on one route.
    *
-   * @param endpoint for the calls of {@code admin}
+   * @param endpoint the target of {@code admin} calls
    * @param key a key under {@code secret/} that does not exist yet
    * @param value what the call writes, if it {@link #storesValue}
    */
@@ -216,7 +216,7 @@ enum CallKind {
 
   final Needs needs;
 
-  /** Methods, kinds of messages and kinds of operations, separated by spaces. */
+  /** The covered gRPC methods, message kinds and operation kinds, separated by spaces. */
   final String covers;
 
   final int featureLevel;
@@ -242,7 +242,10 @@ enum CallKind {
     return compareTo(BACKUP) >= 0;
   }
 
-  /** These calls would change the cluster, so the rows make them with arguments that are wrong. */
+  /**
+   * Asserts that the leader rejects a call. Calls that would change the cluster are made with
+   * invalid arguments.
+   */
   private static void isRejectedByTheLeader(Runnable call) {
     assertThatThrownBy(call::run)
         .isInstanceOfSatisfying(

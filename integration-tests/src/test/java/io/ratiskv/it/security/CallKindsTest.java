@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.Descriptors.MethodDescriptor;
 import org.junit.jupiter.api.Test;
 
-/** A new kind of call cannot be left out of {@link CallMatrixIT}. */
+/** Ensures that {@link CallMatrixIT} covers every kind of call, including new ones. */
 class CallKindsTest {
-  /** Placeholders, and a method that only servers call. */
+  /** Enum placeholders, and a method that only servers call. */
   private static final Set<String> NO_CLIENT_CALLS =
       Set.of("KIND_NOT_SET", "KIND_UNSPECIFIED", "UNRECOGNIZED", "GetBootstrapState");
 

@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Slow
 class CallMatrixIT {
-  /** For the calls that are expected to time out. */
+  /** The timeout for calls that are expected to time out. */
   private static final Duration BRIEF = Duration.ofMillis(1500);
 
   /** The state of one server, and which calls it serves or relays in that state. */
@@ -58,13 +58,13 @@ class CallMatrixIT {
     PARTITIONED(null, Needs.NOTHING, Needs.ANY_STATE, Needs.LOCAL_STATE),
     RESET(null, Needs.values()),
     FOLLOWING_0_3_0(Release.V0_3_0, Needs.values()),
-    /** That leader would ignore the caller of a relayed call. */
+    /** A 0.2.0 leader would ignore a relayed call's original caller, so nothing is relayed. */
     FOLLOWING_0_2_0(Release.V0_2_0, Needs.NOTHING, Needs.ANY_STATE, Needs.LOCAL_STATE),
     JOINING_0_2_0(Release.V0_2_0, Needs.NOTHING);
 
     final @Nullable Release leader;
 
-    @SuppressWarnings("ImmutableEnumChecker") // An unmodifiable list.
+    @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
     final List<Needs> serves;
 
     State(@Nullable Release leader, Needs... serves) {
@@ -78,17 +78,20 @@ class CallMatrixIT {
   }
 
   enum Route {
-    /** The client reaches all servers, and tries the one in the state first. */
+    /** The client reaches all servers, and tries the server under test first. */
     DIRECT,
-    /** The client reaches only the server in the state. */
+    /** The client reaches only the server under test. */
     RELAYED,
     /** The client reaches only a load balancer in front of all servers. */
     BALANCED
   }
 
-  /** What is checked, and how a call must fail if it reaches a server that can serve it. */
+  /**
+   * A rule to check, and the exception that a call must throw if it reaches a server that can serve
+   * it.
+   */
   enum Rule {
-    /** A permitted call has the right result, also on a client that connected before the fault. */
+    /** A permitted call returns the right result, even if the client connected before the fault. */
     FAILOVER(null),
     ACCESS_RULES(AccessDeniedException.class),
     CLUSTER_IDENTITY(WrongClusterException.class),
@@ -118,7 +121,7 @@ class CallMatrixIT {
   private MatrixCluster cluster;
   private State state;
 
-  /** The server in the state. */
+  /** The id of the server under test. */
   private String subject;
 
   @AfterEach
@@ -130,7 +133,7 @@ class CallMatrixIT {
 
   @ParameterizedTest
   @EnumSource
-  void everyCallKeepsEveryRuleOnEveryRoute(State tested) throws Exception {
+  void everyCallObeysEveryRuleOnEveryRoute(State tested) throws Exception {
     state = tested;
     cluster = new MatrixCluster(directory, state == State.JOINING || state == State.JOINING_0_2_0);
     if (state.leader == null) {
@@ -140,7 +143,7 @@ class CallMatrixIT {
     }
     subject = state == State.PARTITIONED ? cluster.leader() : cluster.follower();
 
-    // These clients use the cluster before the fault, and must move on from where they are.
+    // These clients connect before the fault, and must then fail over.
     Map<Route, KvClient> connected = new EnumMap<>(Route.class);
     Map<Route, KvClient> strict = new EnumMap<>(Route.class);
     Map<Route, Mirror> mirrors = new EnumMap<>(Route.class);
@@ -187,7 +190,7 @@ class CallMatrixIT {
     }
   }
 
-  /** Returns whether a call must get through. Load balancers need release 0.3.0. */
+  /** Returns whether a call must reach a server that serves it. Load balancers need 0.3.0. */
   private boolean isServed(Route route, Needs needs) {
     return switch (route) {
       case DIRECT -> true;

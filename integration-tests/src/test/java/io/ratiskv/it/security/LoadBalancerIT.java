@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients with mutual TLS that reach the cluster only through HAProxy, or through one follower. */
+/** Tests mutual TLS clients that reach the cluster only through HAProxy or one follower. */
 @Slow
 class LoadBalancerIT {
   private static TlsServers servers;
@@ -111,7 +111,7 @@ class LoadBalancerIT {
   }
 
   @Test
-  void everyKindOfCallWorksThroughTheLoadBalancerWhicheverServerLeads() throws Exception {
+  void everyKindOfCallWorksThroughTheLoadBalancerWhicheverServerIsLeader() throws Exception {
     try (KvClient kv = reachingOnly(balancer, certificate("client", "writer"));
         KvAdmin admin = servers.admin(servers.admin);
         Mirror mirror = kv.mirror(KeyRange.prefix("led/"));
@@ -152,7 +152,7 @@ class LoadBalancerIT {
   }
 
   @Test
-  void aClientCannotNameAnotherCaller() throws IOException {
+  void aClientCannotImpersonateAnotherCaller() throws IOException {
     certificate("client", "billing");
     TlsFolder files = servers.files;
     Channels channels =

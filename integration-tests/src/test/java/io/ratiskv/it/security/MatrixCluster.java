@@ -42,10 +42,10 @@ import java.util.stream.Collectors;
 final class MatrixCluster implements AutoCloseable {
   static final String NAME = "matrix";
 
-  /** The size of the data, at least. */
+  /** The minimum size of the stored data. */
   static final int FILLER_BYTES = 10_000;
 
-  /** More than the room that is left in the store. */
+  /** A value size that exceeds the store's remaining quota. */
   static final int TOO_MANY_BYTES = 150_000;
 
   private static final int ROOM_BYTES = 100_000;
@@ -55,15 +55,15 @@ final class MatrixCluster implements AutoCloseable {
 
   private static final List<String> FOUNDERS = List.of("n1", "n2", "n3");
 
-  /** May do everything. */
+  /** Credentials that may do everything. */
   final Tls owner;
 
-  /** May use only the keys under {@code billing/}. */
+  /** Credentials that may use only the keys under {@code billing/}. */
   final Tls intruder;
 
   final TlsFolder files;
 
-  /** Forwards to each server in turn, whether or not it runs. */
+  /** Forwards to each server in turn, whether or not it is running. */
   final TcpProxy balancer;
 
   private final Path directory;
@@ -81,7 +81,7 @@ final class MatrixCluster implements AutoCloseable {
   private int generation;
 
   /**
-   * Prepares a cluster that does not run yet.
+   * Prepares a cluster without starting it.
    *
    * @param isForJoin whether {@link #beginJoin} will be called, which needs more data
    */
@@ -104,7 +104,7 @@ final class MatrixCluster implements AutoCloseable {
     return new Member.Endpoint("127.0.0.1", FreePorts.next());
   }
 
-  /** Starts a new cluster of three servers, which replaces any that runs. */
+  /** Starts a new cluster of three servers, replacing any running one. */
   void bootstrap() throws Exception {
     killAll();
     generation++;
@@ -134,7 +134,7 @@ final class MatrixCluster implements AutoCloseable {
     resources.add(() -> process.destroyForcibly().waitFor());
     members.add("n1");
     fill();
-    // With two members either could win an election; this one waits too long to start any.
+    // Either of two members could win an election, so give n2 a timeout too long to start one.
     ServerConfig.Builder patient = joining("n2").electionTimeout(Duration.ofSeconds(30));
     add("n2", patient.build()).get();
     members.add("n2");
@@ -158,7 +158,7 @@ final class MatrixCluster implements AutoCloseable {
     }
   }
 
-  /** Starts n4 and holds it where it knows the leader, but has no state yet. */
+  /** Starts n4, and stalls its join at the point where it knows the leader but has no state yet. */
   String beginJoin() throws Exception {
     admin.snapshot(endpoint(leader()));
     Member.Endpoint listener = freeEndpoint();
@@ -185,7 +185,7 @@ final class MatrixCluster implements AutoCloseable {
     return threads.submit(() -> admin.addMember(leader, member));
   }
 
-  /** Cuts the leader off from the other servers. Clients still reach it. */
+  /** Partitions the leader from the other servers. Clients still reach it. */
   String isolateLeader() {
     String leader = leader();
     isolated.add(leader);
@@ -223,7 +223,7 @@ final class MatrixCluster implements AutoCloseable {
     return addresses.get(id).client().toString();
   }
 
-  /** The members' endpoints, with that of {@code first} at the front. */
+  /** Returns the members' endpoints, starting with that of {@code first}. */
   List<String> endpoints(String first) {
     List<String> ids = new ArrayList<>(members);
     ids.remove(first);

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Ratis's own tools, at the port of {@code --ratis-admin}. */
+/** Tests Ratis's own tools against the {@code --ratis-admin} port. */
 @Slow
 class RatisToolsIT {
   private static final Pattern LEADER = Pattern.compile("leader info: (\\w+)\\(");
@@ -58,7 +58,7 @@ class RatisToolsIT {
     }
   }
 
-  /** Each on a loopback address of its own, since all have the same admin port. */
+  /** Starts each server on a separate loopback address, because all use the same admin port. */
   private List<Member> start(int size, SecurityConfig security) {
     List<Member> members =
         IntStream.rangeClosed(1, size)
@@ -110,7 +110,7 @@ class RatisToolsIT {
   }
 
   @Test
-  void ratisShShowsTheGroupAndTransfersTheLeadershipAndNothingElse() {
+  void theRatisShellCanOnlyShowTheGroupAndTransferLeadership() {
     List<Member> members = start(3, SecurityConfig.NONE);
     String peers =
         members.stream()
@@ -146,7 +146,7 @@ class RatisToolsIT {
   }
 
   @Test
-  void withTlsOnlyTheRoleAdminReachesRatisAdminService() throws IOException {
+  void withTlsOnlyTheAdminRoleReachesTheRatisAdminService() throws IOException {
     TlsFolder files = new TlsFolder(folder);
     start(1, files.server("n1", null));
     files.client(files.clients, "admin", "ops");

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Certificates and access rules are read at the start, and again when their files change. */
+/** Certificates and access rules are loaded at startup, and reloaded when their files change. */
 @Slow
 class SecurityTest {
   private static final Principal BILLING = new Principal(Role.CLIENT, "billing");
@@ -76,7 +76,7 @@ class SecurityTest {
   }
 
   @Test
-  void invalidAccessRulesLeaveTheLastValidOnes() throws IOException {
+  void theLastValidAccessRulesStayInForceAfterAnInvalidUpdate() throws IOException {
     try (Security security = Security.open(config)) {
       Files.writeString(files.path("rules"), "client/* everything *\n");
       Certified next =
@@ -91,7 +91,7 @@ class SecurityTest {
   }
 
   @Test
-  void invalidKeysAndCertificatesAreNamedAtTheStart() throws IOException {
+  void invalidKeysAndCertificatesAreReportedAtStartup() throws IOException {
     files.certify(files.peers, "peer", "n2");
     replace("n1.key", files.path("n2.key"));
     assertThatThrownBy(() -> Security.open(config))

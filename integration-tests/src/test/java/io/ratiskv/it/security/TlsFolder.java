@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Certificates in files, of two authorities: one for clients, one for servers. */
+/** A directory of certificates from two CAs: one for clients and one for servers. */
 final class TlsFolder {
   private static final List<String> HOSTS = List.of("localhost", "127.0.0.1");
 
@@ -26,7 +26,7 @@ final class TlsFolder {
     trust("peers-ca", peers);
   }
 
-  /** Makes or replaces the file with the authorities that are trusted. */
+  /** Creates or replaces a file of trusted CA certificates. */
   void trust(String file, Authority... authorities) throws IOException {
     StringBuilder all = new StringBuilder();
     for (Authority authority : authorities) {
@@ -42,7 +42,7 @@ final class TlsFolder {
     return folder.resolve(name);
   }
 
-  /** The arguments of a server for TLS at its ports; makes its certificate. */
+  /** Issues a server's certificate, and returns the TLS arguments for its ports. */
   List<String> serverArguments(String id) throws IOException {
     certify(peers, "peer", id);
     String certificate = path(id + ".crt").toString();
@@ -62,7 +62,7 @@ final class TlsFolder {
         path("peers-ca.crt").toString());
   }
 
-  /** The configuration of a server. */
+  /** Issues a server's certificate, and returns its security configuration. */
   SecurityConfig server(String id, @Nullable Path rules) throws IOException {
     certify(peers, "peer", id);
     return new SecurityConfig(
@@ -73,20 +73,20 @@ final class TlsFolder {
         ClientLimits.DEFAULT);
   }
 
-  /** Makes or replaces a certificate. */
+  /** Issues or replaces a certificate. */
   void certify(Authority authority, String role, String name) throws IOException {
     authority
         .certify(name, "ratiskv://" + role + "/" + name, HOSTS, Duration.ofHours(1))
         .write(path(name + ".crt"), path(name + ".key"));
   }
 
-  /** A new certificate of a client that trusts the servers. */
+  /** Issues a client certificate, and returns TLS settings that use it and trust the servers. */
   Tls client(Authority authority, String role, String name) throws IOException {
     certify(authority, role, name);
     return tls(name);
   }
 
-  /** A new certificate of a client that expired a minute ago. */
+  /** Issues a client certificate that expired a minute ago, and returns its TLS settings. */
   Tls expired(String role, String name) throws IOException {
     clients
         .certify(name, "ratiskv://" + role + "/" + name, HOSTS, Duration.ofMinutes(-1))
@@ -94,7 +94,7 @@ final class TlsFolder {
     return tls(name);
   }
 
-  /** With the files of that name. */
+  /** Returns TLS settings that use the certificate and key with the given name. */
   Tls tls(String name) {
     return Tls.trusting(path("peers-ca.crt")).with(path(name + ".crt"), path(name + ".key"));
   }

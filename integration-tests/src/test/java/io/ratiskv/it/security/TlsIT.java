@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Mutual TLS at the three ports of a server, with valid and with invalid certificates. */
+/** Tests mutual TLS on a server's three ports, with valid and invalid certificates. */
 @Slow
 class TlsIT {
   private static final Duration SHORT = Duration.ofSeconds(2);
@@ -65,7 +65,7 @@ class TlsIT {
   }
 
   @Test
-  void aClientWithAForgedExpiredOrMissingCertificateIsNotConnected() throws IOException {
+  void aClientWithAForgedExpiredOrMissingCertificateCannotConnect() throws IOException {
     assertNotConnected(files.client(Authority.create("clients"), "client", "forged"));
     assertNotConnected(files.expired("client", "old"));
     assertNotConnected(Tls.trusting(files.path("peers-ca.crt")));
@@ -73,19 +73,19 @@ class TlsIT {
   }
 
   @Test
-  void aClientRefusesAServerOfAnAuthorityThatItDoesNotTrust() throws IOException {
+  void aClientRejectsAServerCertificateFromAnUntrustedCa() throws IOException {
     files.trust("others-ca", Authority.create("others"));
     Tls trustsOthers = Tls.trusting(files.path("others-ca.crt"));
     assertNotConnected(trustsOthers.with(servers.admin.certificate(), servers.admin.key()));
   }
 
   @Test
-  void theRaftPortAcceptsCertificatesOfServersOnly() throws IOException {
+  void theRaftPortAcceptsOnlyServerCertificates() throws IOException {
     ServerProcess leader = servers.leader();
     files.certify(files.peers, "client", "servers-client");
     files.certify(files.clients, "peer", "clients-peer");
     assertThat(letsIn(leader.raftPort(), "n1")).isTrue();
-    // The right authority with the wrong role, and the right role from the wrong authority.
+    // Reject the right CA with the wrong role, and the right role from the wrong CA.
     assertThat(letsIn(leader.raftPort(), "servers-client")).isFalse();
     assertThat(letsIn(leader.raftPort(), "clients-peer")).isFalse();
     assertThat(letsIn(leader.raftPort(), "ops")).isFalse();
@@ -123,7 +123,7 @@ class TlsIT {
     return Wire.get(port, path, files.path(name + ".crt"), files.path(name + ".key"));
   }
 
-  /** Each takes a thread of the HTTP server, for some seconds at most. */
+  /** Each stalled handshake occupies an HTTP server thread, for a few seconds at most. */
   @Test
   void stalledHandshakesDoNotBlockTheHttpPort() throws IOException {
     int port = servers.httpPort(servers.leader());
@@ -143,7 +143,7 @@ class TlsIT {
   }
 
   @Test
-  void certificatesAndAuthoritiesAreReplacedWhileTheServersRun() throws IOException {
+  void certificatesAndCasAreRotatedWithoutARestart() throws IOException {
     Authority next = Authority.create("clients, the next");
     ServerProcess leader = servers.leader();
     int port = leader.clientPort();
@@ -151,7 +151,7 @@ class TlsIT {
     try (KvClient before = servers.client(files.client(files.clients, "client", "writer"))) {
       before.put("shared/swap", "1");
 
-      // First the servers trust both authorities, then only the new one.
+      // First the servers trust both CAs, then only the new one.
       files.trust("clients-ca", files.clients, next);
       try (KvAdmin ops = KvAdmin.withTimeout(SHORT, files.client(next, "admin", "next-ops"))) {
         Eventually.until(
@@ -164,14 +164,14 @@ class TlsIT {
       }
       files.trust("clients-ca", next);
       Eventually.until("the old authority is not trusted", () -> !letsIn(port, "ops"));
-      // Java's client doesn't even show a certificate of an authority that the port doesn't name.
+      // Java's client doesn't even present a certificate whose CA the port doesn't advertise.
       assertThat(get(http, "/status", "ops")).startsWith("HTTP/1.1 403");
-      // A TLS session from before isn't resumed.
+      // Earlier TLS sessions are not resumed.
       for (Wire wire : known) {
         assertThat(wire.letsIn(port)).as("%s", wire).isFalse();
       }
 
-      // Open connections stay, and the server shows its new certificate at all ports.
+      // Open connections survive, and the server presents its new certificate on all ports.
       before.append("shared/swap", "2");
       files.certify(files.peers, "peer", leader.id());
       byte[] shown = Files.readAllBytes(files.path(leader.id() + ".crt"));
@@ -185,7 +185,7 @@ class TlsIT {
     assertThat(servers.leadership()).isEqualTo(leadership);
   }
 
-  /** A client that resumes its TLS sessions. */
+  /** Returns a client that resumes its TLS sessions. */
   private static Wire known(Authority authority, String protocol) throws IOException {
     String role = authority.equals(files.clients) ? "client" : "peer";
     files.certify(authority, role, "known");
@@ -193,7 +193,7 @@ class TlsIT {
   }
 
   @Test
-  void theRaftPortDoesNotResumeTlsSessionsOfAnAuthorityThatIsNoLongerTrusted() throws IOException {
+  void theRaftPortDoesNotResumeTlsSessionsOfACaThatIsNoLongerTrusted() throws IOException {
     int port = servers.leader().raftPort();
     List<Wire> known = List.of(known(files.peers, "TLSv1.2"), known(files.peers, "TLSv1.3"));
     try {

@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Three server processes with mutual TLS at each port, an HTTP port, and access rules. */
+/** Three server processes with an HTTP port, access rules, and mutual TLS on every port. */
 final class TlsServers implements AutoCloseable {
   private static final String RULES =
       """
@@ -31,7 +31,7 @@ final class TlsServers implements AutoCloseable {
       read-only/*      read        shared/
       """;
 
-  /** More than an answer takes on a busy machine. */
+  /** Longer than a response takes on a busy machine. */
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   final TlsFolder files;
@@ -42,7 +42,7 @@ final class TlsServers implements AutoCloseable {
   private final Map<String, Integer> httpPorts = new ConcurrentHashMap<>();
   private final KvProcesses processes;
 
-  /** Which server leads, and since which term. */
+  /** A leader and its term. */
   record Leadership(String leader, long term) {}
 
   TlsServers(Path folder) throws IOException {
@@ -84,7 +84,7 @@ final class TlsServers implements AutoCloseable {
     return KvAdmin.withTimeout(TIMEOUT, tls);
   }
 
-  /** The leadership, once all servers agree on it. */
+  /** Waits until all servers agree on the leader and term, and returns them. */
   Leadership leadership() {
     List<Leadership> found = new ArrayList<>();
     Eventually.until(
@@ -99,7 +99,10 @@ final class TlsServers implements AutoCloseable {
     return found.get(0);
   }
 
-  /** Connects anew: a connection that a server refused waits ever longer before its next try. */
+  /**
+   * Returns each server's view of the leadership. Uses new connections, because a refused
+   * connection reconnects with growing backoff.
+   */
   private List<Leadership> leaderships() {
     List<Leadership> found = new ArrayList<>();
     try (KvAdmin ops = admin(admin)) {
@@ -108,12 +111,12 @@ final class TlsServers implements AutoCloseable {
         found.add(new Leadership(status.raft().leader(), status.raft().term()));
       }
     } catch (KvException e) {
-      // The next call tries again.
+      // The caller retries.
     }
     return found;
   }
 
-  /** Asks the server at an endpoint to make {@code next} the leader; returns whether it is. */
+  /** Asks the endpoint to transfer the leadership to {@code next}; returns whether it succeeded. */
   boolean transfer(String endpoint, ServerProcess next) {
     try (KvAdmin ops = admin(admin)) {
       ops.transferLeadership(endpoint, next.id());

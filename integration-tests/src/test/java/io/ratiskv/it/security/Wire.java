@@ -27,14 +27,14 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** TLS connections that accept the certificate of any server. */
+/** Opens raw TLS connections that accept any server certificate. */
 final class Wire {
   private static final int SILENCE_MILLIS = 10_000;
 
   private final SSLContext context;
   private final String protocol;
 
-  /** A client with this certificate that resumes TLS sessions of this version. */
+  /** Creates a client with this certificate that resumes TLS sessions of this protocol version. */
   Wire(Path certificate, Path key, String protocol) throws IOException {
     this.context = context(certificate, key);
     this.protocol = protocol;
@@ -45,7 +45,9 @@ final class Wire {
     return protocol;
   }
 
-  /** As below, resuming a TLS session if the server allows it. */
+  /**
+   * Returns whether the port accepts this client, resuming a TLS session if the server allows it.
+   */
   boolean letsIn(int port) throws IOException {
     try (SSLSocket socket = open(port, context)) {
       socket.setEnabledProtocols(new String[] {protocol});
@@ -56,8 +58,8 @@ final class Wire {
   }
 
   /**
-   * Whether a port answers an HTTP/2 preface behind TLS to a client with this certificate. With TLS
-   * 1.3 a client learns that it was refused only when it reads.
+   * Returns whether the port responds to an HTTP/2 preface from a client with this certificate.
+   * With TLS 1.3, a client learns that it was rejected only when it reads.
    */
   static boolean letsIn(int port, Path certificate, Path key) throws IOException {
     try (SSLSocket socket = open(port, certificate, key)) {
@@ -69,7 +71,7 @@ final class Wire {
 
   private static boolean isAnswered(SSLSocket socket) throws IOException {
     socket.startHandshake();
-    // The preface of HTTP/2, and an empty frame of settings.
+    // Send the HTTP/2 preface and an empty SETTINGS frame.
     socket
         .getOutputStream()
         .write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -78,7 +80,7 @@ final class Wire {
     return socket.getInputStream().read() >= 0;
   }
 
-  /** The certificate that a port shows to a client with this certificate. */
+  /** Returns the certificate that a port presents to a client with this certificate. */
   static X509Certificate shownTo(int port, Path certificate, Path key) throws IOException {
     try (SSLSocket socket = open(port, certificate, key)) {
       socket.startHandshake();
@@ -86,13 +88,13 @@ final class Wire {
     }
   }
 
-  /** The answer of an HTTPS port to a client with this certificate, or without one. */
+  /** Returns the response to an HTTPS GET. The client certificate is optional. */
   static String get(int port, String path, @Nullable Path certificate, @Nullable Path key)
       throws IOException {
     return ask(port, "GET " + path, certificate, key);
   }
 
-  /** As above, for a request such as {@code PUT /kv/key}, without a body. */
+  /** Returns the response to a request without a body, such as {@code PUT /kv/key}. */
   static String ask(int port, String request, @Nullable Path certificate, @Nullable Path key)
       throws IOException {
     try (SSLSocket socket = open(port, certificate, key)) {
@@ -107,14 +109,14 @@ final class Wire {
     }
   }
 
-  /** Begins a TLS handshake and sends nothing more. */
+  /** Starts a TLS handshake and sends nothing more. */
   static Socket stall(int port) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.getOutputStream().write(new byte[] {0x16, 3, 1, 2, 0, 1});
     return socket;
   }
 
-  /** Sends bytes, and reads until the server closes the connection or pauses. */
+  /** Sends bytes, and reads until the server closes the connection or goes silent. */
   static void send(int port, byte[] bytes) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout(200);
@@ -123,10 +125,10 @@ final class Wire {
       out.flush();
       InputStream in = socket.getInputStream();
       while (in.read() >= 0) {
-        // What it answers is of no interest.
+        // Discard the response.
       }
     } catch (SocketException | SocketTimeoutException e) {
-      // As may be.
+      // Both a reset and a timeout are expected.
     }
   }
 

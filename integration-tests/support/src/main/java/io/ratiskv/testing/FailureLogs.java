@@ -17,13 +17,13 @@ import org.junit.platform.launcher.TestIdentifier;
  * directory {@code test.reports}, but does not name that file.
  */
 public final class FailureLogs implements TestExecutionListener {
-  /** {@code System.err} goes to the log. */
+  /** The real standard error, because Surefire redirects {@code System.err} to the log. */
   private final PrintStream console =
       new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8);
 
   private volatile String runningClass = "";
 
-  /** Called by JUnit. */
+  /** Creates the listener; called by JUnit. */
   public FailureLogs() {}
 
   @Override

@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 
 /**
- * How calls of a run may fail: as faults and time explain it. All else, such as what no correct
- * server says, or a limit that no call of a run reaches, is a problem of the run.
+ * Defines the call failures that faults and timeouts explain. Any other failure fails the run, such
+ * as a response that no correct server sends, or a limit that the load never reaches.
  */
-final class Lawful {
+final class ExpectedFailures {
   private static final List<Class<? extends KvException>> FAILURES =
       List.of(
           DeadlineExceededException.class,
@@ -22,12 +22,12 @@ final class Lawful {
           SessionExpiredException.class,
           UnavailableException.class);
 
-  private Lawful() {}
+  private ExpectedFailures() {}
 
   /**
-   * What the call failed with.
+   * Returns the exception that a call failed with.
    *
-   * @throws AssertionError if it never may
+   * @throws AssertionError if no fault explains it
    */
   static KvException of(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;

@@ -11,7 +11,7 @@ import org.opentest4j.TestAbortedException;
  * Adds the state of the server processes to the message of a failed test, so that a build's summary
  * shows it, and their output to the stack trace.
  */
-final class ServersTell implements TestExecutionExceptionHandler {
+final class ServerDiagnostics implements TestExecutionExceptionHandler {
   private static final Set<KvProcesses> RUNNING = ConcurrentHashMap.newKeySet();
 
   static void add(KvProcesses processes) {
