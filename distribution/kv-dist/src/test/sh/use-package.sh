@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 #
-# Installs a Debian package into an empty folder, uses what it has brought, and removes it again. dpkg
-# takes the folder for its root, and tells the package's scripts (DPKG_ROOT) that no system runs there.
+# Installs a Debian package into an empty directory, uses it, and removes it. dpkg treats the directory
+# as its root, and sets DPKG_ROOT so that the package's scripts know that no system runs there.
 #
 # Usage: use-package.sh DEB FOLDER CLIENT_PORT RAFT_PORT
 
@@ -17,8 +17,8 @@ fail() {
   exit 1
 }
 
-# Another than dpkg's on this machine: neither the list of what is installed nor what it needs. The
-# Java that the package depends on is that of this machine.
+# Runs dpkg on the test's root, which has a separate package database. Dependencies are ignored,
+# because the package uses this machine's Java.
 to_root() {
   dpkg --root="$root" --force-not-root --force-script-chrootless --force-depends --force-bad-path \
     --log="$root/dpkg.log" "$@"
@@ -40,7 +40,7 @@ install_deb() {
   check_completion
 }
 
-# Each page's links to other files of the package.
+# Checks each page's links to other files of the package.
 check_links() {
   local page link dead=
   while IFS= read -r page; do
@@ -51,7 +51,7 @@ check_links() {
   [ -z "$dead" ] || fail "dead links:$dead"
 }
 
-# As the package bash-completion does it.
+# Loads and calls the completion script as bash-completion does.
 check_completion() {
   local completed
   completed=$(PATH=$root/usr/bin:$PATH bash -c '
@@ -62,7 +62,8 @@ check_completion() {
   [ "$completed" = increment ] || fail "'kv incr' was completed to '$completed'"
 }
 
-# ExecStart must be there: so in a copy it is that of the folder, and the documents are left out.
+# systemd-analyze needs ExecStart to exist, so verify a copy that points into the test's root and has
+# no Documentation lines.
 verify_unit() {
   local unit=$root/ratis-kv.service
   sed "s,=/usr/bin/kv ,=$kv ," "$root/usr/lib/systemd/system/ratis-kv.service" | grep -v ^Documentation > "$unit"
@@ -86,7 +87,7 @@ stop_server() {
 }
 trap stop_server EXIT
 
-# time_of COMMAND...: in milliseconds, the best of five: others use this machine, too.
+# time_of COMMAND...: prints the best of five runs in milliseconds, since the machine may be busy.
 time_of() {
   local best=1000000 begun took
   for _ in 1 2 3 4 5; do
@@ -98,14 +99,14 @@ time_of() {
   echo "$best"
 }
 
-# A server's threads for the network: half as many as the processors that a container lets it have.
+# A server must have one network thread for every two cores that its container allows.
 check_processors() {
   command -v jcmd > /dev/null || return 0
   [ "$(jcmd "$server" VM.system_properties | grep -c 'eventLoopThreads=3$')" -eq 1 ] \
     || fail "not three threads for six processors: $(jcmd "$server" VM.system_properties | grep eventLoop)"
 }
 
-# What the service is given, but with ports and a folder of this test's.
+# Runs a server with the service's configuration, but with this test's ports and data directory.
 use() {
   KV_JAVA_OPTS=-XX:ActiveProcessorCount=6 KV_SERVERS=$servers KV_DATA=$root/data "$kv" server --config "$root/etc/ratis-kv/kv.properties" > "$root/server.log" 2>&1 &
   server=$!
@@ -114,7 +115,7 @@ use() {
   [ "$("$kv" get greeting --endpoints "$endpoint")" = "hello, world" ] || fail "another value"
   "$kv" status --endpoints "$endpoint"
   check_processors
-  # A client looks at the settings of all commands, and has only a part of the class path.
+  # A client must know the settings of all commands, although it has only part of the class path.
   KV_SERVER=x "$kv" get greeting > "$root/misspelt" 2>&1 && fail "a misspelt setting was taken"
   grep -q "did you mean 'servers'" "$root/misspelt" || fail "no suggestion: $(cat "$root/misspelt")"
   echo "kv get takes $(time_of "$kv" get greeting --endpoints "$endpoint") ms"
@@ -127,7 +128,7 @@ use() {
 
 install_deb
 "$kv" --version
-# As the package's postinst does on a running system.
+# The package's postinst does this on a running system.
 "$kv" --create-class-archive
 [ "$(find "$home/cache/" -name '*.jsa' -size +1M | wc -l)" -eq 2 ] || fail "not two archives of classes"
 use

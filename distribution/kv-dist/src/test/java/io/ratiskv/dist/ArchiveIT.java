@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The archive works as it is unpacked. {@link ManualIT} tries everything else. */
+/** Tests that the unpacked archive works. {@link ManualIT} covers everything else. */
 class ArchiveIT {
   @Test
   void theUnpackedArchiveStartsAClusterThatStoresAValue(@TempDir Path directory) throws Exception {

@@ -25,7 +25,7 @@ final class Bash {
    */
   static String run(Path directory, String script, Object... arguments)
       throws IOException, InterruptedException {
-    assumeThat(Programs.isThere("bash")).as("bash").isTrue();
+    assumeThat(Programs.isOnPath("bash")).as("bash").isTrue();
     Path out = directory.resolve("bash.out");
     Path err = directory.resolve("bash.err");
     Process process =

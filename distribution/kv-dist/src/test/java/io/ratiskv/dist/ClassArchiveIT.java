@@ -16,13 +16,13 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The launcher creates its class data archives in the background. A script stands in for Java, so
- * that each test decides when that work ends. {@link PackageIT} creates real archives.
+ * Tests how the launcher creates its class data archives in the background. A script stands in for
+ * Java, so each test controls when that work finishes. {@link PackageIT} creates real archives.
  */
 @Slow
 @EnabledOnOs(OS.LINUX)
 class ClassArchiveIT {
-  /** The self-test records its process ID, and runs until the file "finish" exists. */
+  /** A fake Java, whose self-test records its pid and runs until the file "finish" exists. */
   private static final String JAVA =
       """
       #!/usr/bin/env bash
@@ -56,7 +56,7 @@ class ClassArchiveIT {
   }
 
   @Test
-  void commandsAndTheirReadersDoNotWaitAndTheArchivesAreCreatedOnce() throws Exception {
+  void theArchivesAreCreatedOnceWithoutBlockingCommandsOrTheirPipes() throws Exception {
     assertThat(run("for _ in 1 2 3; do kv get a 2>&1 7>&1 | cat & done; wait").lines())
         .hasSize(3)
         .containsOnly("without archive");
@@ -70,8 +70,8 @@ class ClassArchiveIT {
   }
 
   @Test
-  void theWorkHasLowPriorityAndNeitherTheSessionNorTheVariablesOfALockedCommand() throws Exception {
-    assumeThat(Programs.isThere("setsid")).as("setsid").isTrue();
+  void archiveCreationHasLowPriorityItsOwnSessionAndNoLockVariables() throws Exception {
+    assumeThat(Programs.isOnPath("setsid")).as("setsid").isTrue();
     run("KV_LOCK_KEY=a#1 kv get a");
     Path process = Path.of("/proc", Long.toString(awaitSelfTest(1).pid()));
 
@@ -92,7 +92,7 @@ class ClassArchiveIT {
   }
 
   @Test
-  void aLaterCommandStartsOverAfterTheWorkWasKilled() throws Exception {
+  void aLaterCommandRestartsArchiveCreationAfterItWasKilled() throws Exception {
     run("kv get a");
     awaitSelfTest(1).destroyForcibly();
     awaitIdle();

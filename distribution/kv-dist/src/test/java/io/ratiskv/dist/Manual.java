@@ -6,12 +6,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The commands of a page of Markdown, and the programs in it.
+ * The shell commands and Java programs in a Markdown page.
  *
- * <p>Commands stand in blocks marked {@code console}, behind {@code $}, and their further lines
- * behind {@code >}; what follows one is what it prints. A line of three dots stands for any lines,
- * and at the end of a line for the rest of it. A program is a block marked {@code java} with a
- * public class.
+ * <p>Commands are in {@code console} blocks after {@code $}, with continuation lines after {@code
+ * >}. The lines that follow a command are its expected output. A line of three dots matches any
+ * lines, and three dots at the end of a line also match the rest of that line. A program is a
+ * {@code java} block with a public class.
  */
 record Manual(List<Command> commands, List<Program> programs) {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```(\\w+)\n(.*?)^```$");
@@ -20,11 +20,13 @@ record Manual(List<Command> commands, List<Program> programs) {
   private static final String CONTINUED = "> ";
 
   /**
-   * @param line for the shell; perhaps several
-   * @param printed what it prints; empty: anything
+   * A shell command and its expected output.
+   *
+   * @param line the command, which may span several lines
+   * @param printed the expected output; empty matches anything
    */
   record Command(String line, List<String> printed) {
-    /** Matches the whole of what is printed. */
+    /** Returns a pattern that matches the whole expected output. */
     Pattern pattern() {
       StringBuilder pattern = new StringBuilder();
       for (String expected : printed) {
@@ -42,7 +44,9 @@ record Manual(List<Command> commands, List<Program> programs) {
   }
 
   /**
-   * @param name of its file
+   * A Java program.
+   *
+   * @param name its file name
    */
   record Program(String name, String source) {}
 

@@ -15,16 +15,19 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the commands in the manuals with the archive that the build packs. */
+/** Runs the commands in the manuals against the archive that the build creates. */
 @Slow
 class ManualIT {
   /** The operations manual starts over a hundred JVMs, while other modules' tests use the CPUs. */
   private static final int MINUTES_PER_PAGE = 15;
 
-  /** One for all pages, which share the class data archives. */
+  /** One directory for all pages, so that they share the class data archives. */
   @TempDir static Path folder;
 
-  /** The pages unpack the same files again. Their commands take half the time with the archives. */
+  /**
+   * Creates the class data archives, which halve each command's time. The pages unpack the same
+   * files again on top of this installation.
+   */
   @BeforeAll
   static void install() throws Exception {
     Bash.run(
@@ -44,7 +47,7 @@ class ManualIT {
         "operations.md",
         "embedded.md"
       })
-  void everyCommandPrintsWhatTheManualSays(String page) throws Exception {
+  void everyCommandPrintsTheOutputShownInTheManual(String page) throws Exception {
     runCommands(page);
   }
 
@@ -63,7 +66,7 @@ class ManualIT {
   }
 
   private void runCommands(String page) throws Exception {
-    assumeThat(!page.equals("http.md") || Programs.isThere("curl")).as("curl").isTrue();
+    assumeThat(!page.equals("http.md") || Programs.isOnPath("curl")).as("curl").isTrue();
     Manual manual = Manual.read(Files.readString(Path.of("../../docs", page)));
     assertThat(manual.commands()).hasSizeGreaterThan(3);
     for (Manual.Program program : manual.programs()) {
@@ -82,7 +85,7 @@ class ManualIT {
     assertThat(failure).isEmpty();
   }
 
-  /** Omits the JVM's warnings about Netty, and adds the line end that a printed value may lack. */
+  /** Returns a command's output without the JVM's Netty warnings, and with a final newline. */
   private static String lines(Path printed) throws IOException {
     String text = Files.readString(printed);
     if (Runtime.version().feature() >= 24) {
@@ -96,14 +99,15 @@ class ManualIT {
   }
 
   /**
-   * Runs all commands in one shell, and exits at the first that fails. Like a reader's shell it has
-   * no {@code set -e}, which would stop a loop that does not check for errors itself.
+   * Returns a script that runs all commands in one shell and exits at the first failure. Like a
+   * reader's shell it has no {@code set -e}, which would stop a loop that does not check for errors
+   * itself.
    */
   private String script(Manual manual) throws IOException {
     StringBuilder script = new StringBuilder("set -u\n");
-    // The pages share a folder, with what the previous one left.
+    // The pages share a directory, so remove what the previous page left.
     script.append("rm -rf enough kv-data*\n");
-    // A client that writes ends first: else it would wait for servers that are gone.
+    // Stop a background writer first, or it would wait for servers that are gone.
     script.append("end() { touch enough; [ -z \"${load:-}\" ] || wait $load; ");
     script.append("kill $(jobs -p) 2> /dev/null; wait; }\n");
     script.append("trap 'end || true' EXIT\n");
@@ -123,7 +127,7 @@ class ManualIT {
     return script.toString();
   }
 
-  /** On other ports than those that everyone has in the manual. */
+  /** Replaces the manual's default ports, which may be in use, with free ones. */
   private static String elsewhere(String line, int port) {
     return line.replace("kv dev", "kv dev --port " + (port + 1))
         .replace(":700", ":" + port / 10)
@@ -131,7 +135,7 @@ class ManualIT {
         .replace(":720", ":" + (port / 10 + 20));
   }
 
-  /** Empty, or what went wrong. */
+  /** Runs a script, and returns a description of its failure, or an empty string. */
   private String run(String script) throws IOException, InterruptedException {
     Path log = folder.resolve("script.log");
     Path file = Files.writeString(folder.resolve("script.sh"), script);
@@ -141,7 +145,7 @@ class ManualIT {
             .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
             .redirectErrorStream(true)
             .redirectOutput(log.toFile());
-    // These processes live for seconds: the optimizing compiler would only take time from others.
+    // These processes live for seconds, so the optimizing compiler would only waste CPU time.
     builder
         .environment()
         .put(

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Projects outside the checkout build and run with nothing of ours but the packages. */
+/** Tests that projects outside the checkout build and run with only the release packages. */
 @Slow
 class MavenRepositoryIT {
   private static final Pattern OUR_DEPENDENCY =
@@ -74,7 +74,7 @@ class MavenRepositoryIT {
 
   @Test
   void theSpringExampleBuildsAndRunsInTheUnpackedArchive() throws Exception {
-    assumeThat(Programs.isThere("curl")).as("curl").isTrue();
+    assumeThat(Programs.isOnPath("curl")).as("curl").isTrue();
     String script =
         """
         cd 'the archive/examples/spring-boot'

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The Debian package is installed into an empty folder, started, used and removed. (What the
- * archive brings, {@link ManualIT} uses.)
+ * Installs the Debian package into an empty directory, then starts, uses and removes it. {@link
+ * ManualIT} covers the archive.
  */
 @Slow
 class PackageIT {
@@ -22,7 +22,7 @@ class PackageIT {
 
   @Test
   void theDebianPackageCanBeInstalledUsedAndRemoved() throws Exception {
-    assumeThat(Programs.isThere("dpkg")).as("dpkg").isTrue();
+    assumeThat(Programs.isOnPath("dpkg")).as("dpkg").isTrue();
     assertThat(use(Packages.DEBIAN)).endsWith("all well\n");
   }
 

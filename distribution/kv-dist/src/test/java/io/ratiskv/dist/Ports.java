@@ -5,15 +5,18 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.stream.IntStream;
 
-/** Ports in the pattern of the manuals and {@code kv dev}: 7001 to 7004, 71.., 72.. and 73... */
+/**
+ * Finds free ports in the pattern of the manuals and {@code kv dev}: 7001 to 7004, and the same
+ * plus 100, 200 and 300.
+ */
 final class Ports {
   private static final int SERVERS = 4;
 
   private Ports() {}
 
   /**
-   * Returns a free replacement for 7000: a multiple of ten, from {@code first} to 90 more. Test
-   * classes may run concurrently, so their values of {@code first} must be 400 apart.
+   * Returns a free replacement for 7000: a multiple of ten from {@code first} to {@code first +
+   * 90}. Test classes may run concurrently, so their values of {@code first} must be 400 apart.
    */
   static int freeBlock(int first) {
     for (int base = first; base < first + 100; base += 10) {

@@ -5,12 +5,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** What this machine can run. */
+/** Detects the programs that are installed on this machine. */
 final class Programs {
   private Programs() {}
 
-  /** Whether it is on the path. */
-  static boolean isThere(String program) {
+  /** Returns whether the program is on the PATH. */
+  static boolean isOnPath(String program) {
     return Arrays.stream(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
         .anyMatch(directory -> Files.isExecutable(Path.of(directory, program)));
   }
