@@ -11,10 +11,10 @@ import java.time.ZoneOffset;
 import java.util.stream.Stream;
 
 /**
- * An audit log: a change and its record are written together, or neither.
+ * An audit log: a change and its record are written atomically.
  *
- * <p>Each record has a key of its own, such as {@code audit/2026-12-24/0000000017}. (Appends to one
- * key end at 1 MiB.)
+ * <p>Each record has its own key, such as {@code audit/2026-12-24/0000000017}, because appends to
+ * one key would reach the 1 MiB value limit.
  */
 public class AuditLog {
   private static final Expiry A_YEAR = Expiry.after(Duration.ofDays(365));
@@ -26,7 +26,7 @@ public class AuditLog {
       Transaction late = new Transaction().when("accounts/7", If.value("100")).delete("accounts/7");
       change(kv, "carla", "closes the account", late);
 
-      // The latest records first. The prefix "audit/2026-12" would list a month.
+      // List the newest records first. The prefix "audit/2026-12" would list one month.
       Scan latest = Scan.of(KeyRange.prefix("audit/")).descending().limit(2);
       try (Stream<Entry> records = kv.scan(latest)) {
         records.forEach(record -> System.out.println(record.valueAsString()));
@@ -36,7 +36,7 @@ public class AuditLog {
 
   /** Makes a change, and records who made it. */
   private static void change(KvClient kv, String who, String what, Transaction change) {
-    // Keys are sorted as text, hence the zeros. If the change fails, its number stays unused.
+    // Keys sort as text, so pad the number. If the change fails, its number stays unused.
     long number = kv.increment("last-audit", 1);
     String key = String.format("audit/%s/%010d", LocalDate.now(ZoneOffset.UTC), number);
     change.put(key, who + " " + what, A_YEAR);

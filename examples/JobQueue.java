@@ -4,7 +4,7 @@ import io.ratiskv.recipes.KvWorkQueue;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A queue of jobs for several workers. If one of them dies, another one does its job. */
+/** A job queue for several workers. If a worker dies, another takes over its job. */
 public class JobQueue {
   public static void main(String[] endpoints) throws InterruptedException {
     try (KvClient kv = KvClient.builder().endpoints(endpoints).build()) {
@@ -13,8 +13,8 @@ public class JobQueue {
       queue.add("ben");
       queue.add("carla");
 
-      // This worker ends before its job is done, so the job is free again. If its process were
-      // killed, that would take the ten seconds.
+      // This worker releases its job unfinished, so the job is available again. If its process were
+      // killed instead, that would take ten seconds.
       try (KvWorkQueue.Job job = queue.take()) {
         System.out.println("given up: " + job.text());
       }
@@ -26,13 +26,13 @@ public class JobQueue {
     }
   }
 
-  /** Does jobs until there are none for a second. A service would wait for more. */
+  /** Processes jobs until the queue is empty for a second. A real service would keep waiting. */
   private static void work(KvWorkQueue queue) {
     try {
       Optional<KvWorkQueue.Job> next = queue.tryTake(Duration.ofSeconds(1));
       while (next.isPresent()) {
         try (KvWorkQueue.Job job = next.get()) {
-          // What the job writes takes effect once, and only if it is still this worker's.
+          // The job's writes are applied once, and only if this worker still holds the job.
           if (job.finish(new Transaction().put("invited/" + job.text(), "yes"))) {
             System.out.println("invited: " + job.text());
           }

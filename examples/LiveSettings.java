@@ -8,9 +8,9 @@ import java.time.format.DateTimeParseException;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Settings that a running service takes over as soon as somebody changes them. */
+/** Settings that a running service reloads as soon as they change. */
 public class LiveSettings {
-  /** All settings as they were at one moment. */
+  /** A consistent snapshot of all settings. */
   record Settings(int threads, Duration timeout) {}
 
   private static volatile Settings settings = new Settings(4, Duration.ofSeconds(30));
@@ -22,8 +22,8 @@ public class LiveSettings {
       reload(mirror);
       System.out.println(settings);
 
-      // Somebody else does this, perhaps with "kv put settings/threads 8". The service never sees
-      // one of the two without the other.
+      // Normally an operator does this, perhaps with "kv put settings/threads 8". The service never
+      // sees one of the two changes without the other.
       Transaction change =
           new Transaction().put("settings/threads", "8").put("settings/timeout", "PT5S");
       long version = kv.commit(change).version();
@@ -33,9 +33,9 @@ public class LiveSettings {
     }
   }
 
-  /** Keeps the settings as they are if the new ones are wrong. */
+  /** Reloads the settings, but keeps the old ones if the new ones are invalid. */
   private static synchronized void reload(Mirror mirror) {
-    // All entries of one moment. Two calls of get could be of two.
+    // Read all entries at one version. Two calls of get could see different versions.
     Map<String, String> values =
         mirror.entries().stream()
             .collect(Collectors.toMap(Entry::keyAsString, Entry::valueAsString));
@@ -44,7 +44,8 @@ public class LiveSettings {
           new Settings(
               Integer.parseInt(values.getOrDefault("settings/threads", "4")),
               Duration.parse(values.getOrDefault("settings/timeout", "PT30S")));
-    } catch (NumberFormatException | DateTimeParseException e) { // It would end the mirror.
+    } catch (NumberFormatException | DateTimeParseException e) {
+      // An uncaught exception would close the mirror.
       System.out.println("wrong settings: " + e.getMessage());
     }
   }

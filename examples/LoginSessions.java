@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Web sessions that end when their user does nothing for some time. */
+/** Web sessions that expire when their user is idle for some time. */
 public class LoginSessions {
   private static final Duration IDLE = Duration.ofSeconds(2); // 30 minutes in real life
 
@@ -18,7 +18,7 @@ public class LoginSessions {
       kv.delete("sessions/" + ben);
       System.out.println("after the logout: " + user(kv, ben).orElse("nobody"));
 
-      // A session ends at its time or up to a second later, and never earlier.
+      // A session expires up to a second after its TTL, and never before.
       while (kv.get("sessions/" + anna).found()) {
         Thread.sleep(100);
       }
@@ -26,21 +26,21 @@ public class LoginSessions {
     }
   }
 
-  /** Returns the text for the cookie. */
+  /** Creates a session, and returns its id for the cookie. */
   private static String logIn(KvClient kv, String user) {
     String session = UUID.randomUUID().toString();
     kv.put("sessions/" + session, user, Expiry.after(IDLE));
     return session;
   }
 
-  /** Returns whose session it is, and lets it live on. Call this for each request. */
+  /** Returns the session's user, and extends the session. Call this for each request. */
   private static Optional<String> user(KvClient kv, String session) {
     GetResult user = kv.get("sessions/" + session);
     if (!user.found()) {
       return Optional.empty();
     }
-    // Reads are cheaper than writes, so only the first request in a while writes. If the user logs
-    // out at this moment, expire finds no session, and makes none.
+    // Reads are cheaper than writes, so renew only after half the TTL has passed. If the user logs
+    // out concurrently, expire finds no key and doesn't create one.
     if (user.expiresAfter().orElseThrow().compareTo(IDLE.dividedBy(2)) < 0) {
       kv.expire("sessions/" + session, Expiry.after(IDLE));
     }

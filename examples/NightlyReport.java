@@ -4,7 +4,7 @@ import io.ratiskv.client.Transaction;
 import io.ratiskv.recipes.KvLock;
 import java.time.Duration;
 
-/** A report that every machine starts at midnight, and one of them writes. */
+/** A report that every machine starts at midnight, but only one writes. */
 public class NightlyReport {
   public static void main(String[] endpoints) throws InterruptedException {
     try (KvClient kv = KvClient.builder().endpoints(endpoints).build()) {
@@ -14,7 +14,7 @@ public class NightlyReport {
   }
 
   private static void report(KvClient kv, String day) throws InterruptedException {
-    // If a holder dies, the lock is free ten seconds later. The work itself may take longer.
+    // If a holder dies, the lock is released ten seconds later. The work itself may take longer.
     KvLock lock = new KvLock(kv, "locks/report", Duration.ofSeconds(10));
 
     // Takes the lock only if it is free; acquire() waits for it.

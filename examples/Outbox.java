@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Tells another system, such as a message broker, of each order. An order and its event are written
- * together, so there is never one without the other. A relay hands the events on.
+ * Notifies another system, such as a message broker, of each order. An order and its event are
+ * written atomically, so there is never one without the other. A relay forwards the events.
  */
 public class Outbox {
   public static void main(String[] endpoints) throws InterruptedException {
@@ -33,11 +33,11 @@ public class Outbox {
   }
 
   /**
-   * Sends each event, and deletes it afterwards. If the process dies in between, the next relay
-   * sends the event again, so the receiver should ignore an order that it knows. Where several
-   * machines could run the relay, let a {@code LeaderElection} choose one.
+   * Sends each event, and then deletes it. If the process dies in between, the next relay resends
+   * the event, so the receiver should ignore duplicates. If several machines could run the relay,
+   * let a {@code LeaderElection} choose one.
    *
-   * <p>An exception would end the watch. So this tries as long as it takes.
+   * <p>An exception would close the watch, so the relay uses a very long timeout.
    */
   private static final class Relay implements WatchListener {
     private final KvClient kv;
@@ -48,7 +48,7 @@ public class Outbox {
       this.sent = sent;
     }
 
-    /** What was left over. Versions show in which order the events were written. */
+    /** Sends the events left from before the watch started, in version order. */
     @Override
     public void state(List<Entry> events) {
       events.stream()
@@ -66,7 +66,7 @@ public class Outbox {
     }
 
     private void send(String key, String event) {
-      System.out.println(key + ": " + event); // Here it goes to the broker.
+      System.out.println(key + ": " + event); // Send it to the broker here.
       kv.delete(key);
       sent.countDown();
     }

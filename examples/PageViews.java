@@ -10,7 +10,7 @@ import io.ratiskv.client.Transaction;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Counts page views. Each view counts once, whatever fails. */
+/** Counts page views exactly once, despite failures. */
 public class PageViews {
   public static void main(String[] endpoints) {
     try (KvClient kv = KvClient.builder().endpoints(endpoints).build()) {
@@ -20,7 +20,7 @@ public class PageViews {
         }
       }
 
-      // The second call finds all lines counted.
+      // The second call finds that all lines are already counted.
       List<String> log = List.of("home", "contact");
       countLog(kv, "monday.log", log);
       countLog(kv, "monday.log", log);
@@ -34,28 +34,28 @@ public class PageViews {
   /** Counts a view as it happens. Returns false if it was not counted, and never will be. */
   private static boolean count(KvClient kv, String page) {
     try {
-      // The client sends this again until it is answered, for 10 seconds. It counts once.
+      // The client retries for up to 10 seconds. Retries are deduplicated, so the view counts once.
       kv.increment("views/" + page, 1);
       return true;
     } catch (KvException e) {
       if (e.outcome() == Outcome.NOT_APPLIED) {
         return false;
       }
-      // It may have been counted. The answer to this is final.
+      // The outcome is unknown. Resolving it gives a final result.
       return kv.resolve(e.requestId().orElseThrow()) instanceof Resolution.Applied;
     }
   }
 
   /**
-   * Counts the lines of a log that no earlier call has counted. The views and the position in the
-   * log are written together, so this program may die at any moment and start again.
+   * Counts the lines of a log that no earlier call has counted. The views and the log position are
+   * written atomically, so this program can be killed and restarted at any time.
    */
   private static void countLog(KvClient kv, String name, List<String> pages) {
     String position = "counted/" + name;
     GetResult counted = kv.get(position);
     int from = Integer.parseInt(counted.valueAsString("0"));
 
-    // A transaction has at most 1024 parts: take a long log in several.
+    // A transaction has at most 1024 parts, so split a long log into several transactions.
     Transaction views = new Transaction().when(position, If.version(counted.version()));
     for (String page : pages.subList(from, pages.size())) {
       views.increment("views/" + page, 1);

@@ -5,7 +5,7 @@ import io.ratiskv.client.Scan;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Lists keys with a common prefix: all at once, or page by page as on a web site. */
+/** Lists keys with a common prefix: in one scan, or page by page as on a web site. */
 public class ProductList {
   public static void main(String[] endpoints) {
     try (KvClient kv = KvClient.builder().endpoints(endpoints).build()) {
@@ -16,12 +16,12 @@ public class ProductList {
 
       System.out.println("products: " + kv.count(KeyRange.prefix("products/")));
 
-      // As they all were at one moment. However many there are, few of them are in memory.
+      // A scan is a consistent snapshot. It streams, so only a few entries are in memory.
       try (Stream<Entry> fruits = kv.scan(KeyRange.prefix("products/fruit/"))) {
         fruits.forEach(fruit -> System.out.println(fruit.keyAsString()));
       }
 
-      // Each page is of another moment, so nothing has to be kept between them but the last key.
+      // Each page is a separate scan, so the only state between pages is the last key.
       Scan two = Scan.of(KeyRange.prefix("products/fruit/")).limit(2).keysOnly();
       List<String> page = keys(kv, two);
       while (!page.isEmpty()) {

@@ -6,7 +6,7 @@ import io.ratiskv.client.Transaction;
 /**
  * Deletes everything about one user, and keeps it deleted.
  *
- * <p>{@code users/7} is the account. All that belongs to it begins with {@code users/7/}.
+ * <p>{@code users/7} is the account. All its data has the prefix {@code users/7/}.
  */
 public class UserDeletion {
   public static void main(String[] endpoints) {
@@ -19,7 +19,7 @@ public class UserDeletion {
 
       System.out.println("deleted: " + delete(kv, "7"));
 
-      // A request that was under way for too long.
+      // A delayed request arrives after the deletion.
       System.out.println("saved too late: " + save(kv, "7", "address", "3 Main Street"));
       System.out.println("left of 7: " + kv.count(KeyRange.prefix("users/7/")));
       System.out.println("left of 71: " + kv.count(KeyRange.prefix("users/71/")));
@@ -36,9 +36,9 @@ public class UserDeletion {
 
   /** Deletes a user. If this fails halfway, call it again. */
   private static long delete(KvClient kv, String user) {
-    // First the account: from here on nothing can be saved for it.
+    // Delete the account first, so that nothing more can be saved for it.
     kv.delete("users/" + user);
-    // The slash at the end keeps user 71 out of it.
+    // The trailing slash keeps the prefix from matching user 71.
     return kv.deleteRange(KeyRange.prefix("users/" + user + "/"));
   }
 }

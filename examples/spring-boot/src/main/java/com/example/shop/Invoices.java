@@ -12,7 +12,7 @@ import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** Invoices have numbers without a gap, and each is sent once. */
+/** Gives invoices consecutive numbers, and sends each invoice once. */
 @Component
 class Invoices {
   private final KvClient kv;
@@ -23,7 +23,7 @@ class Invoices {
     this.lock = new KvLock(kv, "shop/invoice", Duration.ofSeconds(10));
   }
 
-  /** Returns the number of the order's invoice, the same however often it is asked for. */
+  /** Returns the order's invoice number. Repeated calls return the same number. */
   long write(String order) throws InterruptedException {
     try (KvLock.Held held = lock.acquire()) {
       String known = kv.get("number/" + order).valueAsString("");

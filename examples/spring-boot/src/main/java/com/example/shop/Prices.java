@@ -4,7 +4,7 @@ import io.ratiskv.client.KvClient;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.stereotype.Component;
 
-/** Prices take long to find out, so all instances share what one has found. */
+/** Prices are slow to compute, so all instances share one cache. */
 @Component
 class Prices {
   private final KvClient kv;

@@ -14,7 +14,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** A shop of several instances. A customer may reach any of them, and each may fail. */
+/** A shop with several instances. A customer may reach any of them, and any may fail. */
 @SpringBootApplication
 @EnableCaching
 @EnableScheduling
@@ -38,14 +38,14 @@ public class Shop {
     return prices.of(product);
   }
 
-  /** Puts a product into the customer's cart, and returns what is in it. */
+  /** Adds a product to the customer's cart, and returns the cart's contents. */
   @PostMapping("/cart/{product}")
   List<String> addToCart(@PathVariable String product, HttpSession session) {
     session.setAttribute(product, Instant.now());
     return Collections.list(session.getAttributeNames());
   }
 
-  /** Returns the number of the invoice. */
+  /** Places an order, and returns its invoice number. */
   @PostMapping("/orders/{order}")
   long order(@PathVariable String order) throws InterruptedException {
     return invoices.write(order);
