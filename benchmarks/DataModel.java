@@ -19,9 +19,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * What scans, watches and expiries cost the writes that go on meanwhile. Run by data-model.sh.
+ * Measures how scans, watches and expiries affect concurrent writes. Run by data-model.sh.
  *
- * <p>Each figure without the cost is measured right before the one with it, several times.
+ * <p>Each baseline is measured right before the figure that it is compared with, several times.
  */
 public class DataModel {
   private static final int KEYS = 1_000_000;
@@ -32,7 +32,7 @@ public class DataModel {
   private static final int LOADING = 1024;
   private static final long ROUND_MILLIS = 4_000;
 
-  /** For some thousand writes a second, which leave a part of the processors free. */
+  /** Limits the load to a few thousand writes per second, which leaves some CPU idle. */
   private static final long PAUSE_NANOS = 150_000;
 
   private static final byte[] VALUE = new byte[100];
@@ -99,7 +99,7 @@ public class DataModel {
             });
   }
 
-  /** Hears nothing. */
+  /** A listener that ignores all changes. */
   private record Quiet() implements WatchListener {
     @Override
     public void state(List<Entry> entries) {}
@@ -119,7 +119,7 @@ public class DataModel {
     void run() throws Exception;
   }
 
-  /** Writes a second while the task runs. */
+  /** Returns the writes per second while the task runs. */
   private double rate(Task task) throws Exception {
     long count = written.get();
     long begin = System.nanoTime();
@@ -178,7 +178,7 @@ public class DataModel {
     print("writes beside %,d watches: %.2f of the rate without", WATCHES, median(ratios));
   }
 
-  /** The longest of the puts, one after the other, while many keys expire at the same time. */
+  /** Measures the highest latency of sequential puts while many keys expire simultaneously. */
   private void expiries(KvClient kv) throws Exception {
     double[] alone = new double[ROUNDS];
     double[] during = new double[ROUNDS];

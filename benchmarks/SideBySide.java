@@ -10,8 +10,8 @@ import kvbench.ClientFactory;
 import kvbench.Target;
 
 /**
- * Lets a harness that measures several stores drive this one: clients with the settings that every
- * user has. Compiled and run by side-by-side.sh.
+ * Adapts this store to the harness that compares several stores, using clients with default
+ * settings. Compiled and run by side-by-side.sh.
  */
 public class SideBySide implements ClientFactory {
   @Override
@@ -19,7 +19,7 @@ public class SideBySide implements ClientFactory {
     return new Client(AsyncKvClient.builder().endpoints(endpoints).buildAsync());
   }
 
-  /** Of two that hold themselves for the leader, the one with the later term is. */
+  /** Returns the leader's index, or -1. If two servers claim to be leader, the later term wins. */
   @Override
   public int leader(List<String> endpoints) {
     int leader = -1;
@@ -36,17 +36,17 @@ public class SideBySide implements ClientFactory {
     return leader;
   }
 
-  /** The term in which the server leads, or -1. */
+  /** Returns the server's term if it is the leader, or else -1. */
   private static long termOfLeader(KvAdmin admin, String endpoint) {
     try {
       ServerStatus status = admin.status(endpoint);
       return status.raft().role() == ServerStatus.Role.LEADER ? status.raft().term() : -1;
     } catch (KvException e) {
-      return -1; // It is down.
+      return -1; // The server is down.
     }
   }
 
-  /** For the harness, null stands for a key that isn't there. */
+  /** The harness expects null for a missing key. */
   private record Client(AsyncKvClient kv) implements Target {
     @Override
     public CompletableFuture<?> put(byte[] key, byte[] value) {

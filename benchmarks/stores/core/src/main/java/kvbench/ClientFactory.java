@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a store started by {@link CommandCluster} brings: a public class with a no-argument
- * constructor.
+ * Creates the clients of a store that {@link CommandCluster} starts. An implementation must be a
+ * public class with a no-argument constructor.
  */
 public interface ClientFactory {
 
@@ -13,11 +13,11 @@ public interface ClientFactory {
    * Opens a client.
    *
    * @param endpoints host:port of every server, in the order of the servers' ids
-   * @param index which client of this run it is, from 0
+   * @param index the client's number in this run, from 0
    * @param options the harness's command line options, without the leading dashes
    */
   Target open(List<String> endpoints, int index, Map<String, String> options) throws Exception;
 
-  /** The index of the server that leads now, or -1 when none does or it can't be told. */
+  /** Returns the index of the current leader, or -1 if there is none or it is unknown. */
   int leader(List<String> endpoints) throws Exception;
 }

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** A peer: how its servers are started on this machine, and how a client of it is opened. */
+/** A store under test: how to start its servers on this machine, and how to open a client. */
 public abstract class Cluster {
 
   protected Path dir;
@@ -25,27 +25,28 @@ public abstract class Cluster {
     return 3;
   }
 
-  /** The durability and consistency settings in force, in one line. */
+  /** Returns the durability and consistency settings in force, in one line. */
   public abstract String settings();
 
   /**
-   * The command that starts one server; called again for each restart, which keeps the server's
-   * folder.
+   * Returns the command that starts one server. It is called again for each restart, which keeps
+   * the server's directory.
    */
   public abstract List<String> command(int id) throws IOException;
 
   /**
    * Opens a client.
    *
-   * @param pinned true where the client may be bound to one server, false where servers will die
-   *     under it
+   * @param pinned true if the client may be bound to one server, false if it must fail over
    */
   public abstract Target open(int index, boolean pinned) throws Exception;
 
-  /** The id of the server that leads now, or -1. */
+  /** Returns the id of the current leader, or -1. */
   public abstract int leader() throws Exception;
 
-  /** Whether the servers are JVMs, whose heap can be collected before the footprint is read. */
+  /**
+   * Returns whether the servers are JVMs, whose garbage can be collected before measuring memory.
+   */
   public boolean jvm() {
     return false;
   }
@@ -70,7 +71,7 @@ public abstract class Cluster {
     return options.getOrDefault(name, fallback);
   }
 
-  /** The start of a server command for a peer written in Java, on the harness's own classpath. */
+  /** Returns the start of the command for a Java server, on the harness's own class path. */
   protected final List<String> java(String... jvmOptions) {
     List<String> cmd = new ArrayList<>();
     cmd.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -28,8 +28,8 @@ public final class CommandCluster extends Cluster {
   }
 
   /**
-   * Replaces {id} {dir} {port} {peer} {endpoints} {peers}; the shell execs it, so the pid is the
-   * server's.
+   * Substitutes {id} {dir} {port} {peer} {endpoints} {peers} in the server command. The shell execs
+   * it, so the pid is the server's.
    */
   @Override
   public List<String> command(int id) throws IOException {

@@ -11,9 +11,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * One flat JSON object a line: strings and numbers only, which is all that the results file holds.
- */
+/** A flat, single-line JSON object of strings and numbers, as used in the results file. */
 final class Json {
 
   private static final Pattern FIELD =

@@ -14,8 +14,7 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
 /**
- * A closed loop: each of its slots has one operation outstanding, and starts the next when that one
- * is answered.
+ * A closed-loop load: each slot has one operation in flight, and starts the next when it completes.
  */
 final class Load implements AutoCloseable {
 
@@ -39,7 +38,7 @@ final class Load implements AutoCloseable {
   private volatile long until = Long.MAX_VALUE;
   private volatile Throwable lastError;
 
-  /** Start times of successful writes are compared with this, for the failover figure. */
+  /** Receives the start and end time of each successful write, to measure failover. */
   private volatile BiConsumer<Long, Long> onWrite;
 
   Load(List<Target> targets, Workload workload, int concurrency) {
@@ -72,7 +71,7 @@ final class Load implements AutoCloseable {
     this.from = from;
   }
 
-  /** Ends the loop; true when every outstanding operation was answered in time. */
+  /** Stops the load; returns true if all operations in flight completed in time. */
   boolean stop(long limitMillis) throws InterruptedException {
     stopped = true;
     return ended.await(limitMillis, TimeUnit.MILLISECONDS);
@@ -154,7 +153,7 @@ final class Load implements AutoCloseable {
         }
         f.whenComplete(this);
         if (state.compareAndSet(ISSUED, LEFT)) {
-          return; // the thread that completes the call continues
+          return; // The thread that completes the call continues the loop.
         }
       } while (answered());
     }
@@ -170,7 +169,7 @@ final class Load implements AutoCloseable {
 
     private boolean answered() {
       if (error == null) {
-        if (read && result == null) { // every key that is read was written before
+        if (read && result == null) { // Every key that is read was written earlier.
           lastError = new IllegalStateException("a key that was written is absent");
           errors.increment();
         }
@@ -185,7 +184,7 @@ final class Load implements AutoCloseable {
       if (stopped) {
         ended.countDown();
       } else {
-        later.schedule(this::pump, 10, TimeUnit.MILLISECONDS); // never a hot loop on a dead server
+        later.schedule(this::pump, 10, TimeUnit.MILLISECONDS); // Back off after errors.
       }
       return false;
     }

@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /**
- * One target, one round: {@code cells} for the workloads, {@code heavy} for footprint, recovery and
- * failover.
+ * Runs one round against one target: {@code cells} for the workloads, {@code heavy} for footprint,
+ * recovery and failover.
  */
 public final class Main {
 
@@ -252,7 +252,7 @@ public final class Main {
     closeClients();
   }
 
-  /** All servers die at once; the clock runs from their restart to the first linearizable read. */
+  /** Kills all servers, and measures the time from their restart to the first linearizable read. */
   private void recovery(int run, int keys) throws Exception {
     closeClients();
     for (int i = 0; i < cluster.size(); i++) {
@@ -268,8 +268,7 @@ public final class Main {
     Throwable last = null;
     while (seconds < 0 && System.nanoTime() - begin < TimeUnit.SECONDS.toNanos(180)) {
       try (Target client = cluster.open(0, false)) {
-        // a client opened before there is a leader may back off for long: give it a second, then a
-        // new one
+        // A client opened before the election may back off for long, so replace it every second.
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
         while (seconds < 0 && System.nanoTime() < end) {
           try {
@@ -311,8 +310,8 @@ public final class Main {
   }
 
   /**
-   * The leader dies under load; the clock runs from its death to the first success of a write begun
-   * after it.
+   * Kills the leader under load, and measures the time until a write started after the kill
+   * succeeds.
    */
   private void failover(int run) throws Exception {
     int leader = awaitLeader(30_000);
@@ -394,7 +393,7 @@ public final class Main {
           return leader;
         }
       } catch (Exception e) {
-        // asked again below
+        // Retry below.
       }
       Thread.sleep(50);
     }
@@ -404,8 +403,8 @@ public final class Main {
   // ---- shared
 
   /**
-   * What one append of 4 KiB with its fdatasync costs right now: rounds with an unlike disk are not
-   * alike.
+   * Measures a 4 KiB append with fdatasync, because rounds with different disk latencies are not
+   * comparable.
    */
   private void probeDisk() throws IOException {
     Path file = cluster.dir.resolve("probe");
@@ -474,8 +473,7 @@ public final class Main {
   }
 
   /**
-   * Writes each key once with a bounded number outstanding, trying again what failed; returns how
-   * many it wrote.
+   * Writes each key once, with bounded concurrency and retries. Returns the number of keys written.
    */
   private long loadKeys(int keys, int valueSize, int outstanding, int limitSeconds)
       throws Exception {

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
 
-/** Turns a results file into Markdown: medians over the rounds, with their least and greatest. */
+/** Turns a results file into Markdown: the median, minimum and maximum over the rounds. */
 final class Report {
 
   private final Map<String, List<Map<String, String>>> byType = new LinkedHashMap<>();
@@ -208,6 +208,6 @@ final class Report {
     double value = Double.parseDouble(row.getOrDefault(field, "0"));
     return value < 0
         ? Double.POSITIVE_INFINITY
-        : value; // -1: it did not come back within the limit
+        : value; // -1 means no recovery in time.
   }
 }

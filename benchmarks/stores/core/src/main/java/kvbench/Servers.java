@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** The server processes of one run: started, measured and ended here, each by its own handle. */
+/** Starts, measures and stops the server processes of one run, each through its own handle. */
 final class Servers implements AutoCloseable {
 
   private static final double TICKS = 100.0; // USER_HZ, fixed on Linux
@@ -108,7 +108,7 @@ final class Servers implements AutoCloseable {
           }
         }
       } catch (IOException e) {
-        // gone
+        // The process has exited.
       }
     }
     return kib / 1024;
@@ -124,7 +124,7 @@ final class Servers implements AutoCloseable {
     }
   }
 
-  /** Asks each server that is a JVM for a full collection. */
+  /** Triggers a full garbage collection in each server JVM. */
   void collect() throws Exception {
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     List<Process> asked = new ArrayList<>();

@@ -7,18 +7,20 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface Target extends AutoCloseable {
 
-  /** Acknowledged only when the store's own quorum has the write on disk. */
+  /** Writes a key. Completes only once the store's quorum has the write on disk. */
   CompletableFuture<?> put(byte[] key, byte[] value);
 
-  /** A write of a key that is likely to be new; only a hint for stores that tell the two apart. */
+  /**
+   * Writes a key that is probably new. This is a hint for stores that separate create and update.
+   */
   default CompletableFuture<?> load(byte[] key, byte[] value) {
     return put(key, value);
   }
 
-  /** A linearizable read; completes with null for an absent key. */
+  /** Reads a key linearizably; completes with null for a missing key. */
   CompletableFuture<byte[]> get(byte[] key);
 
-  /** Adds to the end of a key's value (creating it), atomically. */
+  /** Appends to a key's value atomically, creating the key if needed. */
   CompletableFuture<?> append(byte[] key, byte[] value);
 
   @Override

@@ -6,7 +6,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
-/** Which operation comes next, on which key and with which value. */
+/** Chooses the next operation, its key and its value. */
 final class Workload {
 
   enum Mix {
@@ -28,7 +28,7 @@ final class Workload {
     this.keys = keys("key-", keyCount);
     this.appendKeys = keys("app-", keyCount);
     this.values = randomValues(valueSize);
-    this.pieces = printable(randomValues(pieceSize)); // one of the peers appends strings only
+    this.pieces = printable(randomValues(pieceSize)); // One store appends only strings.
     this.cumulative = zipfian ? zipf(keyCount, 0.99) : null;
   }
 

@@ -4,16 +4,15 @@ import java.lang.ref.Reference;
 import java.util.Locale;
 
 /**
- * How much heap the store takes for each key, beyond the bytes of key and value themselves; how
- * much more for a key that expires; and what is left after all are deleted. Not a benchmark of
- * time; prints a table.
+ * Prints a table of the store's heap use per key: the overhead beyond key and value, the extra cost
+ * of an expiry, and what remains after all keys are deleted. It measures no times.
  */
 public final class MemoryPerKey {
   private static final int KEY_BYTES = Sample.key(0).length();
 
   private MemoryPerKey() {}
 
-  /** How many keys to put; default: a million. */
+  /** Runs the measurement. The argument is the number of keys, a million by default. */
   public static void main(String[] arguments) {
     int keys = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 1_000_000;
     System.out.println(

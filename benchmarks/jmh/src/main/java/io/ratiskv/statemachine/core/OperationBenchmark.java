@@ -18,7 +18,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
-/** The time that an operation takes in each part of its way into the state. */
+/** Measures the time per operation in each stage of applying it to the state. */
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 public class OperationBenchmark {
@@ -29,7 +29,7 @@ public class OperationBenchmark {
     return Sample.operations(kind, random.ints(count, 0, keys), valueBytes);
   }
 
-  /** A log entry with 256 puts of several clients, whose batches come encoded. */
+  /** A log entry with 256 puts, in the already encoded batches of one or more clients. */
   @State(Scope.Thread)
   public static class Entry {
     @Param({"1", "64"})
@@ -57,12 +57,12 @@ public class OperationBenchmark {
     return EntryDecoder.decode(entry.encoded, FeatureLevel.NEWEST);
   }
 
-  /** Batches on random keys: so many that a processor's caches don't hold what they touch. */
+  /** Batches on random keys, with a working set larger than the CPU caches. */
   @State(Scope.Thread)
   public static class Batches {
     private static final int COUNT = 1024;
 
-    /** Values grow over a run to some kilobytes. */
+    /** Values grow to a few kilobytes during a run. */
     private static final int APPENDED_BYTES = 8;
 
     @Param({"10000", "1000000"})
@@ -89,7 +89,7 @@ public class OperationBenchmark {
     }
   }
 
-  /** All that every replica does with a put, and the encoding of the entry. */
+  /** Measures all that a replica does for a put, plus the encoding of the entry. */
   @Benchmark
   @OperationsPerInvocation(OPERATIONS)
   public void applyPut(Batches batches) {
@@ -102,7 +102,7 @@ public class OperationBenchmark {
     batches.apply(batches.appends);
   }
 
-  /** The map alone. */
+  /** The store alone, without sessions or log entries. */
   @State(Scope.Thread)
   public static class Contents {
     @Param({"10000", "1000000"})

@@ -17,8 +17,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /**
- * A state with keys and values as {@code kv bench} makes them by default. One session writes, one
- * batch in each entry.
+ * A state with the default keys and values of {@code kv bench}. One session writes, with one batch
+ * per entry.
  */
 final class Sample {
   static final int VALUE_BYTES = 128;
@@ -47,13 +47,13 @@ final class Sample {
     }
   }
 
-  /** 16 bytes. */
+  /** Returns the 16-byte key with the given number. */
   static Bytes key(int number) {
     String digits = Long.toString(10_000_000_000L + number).substring(1);
     return Bytes.wrap(("bench/" + digits).getBytes(US_ASCII));
   }
 
-  /** Encoded operations, one on each of these keys. */
+  /** Returns encoded operations, one for each of these keys. */
   static ByteString operations(Operation.Kind kind, IntStream keys, int valueBytes) {
     Operations.Builder operations = Operations.newBuilder();
     keys.forEach(
@@ -87,7 +87,9 @@ final class Sample {
         .toByteArray();
   }
 
-  /** Encodes an entry with the session's next batch, which is one copy of it, and applies it. */
+  /**
+   * Encodes an entry with the session's next batch, which copies the batch once, and applies it.
+   */
   void applyBatch(ByteString operations) {
     sequence++;
     apply(batch(1, sequence, operations));

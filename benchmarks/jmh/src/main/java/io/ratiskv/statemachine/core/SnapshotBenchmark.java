@@ -21,7 +21,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** A whole snapshot, to a file and from it; and what writing it does to the entries meanwhile. */
+/** Measures writing and reading a snapshot, and how writing one delays concurrent entries. */
 @State(Scope.Thread)
 @OutputTimeUnit(TimeUnit.MILLISECONDS)
 public class SnapshotBenchmark {
@@ -56,21 +56,21 @@ public class SnapshotBenchmark {
     Files.delete(file);
   }
 
-  /** Forced to disk, as a server does it. */
+  /** Writes a snapshot and syncs it to disk, as a server does. */
   @Benchmark
   @BenchmarkMode(Mode.SingleShotTime)
   public void write() throws IOException {
     DurableFiles.write(file, sample.view()::writeTo);
   }
 
-  /** Read whole and checked; the file is in the system's cache. */
+  /** Reads and verifies a whole snapshot from the page cache. */
   @Benchmark
   @BenchmarkMode(Mode.SingleShotTime)
   public Object read() throws IOException {
     return SnapshotReader.read(file);
   }
 
-  /** Batches of 16 puts, one after the other: the highest percentiles are the pauses. */
+  /** Applies batches of 16 puts sequentially. The highest percentiles show the pauses. */
   @Benchmark
   @BenchmarkMode(Mode.SampleTime)
   public void apply() {
@@ -78,7 +78,7 @@ public class SnapshotBenchmark {
     sample.applyBatch(puts[next]);
   }
 
-  /** The same while snapshots are written without end. */
+  /** Applies the same batches while snapshots are written continuously. */
   @Benchmark
   @BenchmarkMode(Mode.SampleTime)
   public void applyMeanwhile() {

@@ -75,7 +75,7 @@ public final class EtcdCluster extends Cluster {
     for (int i = 0; i < size(); i++) {
       uris.add(URI.create("http://127.0.0.1:" + port(i)));
     }
-    // the documented default, named here since it decides where the requests go
+    // Round robin is the documented default. It is explicit because it decides where requests go.
     return new EtcdTarget(
         Client.builder().endpoints(uris).loadBalancerPolicy("round_robin").build(), serializable());
   }
@@ -94,7 +94,7 @@ public final class EtcdCluster extends Cluster {
           return i;
         }
       } catch (java.io.IOException e) {
-        // that one is down
+        // This server is down.
       } catch (InterruptedException e) {
         throw new IllegalStateException(e);
       }
@@ -129,7 +129,7 @@ public final class EtcdCluster extends Cluster {
     public CompletableFuture<?> append(byte[] key, byte[] value) {
       ByteSequence k = ByteSequence.from(key);
       GetOption any =
-          GetOption.builder().withSerializable(true).build(); // the txn checks what was read
+          GetOption.builder().withSerializable(true).build(); // The txn validates this read.
       return kv.get(k, any)
           .thenCompose(
               r -> {

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import kvbench.Cluster;
 import kvbench.Target;
 
-/** Three jgroups-raft JVMs over TCP, behind a small front end of the harness. */
+/** Three jgroups-raft JVMs over TCP, behind a small front end that the harness provides. */
 public final class JGroupsCluster extends Cluster {
 
   @Override
@@ -38,7 +38,7 @@ public final class JGroupsCluster extends Cluster {
       hosts.append(i == 0 ? "" : ",").append("127.0.0.1[").append(port(i) + 1).append(']');
     }
     Path stack = dir.resolve("stack.xml");
-    // the order and the numbers are those of the raft.xml that the library ships, over TCP
+    // The protocol order and values are those of the library's own raft.xml, but over TCP.
     Files.writeString(
         stack,
         """
@@ -92,7 +92,7 @@ public final class JGroupsCluster extends Cluster {
     return -1;
   }
 
-  /** Talks to the leader, and looks for it again when a request fails. */
+  /** Sends requests to the leader, and rediscovers the leader when a request fails. */
   private static final class JGroupsTarget implements Target {
 
     private final JGroupsCluster cluster;
@@ -135,7 +135,7 @@ public final class JGroupsCluster extends Cluster {
         try {
           link = connect();
         } catch (IOException e) {
-          // asked again at the next request
+          // The next request retries.
         }
       }
     }
@@ -161,7 +161,7 @@ public final class JGroupsCluster extends Cluster {
     }
   }
 
-  /** One connection: once any request on it failed, it is broken and so is all that waits on it. */
+  /** One connection. When any request fails, the connection and all its pending requests fail. */
   private static final class Link {
 
     private final Wire wire;

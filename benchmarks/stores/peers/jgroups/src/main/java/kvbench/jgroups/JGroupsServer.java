@@ -18,9 +18,8 @@ import org.jgroups.raft.RaftHandle;
 import org.jgroups.raft.StateMachine;
 
 /**
- * One member of a jgroups-raft cluster over a map, with a small front end of the harness's own,
- * since the library is meant to be embedded. Arguments: protocol stack, file for the role, client
- * port.
+ * One member of a jgroups-raft cluster that replicates a map. The harness adds a small front end,
+ * since the library is meant to be embedded. Arguments: protocol stack, role file, client port.
  */
 public final class JGroupsServer {
 
@@ -64,11 +63,12 @@ public final class JGroupsServer {
             .whenComplete((r, e) -> wire.send(e == null ? f.id() : -f.id(), r));
       }
     } catch (Exception e) {
-      // the client left, or this member no longer leads: its clients look for the leader again
+      // The client disconnected, or this member is no longer the leader. Clients then rediscover
+      // it.
     }
   }
 
-  /** Commands are one byte of kind, two of key length, the key, and the value. */
+  /** A command has one byte for its kind, two for the key length, then the key and the value. */
   private static final class Store implements StateMachine {
 
     private final Map<String, byte[]> map = new HashMap<>();

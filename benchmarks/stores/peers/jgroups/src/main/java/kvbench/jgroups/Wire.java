@@ -10,7 +10,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /**
- * Frames of length, request id and bytes over a socket; frames that are ready together leave in one
+ * Sends and receives frames of length, request id and payload. Queued frames are batched into one
  * write.
  */
 final class Wire implements Closeable {
@@ -87,7 +87,7 @@ final class Wire implements Closeable {
     try {
       socket.close();
     } catch (IOException e) {
-      // it is gone either way
+      // The socket is closed either way.
     }
   }
 }

@@ -99,7 +99,7 @@ public final class ZooKeeperCluster extends Cluster {
         zk.create(ROOT, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       }
     } catch (KeeperException.NodeExistsException e) {
-      // another client was first
+      // Another client created it first.
     }
     return new ZkTarget(zk);
   }
@@ -117,7 +117,7 @@ public final class ZooKeeperCluster extends Cluster {
           return i;
         }
       } catch (IOException e) {
-        // that one is down
+        // This server is down.
       }
     }
     return -1;
@@ -188,7 +188,7 @@ public final class ZooKeeperCluster extends Cluster {
     public CompletableFuture<byte[]> get(byte[] key) {
       String path = path(key);
       CompletableFuture<byte[]> f = new CompletableFuture<>();
-      // both are sent at once: a session's requests are answered in their order
+      // Send both without waiting, because a session's requests are processed in order.
       zk.sync(
           path,
           (rc, p, ctx) -> {
