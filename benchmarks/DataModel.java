@@ -52,10 +52,7 @@ public class DataModel {
   }
 
   private static KvClient client(String[] endpoints) {
-    return KvClient.builder()
-        .endpoints(endpoints)
-        .timeout(Duration.ofMinutes(1))
-        .build();
+    return KvClient.builder().endpoints(endpoints).timeout(Duration.ofMinutes(1)).build();
   }
 
   private void run(KvClient kv, KvClient other) throws Exception {

@@ -206,8 +206,6 @@ final class Report {
 
   private static double n(Map<String, String> row, String field) {
     double value = Double.parseDouble(row.getOrDefault(field, "0"));
-    return value < 0
-        ? Double.POSITIVE_INFINITY
-        : value; // -1 means no recovery in time.
+    return value < 0 ? Double.POSITIVE_INFINITY : value; // -1 means no recovery in time.
   }
 }

@@ -83,7 +83,8 @@ public final class KvAdmin implements AutoCloseable {
    * @param endpoint {@code host:port}
    */
   public ServerStatus status(String endpoint) {
-    return statusOf(invoke(endpoint, stub -> stub.getStatus(GetStatusRequest.getDefaultInstance())));
+    return statusOf(
+        invoke(endpoint, stub -> stub.getStatus(GetStatusRequest.getDefaultInstance())));
   }
 
   /**

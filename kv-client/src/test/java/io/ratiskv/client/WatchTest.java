@@ -283,7 +283,8 @@ class WatchTest {
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     server.say(state(5));
     server.say(refusal(Code.DENIED));
-    assertThat(recorder.calls).containsExactly("state ", "reached 5", "ended AccessDeniedException");
+    assertThat(recorder.calls)
+        .containsExactly("state ", "reached 5", "ended AccessDeniedException");
   }
 
   @Test

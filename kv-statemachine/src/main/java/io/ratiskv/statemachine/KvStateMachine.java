@@ -34,14 +34,14 @@ import org.slf4j.LoggerFactory;
  * The state machine that Ratis runs. It applies the committed entries to the {@link KvState} and
  * takes snapshots of it.
  *
- * <p>Ratis calls {@code initialize} once. Each time the leader sends a snapshot, Ratis calls
- * {@code pause} and then, on the applying thread, {@code reinitialize}. On shutdown it calls
- * {@code close}; an instance cannot be reused after that.
+ * <p>Ratis calls {@code initialize} once. Each time the leader sends a snapshot, Ratis calls {@code
+ * pause} and then, on the applying thread, {@code reinitialize}. On shutdown it calls {@code
+ * close}; an instance cannot be reused after that.
  *
- * <p>One thread, the applying thread (Ratis's {@code StateMachineUpdater}), calls
- * {@code applyTransaction}, {@code takeSnapshot} and {@code reinitialize}. The submitting thread
- * calls {@code startTransaction} and {@code preAppendTransaction}; a separate Ratis thread calls
- * {@code pause}. Any thread may call the methods that this class adds.
+ * <p>One thread, the applying thread (Ratis's {@code StateMachineUpdater}), calls {@code
+ * applyTransaction}, {@code takeSnapshot} and {@code reinitialize}. The submitting thread calls
+ * {@code startTransaction} and {@code preAppendTransaction}; a separate Ratis thread calls {@code
+ * pause}. Any thread may call the methods that this class adds.
  *
  * <p>Expected outcomes, including rejected commands, are returned as replies. An error that would
  * stop this replica from following the log, or make it diverge from the others, is reported to
@@ -151,9 +151,9 @@ public final class KvStateMachine extends BaseStateMachine {
    * Passes the state to {@code reader} if all entries up to {@code index} are applied; otherwise
    * returns false. No entry is applied meanwhile, so {@code reader} must be quick.
    *
-   * <p>Any thread may call this, but it must not hold a lock that {@code reader} or an
-   * {@link EntryListener} takes. Both are called with this class's lock held, which is therefore
-   * the outermost.
+   * <p>Any thread may call this, but it must not hold a lock that {@code reader} or an {@link
+   * EntryListener} takes. Both are called with this class's lock held, which is therefore the
+   * outermost.
    */
   public boolean readAt(long index, Consumer<KvState> reader) {
     applying.lock();
@@ -288,8 +288,8 @@ public final class KvStateMachine extends BaseStateMachine {
 
   /**
    * Marks the entry as possibly logged; Ratis calls this just before appending it. A failure before
-   * this call leaves the log unchanged. After it, no failure proves that: Ratis calls even
-   * {@code cancelTransaction} for entries that are in the log.
+   * this call leaves the log unchanged. After it, no failure proves that: Ratis calls even {@code
+   * cancelTransaction} for entries that are in the log.
    */
   @Override
   public TransactionContext preAppendTransaction(TransactionContext transaction) {

@@ -148,7 +148,8 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     latest = null;
     List<SnapshotFile> files = SnapshotFile.list(snapshotDirectory());
     if (files.isEmpty()) {
-      throw new NoSuchFileException(snapshotDirectory().toString(), null, "the directory has no snapshot");
+      throw new NoSuchFileException(
+          snapshotDirectory().toString(), null, "the directory has no snapshot");
     }
     SnapshotFile installed = files.get(0);
     // Windows can only flush a file that is open for writing.

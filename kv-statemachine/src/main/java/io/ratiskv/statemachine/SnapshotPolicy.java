@@ -48,8 +48,8 @@ public record SnapshotPolicy(long logBytes, long logEntries) {
   }
 
   /**
-   * Returns whether an idle server should take a snapshot; never if {@code logBytes} is
-   * {@link #NEVER}.
+   * Returns whether an idle server should take a snapshot; never if {@code logBytes} is {@link
+   * #NEVER}.
    */
   boolean isDueWhenIdle(long bytes, long snapshotBytes) {
     return logBytes != NEVER && bytes >= Math.max(MIN_BYTES_WHEN_IDLE, snapshotBytes / 8);

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures the calls of a client with timers named {@value #NAME}, tagged with the call's
- * {@code kind} and {@code end}. Pass it to {@link io.ratiskv.client.KvClientBuilder#callListener}.
+ * Measures the calls of a client with timers named {@value #NAME}, tagged with the call's {@code
+ * kind} and {@code end}. Pass it to {@link io.ratiskv.client.KvClientBuilder#callListener}.
  * Thread-safe; several clients can share one instance.
  */
 public final class MicrometerCallListener implements CallListener {

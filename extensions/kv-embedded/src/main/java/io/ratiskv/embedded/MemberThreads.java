@@ -59,7 +59,9 @@ final class MemberThreads {
   /** Waits until all other member threads have exited, or the timeout elapses. */
   static void awaitEnd() throws InterruptedException {
     long end = System.nanoTime() + TIMEOUT.toNanos();
-    for (List<Thread> remaining = remaining(); !remaining.isEmpty() && System.nanoTime() < end; remaining = remaining()) {
+    for (List<Thread> remaining = remaining();
+        !remaining.isEmpty() && System.nanoTime() < end;
+        remaining = remaining()) {
       // Stop the Ratis timers last, because other threads could still start new ones.
       if (remaining.stream().allMatch(thread -> thread.getName().startsWith("timer"))) {
         RatisTimers.end();

@@ -123,7 +123,9 @@ class KvMemberTest {
         .doesNotContain("jvm_");
 
     second.close();
-    await().atMost(TIMEOUT).until(() -> !first.isRunning() && first.status().startsWith("not ready"));
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> !first.isRunning() && first.status().startsWith("not ready"));
     first.close();
     assertThat(Metrics.text(registry)).contains("ratiskv_ready 0");
   }
@@ -165,7 +167,8 @@ class KvMemberTest {
   void membersOfTwoClustersCanRunInOneProcess() throws Exception {
     KvMember orders =
         start(KvMember.builder("n1", members("n1"), directory.resolve("a")).cluster("a"));
-    KvMember stock = start(KvMember.builder("n1", members("n1"), directory.resolve("b")).cluster("b"));
+    KvMember stock =
+        start(KvMember.builder("n1", members("n1"), directory.resolve("b")).cluster("b"));
     orders.client().put("k", "orders");
     stock.client().put("k", "stock");
     assertThat(orders.client().get("k").valueAsString()).isEqualTo("orders");

@@ -74,7 +74,8 @@ public final class KvBarrier {
         Lease lease = kv.lease(ttl);
         try {
           Party party = new Party(key, kv.put(key, WAITS, lease).version());
-          OptionalLong round = Recipes.await(kv, places.range(), all -> checkRound(party, all), deadline);
+          OptionalLong round =
+              Recipes.await(kv, places.range(), all -> checkRound(party, all), deadline);
           if (round == null) {
             return leave(party);
           }

@@ -65,7 +65,8 @@ public final class KvGroup implements AutoCloseable {
     this.ttl = Recipes.ttl(ttl);
     this.leased = new LeasedKeys(kv);
     this.mirror = kv.async().mirror(KeyRange.prefix(prefix));
-    this.task = new BackgroundTask("membership of " + member + " in " + name, this::maintainMembership);
+    this.task =
+        new BackgroundTask("membership of " + member + " in " + name, this::maintainMembership);
   }
 
   /**

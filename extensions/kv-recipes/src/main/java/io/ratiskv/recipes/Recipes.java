@@ -126,8 +126,8 @@ final class Recipes {
 
   /**
    * Commits a transaction that releases the lock or job held under a lease, and then closes the
-   * lease in case the transaction did not. Works on an interrupted thread, and throws no
-   * {@link KvException}.
+   * lease in case the transaction did not. Works on an interrupted thread, and throws no {@link
+   * KvException}.
    */
   static void commitAndClose(KvClient kv, Transaction last, Lease lease) {
     boolean interrupted = Thread.interrupted();

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The fair queue behind locks, semaphores and elections. Each holder or waiter has a {@linkplain
- * Places place}, a leased key. It has its turn (holds the lock or a permit) when fewer than
- * {@code permits} older places exist, so no later arrival can take a turn away.
+ * Places place}, a leased key. It has its turn (holds the lock or a permit) when fewer than {@code
+ * permits} older places exist, so no later arrival can take a turn away.
  *
  * <p>One transaction opens the lease, adds the place and finds the place that blocks it. Another
  * closes the lease and signals the next waiter, by writing and deleting a key next to its place.

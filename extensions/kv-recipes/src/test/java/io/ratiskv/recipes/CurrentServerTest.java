@@ -215,7 +215,8 @@ class CurrentServerTest extends RecipeContract {
                 .endpoints("127.0.0.1:" + silent.getLocalPort())
                 .timeout(Duration.ofHours(1))
                 .build()) {
-      assertThat(new KvReentrantLock(unreachable, "l", TTL).tryLock(50, TimeUnit.MILLISECONDS)).isFalse();
+      assertThat(new KvReentrantLock(unreachable, "l", TTL).tryLock(50, TimeUnit.MILLISECONDS))
+          .isFalse();
     }
   }
 

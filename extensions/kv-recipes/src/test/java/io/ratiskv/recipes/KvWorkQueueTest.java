@@ -59,7 +59,8 @@ class KvWorkQueueTest {
   }
 
   @Test
-  void concurrentWorkersFinishEachJobExactlyOnceAcrossALeaderFailover(TestCluster cluster, KvClient kv) throws Exception {
+  void concurrentWorkersFinishEachJobExactlyOnceAcrossALeaderFailover(
+      TestCluster cluster, KvClient kv) throws Exception {
     int jobs = 60;
     AtomicInteger done = new AtomicInteger();
     KvWorkQueue queue = new KvWorkQueue(kv, "count", Duration.ofSeconds(10));
@@ -90,7 +91,8 @@ class KvWorkQueueTest {
   }
 
   @Test
-  void aWorkerKeepsWaitingEvenIfTheServersLoseTheirChangeHistory(TestCluster cluster) throws Exception {
+  void aWorkerKeepsWaitingEvenIfTheServersLoseTheirChangeHistory(TestCluster cluster)
+      throws Exception {
     try (KvClient kv = cluster.client().timeout(Duration.ofSeconds(30)).build()) {
       KvWorkQueue queue = new KvWorkQueue(kv, "restart", TTL);
       FutureTask<KvWorkQueue.Job> waiting = startTask(queue::take);

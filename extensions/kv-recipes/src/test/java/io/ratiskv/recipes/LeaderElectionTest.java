@@ -130,7 +130,8 @@ class LeaderElectionTest {
     try (KvClient unreachable =
             KvClient.builder().endpoints("127.0.0.1:1").timeout(Duration.ofMillis(50)).build();
         LeaderElection election =
-            LeaderElection.join(unreachable, "election", "any", TTL, new LeaderElection.Listener() {})) {
+            LeaderElection.join(
+                unreachable, "election", "any", TTL, new LeaderElection.Listener() {})) {
       await().until(() -> log.list.size() >= 2);
       assertThat(election.isLeader()).isFalse();
     } finally {
@@ -150,10 +151,12 @@ class LeaderElectionTest {
   void electionsAndGroupsCloseImmediatelyWhileTheClusterIsDown() {
     try (KvClient unreachable =
         KvClient.builder().endpoints("127.0.0.1:1").timeout(Duration.ofMinutes(1)).build()) {
-      LeaderElection.join(unreachable, "election", "any", TTL, new LeaderElection.Listener() {}).close();
+      LeaderElection.join(unreachable, "election", "any", TTL, new LeaderElection.Listener() {})
+          .close();
       KvGroup.join(unreachable, "group", "any", "", TTL).close();
       LeaderElection waiting =
-          LeaderElection.join(unreachable, "election", "any", TTL, new LeaderElection.Listener() {});
+          LeaderElection.join(
+              unreachable, "election", "any", TTL, new LeaderElection.Listener() {});
       await().until(() -> isInACall("kv election election"));
       waiting.close();
       KvGroup joining = KvGroup.join(unreachable, "group", "any", "", TTL);

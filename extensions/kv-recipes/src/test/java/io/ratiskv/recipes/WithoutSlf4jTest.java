@@ -41,7 +41,8 @@ class WithoutSlf4jTest {
   @Test
   @Slow
   @SuppressWarnings("unchecked")
-  void withoutSlf4jTheClientAndRecipesWorkAndLogThroughTheJdk(TestCluster cluster) throws Exception {
+  void withoutSlf4jTheClientAndRecipesWorkAndLogThroughTheJdk(TestCluster cluster)
+      throws Exception {
     URL[] path =
         Stream.of(Application.class, KvLock.class, KvClient.class, Limits.class, ByteString.class)
             .map(type -> type.getProtectionDomain().getCodeSource().getLocation())

@@ -42,9 +42,8 @@ record Command(
   }
 
   /**
-   * Executes a command on its keys. If the command cannot be executed, it throws
-   * {@link CommandError} before changing anything. It may be re-executed until its changes are
-   * committed.
+   * Executes a command on its keys. If the command cannot be executed, it throws {@link
+   * CommandError} before changing anything. It may be re-executed until its changes are committed.
    */
   interface Body {
     Reply run(Keys keys, Call call);

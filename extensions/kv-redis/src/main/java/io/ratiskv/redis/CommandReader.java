@@ -149,8 +149,8 @@ final class CommandReader extends ByteToMessageDecoder {
   }
 
   /**
-   * Splits an inline command at whitespace. Double quotes allow escapes such as {@code \n},
-   * {@code \"} and {@code \xff}; single quotes allow only {@code \'}.
+   * Splits an inline command at whitespace. Double quotes allow escapes such as {@code \n}, {@code
+   * \"} and {@code \xff}; single quotes allow only {@code \'}.
    *
    * @throws CommandError if a quote is not closed, or a word continues after the closing quote
    */

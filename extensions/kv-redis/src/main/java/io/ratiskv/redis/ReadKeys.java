@@ -17,8 +17,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consistent view of keys, read at one log position. Changes are buffered locally.
- * {@link #transaction} applies them to the cluster if the keys have not been written since.
+ * A consistent view of keys, read at one log position. Changes are buffered locally. {@link
+ * #transaction} applies them to the cluster if the keys have not been written since.
  */
 final class ReadKeys implements Keys {
   /** Bounds the memory of buffered writes. The servers enforce a much lower limit at commit. */

@@ -101,8 +101,7 @@ class ConnectionTest {
         "\u0016\u0003\u0001 a greeting in TLS\n",
         "\u0000\u0003 a request to a relay\n",
       })
-  void aBrowserRequestClosesTheConnectionBeforeLaterCommandsRun(String request)
-      throws IOException {
+  void aBrowserRequestClosesTheConnectionBeforeLaterCommandsRun(String request) throws IOException {
     assertThat(replies("SET precious 1\r\nQUIT\r\n")).isEqualTo("+OK\r\n+OK\r\n");
     assertThat(replies(request + "SET precious 2\r\nQUIT\r\n")).doesNotContain("+OK");
     assertThat(replies("GET precious\r\nQUIT\r\n")).isEqualTo("$1\r\n1\r\n+OK\r\n");
@@ -275,7 +274,8 @@ class ConnectionTest {
   }
 
   @Test
-  void aRejectedWriteDoesNotForceOtherWritesToItsKeyIntoSeparateCommits(TestCluster cluster) throws Exception {
+  void aRejectedWriteDoesNotForceOtherWritesToItsKeyIntoSeparateCommits(TestCluster cluster)
+      throws Exception {
     AtomicInteger commits = new AtomicInteger();
     CallListener counter =
         (kind, end, nanos) -> commits.addAndGet(kind == CallListener.Kind.TRANSACTION ? 1 : 0);

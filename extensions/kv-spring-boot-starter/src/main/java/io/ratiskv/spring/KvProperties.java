@@ -49,7 +49,8 @@ public record KvProperties(
   Optional<KvException> failure(KvClient kv) {
     try {
       var unused =
-          kv.withTimeout(timeout.compareTo(MAX_HEALTH_TIMEOUT) < 0 ? timeout : MAX_HEALTH_TIMEOUT).get(healthKey);
+          kv.withTimeout(timeout.compareTo(MAX_HEALTH_TIMEOUT) < 0 ? timeout : MAX_HEALTH_TIMEOUT)
+              .get(healthKey);
       return Optional.empty();
     } catch (KvException e) {
       return Optional.of(e);

@@ -37,7 +37,9 @@ public final class KvClusterExtension implements ParameterResolver {
   private static <T extends AutoCloseable> T resource(
       Store store, Class<T> type, Supplier<T> factory) {
     return type.cast(
-        store.getOrComputeIfAbsent(type, key -> new Resource(factory.get()), Resource.class).value());
+        store
+            .getOrComputeIfAbsent(type, key -> new Resource(factory.get()), Resource.class)
+            .value());
   }
 
   /** A closeable store value. JUnit before 5.13 closes only a {@code CloseableResource}. */

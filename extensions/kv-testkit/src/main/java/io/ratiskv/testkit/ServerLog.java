@@ -8,8 +8,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Silences the servers, unless the user's logging configuration sets a level for them. They would
- * log hundreds of lines per test, including errors about faults that the test injects.
- * {@link TestCluster} still logs fatal server failures.
+ * log hundreds of lines per test, including errors about faults that the test injects. {@link
+ * TestCluster} still logs fatal server failures.
  */
 final class ServerLog {
   private static final List<String> LOGGERS =

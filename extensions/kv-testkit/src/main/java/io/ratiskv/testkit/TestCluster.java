@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * A cluster of three real servers in this JVM, on free ports of the loopback interface, with data
  * in a temporary directory.
  *
- * <p>The servers log nothing unless your logging configuration sets a level for
- * {@code org.apache.ratis} or {@code io.ratiskv.service}.
+ * <p>The servers log nothing unless your logging configuration sets a level for {@code
+ * org.apache.ratis} or {@code io.ratiskv.service}.
  *
  * <p>Not thread-safe. Methods that wait throw an {@link IllegalStateException} after 30 seconds.
  */

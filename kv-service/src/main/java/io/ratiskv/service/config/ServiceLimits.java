@@ -37,8 +37,8 @@ public record ServiceLimits(
    * that fell far behind receives all data again while it still holds the old.
    *
    * <p>A client sends up to {@link io.ratiskv.protocol.Limits#SESSION_WINDOW} batches at once, and
-   * a few reads. With 32 entries in flight, a write waits a 32nd of a round trip at most. A
-   * hundred slow scans have 50 MiB of unread replies.
+   * a few reads. With 32 entries in flight, a write waits a 32nd of a round trip at most. A hundred
+   * slow scans have 50 MiB of unread replies.
    */
   public static ServiceLimits forEachOf(int servers) {
     long heap = Runtime.getRuntime().maxMemory() / servers;

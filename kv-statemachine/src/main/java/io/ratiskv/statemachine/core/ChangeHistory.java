@@ -90,7 +90,8 @@ public final class ChangeHistory {
     if (old != null) {
       kept += now != null && now.isAppended() ? -old.length() : old.length();
     }
-    unpublished.add(new Change(end + unpublished.size(), ofVersion, key, now, old, isExpired, kept));
+    unpublished.add(
+        new Change(end + unpublished.size(), ofVersion, key, now, old, isExpired, kept));
   }
 
   /** Makes the changes up to a version visible to other threads. */

@@ -19,8 +19,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
 
 /**
- * Decodes {@link Operations}. Any input yields either operations within the limits or a
- * {@link MalformedException}.
+ * Decodes {@link Operations}. Any input yields either operations within the limits or a {@link
+ * MalformedException}.
  *
  * <p>The generated parser would create objects for whatever the input contains, which can take
  * fifty times its size in memory. This class therefore reads field by field: it checks each length

@@ -64,8 +64,8 @@ final class SessionTable {
   }
 
   /**
-   * Starts tracking write outcomes. Called once the cluster has reached
-   * {@link io.ratiskv.protocol.FeatureLevel#PAST_WRITES}.
+   * Starts tracking write outcomes. Called once the cluster has reached {@link
+   * io.ratiskv.protocol.FeatureLevel#PAST_WRITES}.
    */
   void remember() {
     remembers = true;

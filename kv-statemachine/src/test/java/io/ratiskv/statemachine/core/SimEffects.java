@@ -104,7 +104,8 @@ final class SimEffects {
 
   private void countDuplicate(SimEntry entry, Command command, SimResponse response) {
     if (command.hasFence()) {
-      run.count(result(response).getShortened() ? Event.FENCE_AFTER_REPLY : Event.FENCE_AFTER_BATCH);
+      run.count(
+          result(response).getShortened() ? Event.FENCE_AFTER_REPLY : Event.FENCE_AFTER_BATCH);
       return;
     }
     BatchResult result = result(response);

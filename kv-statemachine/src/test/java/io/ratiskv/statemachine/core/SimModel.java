@@ -144,7 +144,8 @@ final class SimModel {
     ByteString result = executed.toByteString();
     session.kept.put(sequence, new Slot(batch.getOperations(), result));
     ByteString shortened = ModelStore.shortened(executed).toByteString();
-    session.past.put(sequence, SimResponse.applied(Kind.DUPLICATE, session.id, sequence, shortened));
+    session.past.put(
+        sequence, SimResponse.applied(Kind.DUPLICATE, session.id, sequence, shortened));
     session.next++;
     return SimResponse.applied(Kind.APPLIED, session.id, sequence, result);
   }
@@ -182,7 +183,8 @@ final class SimModel {
     return SimResponse.of(Kind.FENCED, session.id, sequence);
   }
 
-  private static @Nullable SimResponse refusedBySession(@Nullable Session session, String principal) {
+  private static @Nullable SimResponse refusedBySession(
+      @Nullable Session session, String principal) {
     if (session == null) {
       return SimResponse.refused(Code.SESSION_EXPIRED, 0, 0);
     }

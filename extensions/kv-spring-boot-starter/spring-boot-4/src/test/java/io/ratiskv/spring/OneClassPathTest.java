@@ -72,8 +72,7 @@ class OneClassPathTest {
   }
 
   @Test
-  void theClientCoexistsWithJetcdAndSpringGrpcOnOneClassPath(TestCluster cluster)
-      throws Exception {
+  void theClientCoexistsWithJetcdAndSpringGrpcOnOneClassPath(TestCluster cluster) throws Exception {
     try (ConfigurableApplicationContext application =
             new SpringApplicationBuilder(Application.class)
                 .web(WebApplicationType.NONE)

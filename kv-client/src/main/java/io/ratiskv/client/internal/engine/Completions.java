@@ -343,7 +343,8 @@ public final class Completions {
      */
     boolean isStuck() {
       int now = next.get();
-      boolean stuck = (now > 0 || isQueued) && now < calls.size() && now == seen && now != rescuedAt;
+      boolean stuck =
+          (now > 0 || isQueued) && now < calls.size() && now == seen && now != rescuedAt;
       seen = now;
       if (stuck) {
         rescuedAt = now;

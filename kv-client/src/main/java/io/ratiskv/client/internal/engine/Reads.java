@@ -30,7 +30,11 @@ final class Reads {
    * @param results for the keys of all reads; null for those that are missing
    */
   private record Request(
-      long id, long session, long sentNanos, List<PendingRead> reads, List<@Nullable ReadResult> results) {}
+      long id,
+      long session,
+      long sentNanos,
+      List<PendingRead> reads,
+      List<@Nullable ReadResult> results) {}
 
   final CallQueue<PendingRead> queue = new CallQueue<>();
   final Backoff pause;

@@ -67,7 +67,8 @@ public final class LeaderConnection {
   private boolean isUndecided;
 
   /** The most recent reason why calls have no response, for error messages. */
-  private volatile Failure lastFailure = new Failure(Kind.UNAVAILABLE, "no server has responded yet");
+  private volatile Failure lastFailure =
+      new Failure(Kind.UNAVAILABLE, "no server has responded yet");
 
   /** The most recent rejection that did not fail the pending calls. */
   private volatile @Nullable TimedFailure refusal;

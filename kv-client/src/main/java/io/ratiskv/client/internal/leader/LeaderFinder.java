@@ -100,7 +100,10 @@ public final class LeaderFinder {
     Endpoint next =
         known.stream()
             .filter(
-                server -> configured.contains(server) || includesUnreachable || !isUnreachable(server, now))
+                server ->
+                    configured.contains(server)
+                        || includesUnreachable
+                        || !isUnreachable(server, now))
             .min(Comparator.comparing(silentUntil::containsKey))
             .orElseThrow();
     leaderless = configured.contains(next) ? leaderless : 0;
