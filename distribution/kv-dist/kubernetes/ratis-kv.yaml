@@ -1,14 +1,15 @@
 # Three servers, each with a volume and a certificate. docs/kubernetes.md explains this file.
-# To be changed: the image, the namespace in the names (default), the memory, and the size of the volumes.
+# Adjust the image, the namespace in the host names (default), the memory and the volume size.
 
-# Gives each pod a name.
+# Gives each pod a stable DNS name, even while it is not ready. Use these names as the endpoints of
+# applications inside the Kubernetes cluster.
 apiVersion: v1
 kind: Service
 metadata:
   name: kv
 spec:
   clusterIP: None
-  # The servers have to find each other before they are ready.
+  # The servers must find each other before they are ready.
   publishNotReadyAddresses: true
   selector: {app: kv}
   ports:
@@ -16,8 +17,8 @@ spec:
     - {name: servers, port: 7101}
     - {name: http, port: 7201}
 ---
-# One address for clients, also behind a load balancer: any server relays to the leader. For TLS, the
-# servers' certificates must also contain this name.
+# A single address for clients: any server relays calls to the leader. The server certificates must contain
+# this name. It routes only to ready pods, so without a quorum it serves nothing, not even stale reads.
 apiVersion: v1
 kind: Service
 metadata:
@@ -27,7 +28,7 @@ spec:
   ports:
     - {name: clients, port: 7001}
 ---
-# One pod at a time may be moved to another machine.
+# Node drains evict only one pod at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -44,7 +45,7 @@ metadata:
 spec:
   serviceName: kv
   replicas: 3
-  # All at once: none is ready before all of them have found each other.
+  # Starts all pods in parallel: a new cluster bootstraps only when all its servers run.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: kv}
@@ -52,7 +53,7 @@ spec:
     metadata:
       labels: {app: kv}
     spec:
-      # A server that stops gives the leadership away and answers its requests first: 15 s at most.
+      # A stopping server transfers leadership and drains its requests within 15 s.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
@@ -78,9 +79,9 @@ spec:
                 kv-0=kv-0.kv.default.svc.cluster.local:7001/kv-0.kv.default.svc.cluster.local:7101,
                 kv-1=kv-1.kv.default.svc.cluster.local:7001/kv-1.kv.default.svc.cluster.local:7101,
                 kv-2=kv-2.kv.default.svc.cluster.local:7001/kv-2.kv.default.svc.cluster.local:7101
-            # A folder in the volume, whose root belongs to another user.
+            # A subdirectory, because the volume's root belongs to another user.
             - {name: KV_DATA, value: /data/$(POD_NAME)}
-            # A server whose volume is empty or damaged takes its place again by itself.
+            # A server whose volume is empty or corrupt rejoins automatically.
             - {name: KV_AUTO_REJOIN, value: "true"}
             - {name: KV_HTTP, value: "0.0.0.0:7201"}
             - {name: KV_TLS_CERT, value: /tls/peer-$(POD_NAME).crt}
@@ -102,14 +103,14 @@ spec:
             - {name: clients, containerPort: 7001}
             - {name: servers, containerPort: 7101}
             - {name: http, containerPort: 7201}
-          # Whether the process answers. It does so long before it is ready.
+          # Checks only that the process responds, regardless of the other servers.
           livenessProbe:
             httpGet: {path: /livez, port: http, scheme: HTTPS}
             initialDelaySeconds: 20
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Whether the next server may be stopped.
+          # A rolling update stops the next server only when this one is ready.
           readinessProbe:
             httpGet: {path: /readyz, port: http, scheme: HTTPS}
             periodSeconds: 5
@@ -119,7 +120,7 @@ spec:
             - {name: tls, mountPath: /tls}
       volumes:
         - name: tls
-          # Readable by the group, fsGroup. A server refuses a key that everybody can read.
+          # Readable through fsGroup. A server rejects a world-readable private key.
           secret: {secretName: kv-tls, defaultMode: 0440}
   volumeClaimTemplates:
     - metadata:
