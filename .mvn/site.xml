@@ -37,8 +37,8 @@
     </menu>
     <menu name="Operating">
       <item name="Operations" href="docs/operations.html"/>
-      <item name="Commands" href="docs/commands.html"/>
-      <item name="Settings" href="docs/settings.html"/>
+      <item name="Command reference" href="docs/commands.html"/>
+      <item name="Settings reference" href="docs/settings.html"/>
       <item name="Troubleshooting" href="docs/troubleshooting.html"/>
       <item name="Networking" href="docs/networking.html"/>
       <item name="Containers and Kubernetes" href="docs/kubernetes.html"/>
