@@ -79,8 +79,10 @@ public final class RaftSettings {
     // pending, it acknowledges the rest without ever writing it.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
+    // Ratis extends a segment by writing zeros, and commits wait for them to reach the disk. All
+    // servers do so at the same entry, so the default of 4 MiB stalls the cluster for tens of ms.
     RaftServerConfigKeys.Log.setPreallocatedSize(
-        properties, SizeInBytes.valueOf(Math.min(segmentBytes, 4L << 20)));
+        properties, SizeInBytes.valueOf(Math.min(segmentBytes, 256L << 10)));
     // The default keeps six segments on the heap. At 32 MiB each, that is more than the data of
     // most clusters. With one, a slow follower's older entries are read from disk.
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 1);

@@ -8,6 +8,7 @@ import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.Fatal;
 import java.io.IOException;
@@ -19,6 +20,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 
 /** Servers in this JVM. */
 public final class LocalServers implements Servers {
@@ -26,6 +29,8 @@ public final class LocalServers implements Servers {
   private final ServerOptions options;
   private final int count;
   private final List<Running> servers = new ArrayList<>();
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-idle-memory"));
 
   private record Running(KvServer server, ServerPorts ports) {}
 
@@ -50,6 +55,10 @@ public final class LocalServers implements Servers {
     new ProcessHalter(shell, configs.get(0).id()).watchMemory();
     try {
       servers.startAll(configs);
+      // With a shorter timeout, the pause of a full collection could cause an election.
+      if (configs.get(0).electionTimeout().compareTo(ServerConfig.DEFAULT_ELECTION_TIMEOUT) >= 0) {
+        servers.releaseMemoryWhenIdle();
+      }
       return servers;
     } catch (CommandException e) {
       servers.close();
@@ -83,6 +92,17 @@ public final class LocalServers implements Servers {
     if (failure != null) {
       throw failure;
     }
+  }
+
+  private void releaseMemoryWhenIdle() {
+    IdleMemory memory = new IdleMemory(System::gc);
+    long period = IdleMemory.PERIOD.toMillis();
+    var unused =
+        timer.scheduleWithFixedDelay(
+            () -> memory.check(servers.stream().map(each -> each.server.status().now()).toList()),
+            period,
+            period,
+            TimeUnit.MILLISECONDS);
   }
 
   private static CommandException asCommandException(ExecutionException e) {
@@ -127,6 +147,7 @@ public final class LocalServers implements Servers {
 
   @Override
   public void close() {
+    timer.shutdownNow();
     List<CompletableFuture<Void>> ends =
         servers.stream()
             .map(
