@@ -1,0 +1,62 @@
+package io.ratiskv.service.commit;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.v1.Command;
+import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.statemachine.core.Reply;
+import org.junit.jupiter.api.Test;
+
+/** When the window of entries in flight must stay mostly unused. */
+class WindowTest {
+  private final FakeRaft raft = new FakeRaft();
+  private long nanos;
+  private final CommitQueue queue = new CommitQueue(ServiceLimits.DEFAULT, raft, () -> nanos);
+
+  private record Write(int bytes, int steps, Object client) implements Request.Write {
+    @Override
+    public Command command() {
+      return Command.getDefaultInstance();
+    }
+
+    @Override
+    public void refused(Refusal.Builder refusal) {}
+
+    @Override
+    public void replied(Reply reply) {}
+  }
+
+  private void addAfter(long millis, Request request) {
+    nanos += MILLISECONDS.toNanos(millis);
+    if (queue.add(request, true) != null) {
+      queue.submitted();
+    }
+  }
+
+  /** Each entry restarts the timeout after which Ratis checks for a quorum. */
+  @Test
+  void largeWritesAddFewEntriesOnceCommitsHaveStopped() {
+    for (int i = 0; i < 40; i++) {
+      addAfter(1000, new Write(Limits.MAX_VALUE_BYTES, 0, i));
+    }
+
+    assertThat(queue.load().entries()).isLessThanOrEqualTo(4);
+  }
+
+  /** A client without steps waits until all entries in flight are applied. */
+  @Test
+  void fewEntriesAreInFlightToDistantFollowersWhileWorkIsHeldBack() {
+    raft.roundTripNanos = MILLISECONDS.toNanos(80);
+    for (int i = 0; i < 200; i++) {
+      addAfter(0, new Write(100, WorkScheduler.SHARE, i));
+    }
+    for (int i = 0; i < 100; i++) {
+      addAfter(1, new Write(100, 0, "light"));
+    }
+
+    assertThat(queue.load().entries()).isLessThanOrEqualTo(4);
+  }
+}
