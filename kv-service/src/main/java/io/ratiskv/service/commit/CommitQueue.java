@@ -38,6 +38,13 @@ final class CommitQueue {
   /** The maximum encoding overhead of one command in an entry. */
   private static final int COMMAND_OVERHEAD_BYTES = 8;
 
+  /**
+   * This many entries that are full of bytes or work keep disk, network and state machine busy.
+   * More would delay light requests, and keep a partitioned leader from stepping down, because Ratis
+   * checks its quorum only while nothing is appended.
+   */
+  private static final int MAX_HEAVY_ENTRIES = 4;
+
   private final ServiceLimits limits;
   private final Raft raft;
   private final LongSupplier nanoTime;
@@ -183,12 +190,12 @@ final class CommitQueue {
 
   /** Returns the time until an entry is due, if nothing else happens; zero or less if it is. */
   private long entryWaitNanos(long now) {
-    if (submitting || !needsEntry(now)) {
+    boolean isSaturated = entries.size() >= MAX_HEAVY_ENTRIES;
+    if (submitting || !needsEntry(now) || (isSaturated && scheduler.heldRequests() > 0)) {
       return Pacing.UNTIL_ACKNOWLEDGED;
     }
-    // While work is held back, further entries would only queue up for the state machine.
     boolean isFull =
-        scheduler.heldRequests() == 0
+        !isSaturated
             && (waitingWriteBytes >= MAX_COMMAND_BYTES || waiting.size() >= MAX_ENTRY_REQUESTS);
     if (entries.isEmpty()) {
       return isFull ? 0 : commitDelay.waitNanos(now);

@@ -32,13 +32,13 @@ public record ServiceLimits(
   /**
    * For each of several servers that share the heap of this JVM.
    *
-   * <p>Half of the heap beyond a gigabyte is for data, or a third if the heap is small. The garbage
-   * collector needs room, replaced values stay in memory while a snapshot is written, and a server
-   * that fell far behind receives all data again while it still holds the old.
+   * <p>The data limit is half of the heap beyond 1 GiB, or a third of the heap beyond 64 MiB if that
+   * is more. The rest is headroom for the garbage collector, and for overwritten values that a
+   * snapshot or a scan still needs.
    *
-   * <p>A client sends up to {@link io.ratiskv.protocol.Limits#SESSION_WINDOW} batches at once, and
-   * a few reads. With 32 entries in flight, a write waits a 32nd of a round trip at most. A hundred
-   * slow scans have 50 MiB of unread replies.
+   * <p>A client has up to {@link io.ratiskv.protocol.Limits#SESSION_WINDOW} write batches in flight,
+   * and as many reads. With 32 entries in flight, a write waits for only a small part of the round
+   * trip to distant followers. A hundred slow scans hold 50 MiB of unread responses.
    */
   public static ServiceLimits forEachOf(int servers) {
     long heap = Runtime.getRuntime().maxMemory() / servers;

@@ -10,7 +10,8 @@ import java.time.Duration;
  * @param stallNanos a stream is dropped if one request stays unanswered for so long
  * @param quietNanos a watch leaves a server that says nothing for so long; a server says something
  *     every 15 seconds
- * @param sweepNanos the greatest delay with which a passed deadline is noticed
+ * @param sweepNanos the maximum delay with which a call's deadline is noticed; five times as much
+ *     for scans, watches and silent servers
  * @param minBackoffNanos the first pause after a failure
  * @param maxBackoffNanos the longest pause
  */
