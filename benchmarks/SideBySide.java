@@ -1,11 +1,14 @@
-import io.ratiskv.client.AsyncKvClient;
+import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KvAdmin;
+import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import kvbench.ClientFactory;
 import kvbench.Target;
 
@@ -16,7 +19,7 @@ import kvbench.Target;
 public class SideBySide implements ClientFactory {
   @Override
   public Target open(List<String> endpoints, int index, Map<String, String> options) {
-    return new Client(AsyncKvClient.builder().endpoints(endpoints).buildAsync());
+    return new Client(KvClient.builder().endpoints(endpoints).build());
   }
 
   /** Returns the leader's index, or -1. If two servers claim to be leader, the later term wins. */
@@ -47,20 +50,32 @@ public class SideBySide implements ClientFactory {
   }
 
   /** The harness expects null for a missing key. */
-  private record Client(AsyncKvClient kv) implements Target {
+  private record Client(KvClient kv) implements Target {
+    /** Stale reads have no asynchronous form. */
+    private static final Executor READERS = Executors.newCachedThreadPool();
+
     @Override
     public CompletableFuture<?> put(byte[] key, byte[] value) {
-      return kv.put(key, value);
+      return kv.async().put(key, value);
     }
 
     @Override
     public CompletableFuture<byte[]> get(byte[] key) {
-      return kv.get(key).thenApply(result -> result.found() ? result.value() : null);
+      return kv.async().get(key).thenApply(Client::valueOrNull);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> staleGet(byte[] key) {
+      return CompletableFuture.supplyAsync(() -> valueOrNull(kv.stale().get(key).value()), READERS);
+    }
+
+    private static byte[] valueOrNull(GetResult result) {
+      return result.found() ? result.value() : null;
     }
 
     @Override
     public CompletableFuture<?> append(byte[] key, byte[] value) {
-      return kv.append(key, value);
+      return kv.async().append(key, value);
     }
 
     @Override

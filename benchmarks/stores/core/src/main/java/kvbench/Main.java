@@ -98,8 +98,13 @@ public final class Main {
     loadKeys(keys, valueSize, 64, 60);
     int warm = number("first-warm", 8);
     for (String cell : options.getOrDefault("cells", "put:64,get:64").split(",")) {
-      Workload.Mix mix = Workload.Mix.valueOf(cell.split(":")[0].toUpperCase(Locale.ROOT));
-      int concurrency = Integer.parseInt(cell.split(":")[1]);
+      String[] parts = cell.split(":");
+      Workload.Mix mix = Workload.Mix.valueOf(parts[0].toUpperCase(Locale.ROOT));
+      int concurrency = Integer.parseInt(parts[1]);
+      int clientCount = parts.length > 2 ? Integer.parseInt(parts[2]) : number("clients", 3);
+      while (clients.size() < clientCount) {
+        clients.add(cluster.open(clients.size(), true));
+      }
       Workload workload =
           new Workload(
               mix,
@@ -107,15 +112,16 @@ public final class Main {
               valueSize,
               number("append", 32),
               options.getOrDefault("dist", "uniform").equals("zipfian"));
-      cell(workload, concurrency, warm, valueSize);
+      cell(workload, concurrency, clientCount, warm, valueSize);
       warm = number("warm", 5);
     }
     closeClients();
   }
 
-  private void cell(Workload workload, int concurrency, int warm, int valueSize) throws Exception {
+  private void cell(Workload workload, int concurrency, int clientCount, int warm, int valueSize)
+      throws Exception {
     int measure = number("measure", 10);
-    List<Target> used = clients.subList(0, Math.min(clients.size(), concurrency));
+    List<Target> used = clients.subList(0, Math.min(clientCount, concurrency));
     try (Load load = new Load(used, workload, concurrency)) {
       load.start();
       Thread.sleep(warm * 1000L);

@@ -76,6 +76,7 @@ final class Report {
           row.get("mix")
               + " C="
               + row.get("c")
+              + (n(row, "clients") > 3 ? " clients=" + row.get("clients") : "")
               + (row.get("value").equals("128") ? "" : " " + row.get("value") + " B")
               + (row.get("dist").equals("uniform") ? "" : " " + row.get("dist"));
       grid.computeIfAbsent(cell, k -> new LinkedHashMap<>())

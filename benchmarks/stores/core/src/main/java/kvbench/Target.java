@@ -17,8 +17,13 @@ public interface Target extends AutoCloseable {
     return put(key, value);
   }
 
-  /** Reads a key linearizably; completes with null for a missing key. */
+  /** Reads a key as consistently as the store can; completes with null for a missing key. */
   CompletableFuture<byte[]> get(byte[] key);
+
+  /** Reads a key without a quorum, if the store has a separate call for that. */
+  default CompletableFuture<byte[]> staleGet(byte[] key) {
+    return get(key);
+  }
 
   /** Appends to a key's value atomically, creating the key if needed. */
   CompletableFuture<?> append(byte[] key, byte[] value);

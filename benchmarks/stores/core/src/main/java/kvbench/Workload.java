@@ -12,6 +12,7 @@ final class Workload {
   enum Mix {
     PUT,
     GET,
+    STALE,
     MIXED,
     APPEND
   }
@@ -76,13 +77,13 @@ final class Workload {
   }
 
   boolean nextIsRead(SplittableRandom random) {
-    return mix == Mix.GET || mix == Mix.MIXED && random.nextBoolean();
+    return mix == Mix.GET || mix == Mix.STALE || mix == Mix.MIXED && random.nextBoolean();
   }
 
   CompletableFuture<?> issue(Target target, SplittableRandom random, boolean read) {
     int k = nextKey(random);
     if (read) {
-      return target.get(keys[k]);
+      return mix == Mix.STALE ? target.staleGet(keys[k]) : target.get(keys[k]);
     }
     if (mix == Mix.APPEND) {
       return target.append(appendKeys[k], pieces[random.nextInt(pieces.length)]);

@@ -21,7 +21,7 @@ public final class JGroupsCluster extends Cluster {
   public String settings() {
     return "jgroups-raft: FileBasedLog, log_use_fsync=true, max_log_size 64 MB, TCP stack, G1 -Xmx"
         + option("server-heap", "2g")
-        + "; map state machine of the harness with a real append; reads getAsync; "
+        + "; map state machine of the harness with a real append; reads getAsync, without a quorum; "
         + "front end and client are the harness's own";
   }
 
