@@ -21,8 +21,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what one client may do in one call, by its quota and the current access rules. The
- * methods that return a refusal return null if it may.
+ * Authorizes the requests of one gRPC call against the principal's quota and the current access
+ * rules. Each {@code check} method returns a refusal, or null if the request is allowed.
  */
 final class Authorizer {
   private final Principal principal;
@@ -30,10 +30,10 @@ final class Authorizer {
   private final Raft raft;
   private final Quotas quotas;
 
-  /** Null if the client has too many calls. */
+  /** Null if the principal has too many open streams. */
   private final Quotas.@Nullable Use use;
 
-  /** Counts a call of the client until its {@link #end}. */
+  /** Counts the call against the principal's stream limit until {@link #end} is called. */
   Authorizer(Principal principal, Supplier<AccessRules> rules, Raft raft, Quotas quotas) {
     this.principal = principal;
     this.rules = rules;
@@ -48,7 +48,7 @@ final class Authorizer {
     }
   }
 
-  /** Whether the client may have one more call. */
+  /** Returns a refusal if this call exceeds the principal's limit on open streams. */
   Refusal.@Nullable Builder toCall() {
     return use != null
         ? null
@@ -60,7 +60,7 @@ final class Authorizer {
             .setLimit(quotas.limit());
   }
 
-  /** Counts a request. */
+  /** Counts a request, and returns a refusal if it exceeds the rate limit or the stream limit. */
   Refusal.@Nullable Builder toAsk() {
     return use == null || use.takesRequest()
         ? toCall()
@@ -70,25 +70,27 @@ final class Authorizer {
             .setLimit(use.perSecond);
   }
 
-  /** The rules in force. A change replaces the object. */
+  /** Returns the current access rules. A reload replaces the object, so identity shows a change. */
   AccessRules rules() {
     return rules.get();
   }
 
-  /** Whether the client may name the session, which another principal may have opened. */
+  /** Returns a refusal if another principal opened the session. */
   Refusal.@Nullable Builder toUse(long session) {
     return raft.state().isAnothers(session, principal.id()) ? Refusals.of(Code.DENIED, 0, 0) : null;
   }
 
-  /** The owner of the sessions that this client opens. */
+  /** Returns the principal's id, which is recorded as the owner of the sessions that it opens. */
   String id() {
     return principal.id();
   }
 
   /**
-   * Whether the client may open a session, or use one. It needs none if it may write no key at all.
-   * If the access rules change, it keeps its session: its writes are denied one by one, and it can
-   * still find out the outcome of earlier writes. Only a role that never writes has none.
+   * Returns a refusal if the client may not open or use a session.
+   *
+   * <p>Opening a session requires write access to at least one key. A client that loses write
+   * access keeps its session: its writes are denied individually, and it can still resolve earlier
+   * writes. Only the read-only role can never use a session.
    */
   Refusal.@Nullable Builder toWrite(boolean isOpening) {
     boolean mayWrite =
@@ -98,7 +100,7 @@ final class Authorizer {
     return mayWrite ? null : Refusals.of(Code.DENIED, principal + " is not permitted to write");
   }
 
-  /** The positions of the operations that the client may not execute. */
+  /** Returns the positions of the operations that the client may not execute. */
   List<Integer> deniedOperations(ByteString operations) throws MalformedException {
     AccessRules now = rules.get();
     return now.allowsAll(principal, Action.READ) && now.allowsAll(principal, Action.WRITE)
@@ -123,14 +125,14 @@ final class Authorizer {
     }
   }
 
-  /** Whether the client may read all keys of the range. */
+  /** Returns a refusal unless the client may read every key in the range. */
   Refusal.@Nullable Builder toScan(ScanRequest scan) {
     return rules.get().allowsRange(principal, Action.READ, scan.getFrom(), scan.getEnd())
         ? null
         : Refusals.of(Code.DENIED, principal + " is not permitted to read the whole range");
   }
 
-  /** The positions of the keys that the client may not read. */
+  /** Returns the positions of the keys that the client may not read. */
   Set<Integer> deniedReads(List<ByteString> keys) {
     AccessRules now = rules.get();
     return now.allowsAll(principal, Action.READ)

@@ -20,11 +20,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's read. If it can't be answered, its stream ends.
+ * A client's read request. An exception while sending the response closes the client's stream.
  *
- * @param denied positions of the keys that the client may not read
- * @param clusterMillis the cluster's time, asked if a key expires
- * @param arrivedNanos when it arrived, by {@link System#nanoTime}
+ * @param denied the positions of the keys that the client may not read
+ * @param clusterMillis supplies the cluster time, to compute the remaining TTL of expiring keys
+ * @param arrivedNanos the arrival time, from {@link System#nanoTime}
  */
 record ClientRead(
     ClientStream stream,
@@ -68,8 +68,8 @@ record ClientRead(
   }
 
   /**
-   * The answer, in messages of bounded size, each made when it can be sent. All values are looked
-   * up at once, without copying them.
+   * The response to a read, split into messages of bounded size that are built on demand. The
+   * constructor looks up all values, without copying them, so all pages show the same state.
    */
   private static final class Pages implements Iterator<ServerMessage> {
     private static final ReadResult DENIED = ReadResult.newBuilder().setDenied(true).build();
@@ -79,7 +79,7 @@ record ClientRead(
     private final Set<Integer> denied;
     private final @Nullable Value[] values;
 
-    /** How long each key is still there; 0: for ever. Null if all are. */
+    /** The remaining TTL of each key, or 0 if it never expires. Null if no key expires. */
     private long @Nullable [] expiresAfterMillis;
 
     private int next;
@@ -97,7 +97,7 @@ record ClientRead(
           if (expiresAfterMillis == null) {
             expiresAfterMillis = new long[values.length];
           }
-          // It may be due, but not deleted yet.
+          // A key that has expired but is not deleted yet reports 1 ms.
           expiresAfterMillis[i] = Math.max(1, expiry - from.clusterMillis.getAsLong());
         }
       }

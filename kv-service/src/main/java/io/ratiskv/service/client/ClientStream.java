@@ -18,12 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends answers to one client, with back-pressure: no message is read from the client while {@link
- * ServiceLimits#streamRequests} requests are unanswered, or while it doesn't take its answers.
- * Pages of a read are made when they can be sent. So a slow client can use only a bounded amount of
- * memory.
+ * Sends responses to one client, with backpressure: no message is read from the client while {@link
+ * ServiceLimits#streamRequests} requests are pending, or while the client is not reading its
+ * responses. The pages of a read are built only when they can be sent. A slow client therefore uses
+ * a bounded amount of memory.
  *
- * <p>Thread-safe. No method throws because a client is gone.
+ * <p>Thread-safe. No method throws because the client has disconnected.
  */
 final class ClientStream {
   private static final Logger LOG = LoggerFactory.getLogger(ClientStream.class);
@@ -36,13 +36,13 @@ final class ClientStream {
   private final Set<ClientStream> open;
   final RequestMetrics metrics;
 
-  /** The session that the client uses here; 0: none. */
+  /** The id of the session that the client uses on this stream, or 0 if there is none. */
   private volatile long session;
 
-  /** The cluster's feature level, as the client knows it. Guarded by this, as all below. */
+  /** The feature level last reported to the client. Guarded by this, as are all fields below. */
   private int featureLevel = FeatureLevel.NEWEST;
 
-  /** Reads with pages that aren't sent yet. */
+  /** The read responses that still have unsent pages. */
   private final Queue<Iterator<ServerMessage>> pages = new ArrayDeque<>();
 
   private int unanswered;
@@ -50,13 +50,13 @@ final class ClientStream {
   private boolean ended;
   private boolean wantsProgress;
 
-  /** Null unless the client wants the members' addresses. */
+  /** The last Welcome sent; null unless the client asked for the members' addresses. */
   private @Nullable Welcome lastWelcome;
 
   /** Whether requests were pending at the last progress check, and nothing was sent since. */
   private boolean isQuiet;
 
-  /** Makes a stream that hasn't started. While it is open, {@code open} has it. */
+  /** Creates a stream, which is a member of {@code open} from {@link #start} until it closes. */
   ClientStream(
       ServerCallStreamObserver<ServerMessage> out,
       String principal,
@@ -73,16 +73,16 @@ final class ClientStream {
     out.setOnCancelHandler(this::end);
   }
 
-  /** Asks for the first message. */
+  /** Registers the stream as open, and requests the first message from gRPC. */
   synchronized void start() {
     open.add(this);
     awaitNext();
   }
 
   /**
-   * Counts a received message, which has to be answered by one of the methods below.
+   * Counts a received message as pending until {@code respond} or {@code refuse} is called for it.
    *
-   * @return false if the stream has ended, so that the message has to be dropped
+   * @return false if the stream is closed, in which case the caller must drop the message
    */
   synchronized boolean received() {
     awaitingMessage = false;
@@ -91,7 +91,7 @@ final class ClientStream {
     return !ended;
   }
 
-  /** Whether the calling thread is inside one of these methods, for example sending an answer. */
+  /** Returns whether the calling thread holds this stream's lock, as it does while responding. */
   boolean isHeldByThisThread() {
     return Thread.holdsLock(this);
   }
@@ -100,24 +100,24 @@ final class ClientStream {
     return session;
   }
 
-  /** The client uses the session on this stream, which keeps it alive. */
+  /** Records the session that the client uses. It does not expire while this stream is open. */
   void uses(long used) {
     session = used;
   }
 
-  /** The client was told the cluster's feature level. */
+  /** Records the feature level reported to the client, and whether it wants progress messages. */
   synchronized void welcomed(int told, boolean asksForProgress) {
     featureLevel = told;
     wantsProgress = asksForProgress;
   }
 
-  /** Answers the client's Hello. */
+  /** Responds to the client's Hello. */
   synchronized void welcome(Welcome welcome, boolean wantsEndpoints) {
     lastWelcome = wantsEndpoints ? welcome : null;
     answer(ServerMessage.newBuilder().setWelcome(welcome).build());
   }
 
-  /** Repeats the Welcome with these member addresses, if the client wants them and has others. */
+  /** Resends the Welcome if the members' addresses have changed and the client asked for them. */
   synchronized void reportEndpoints(List<String> endpoints) {
     if (lastWelcome != null && !endpoints.equals(lastWelcome.getEndpointsList()) && out.isReady()) {
       lastWelcome = lastWelcome.toBuilder().clearEndpoints().addAllEndpoints(endpoints).build();
@@ -125,7 +125,7 @@ final class ClientStream {
     }
   }
 
-  /** Sends a sign of life if a request has been waiting since the previous call of this method. */
+  /** Sends a heartbeat if requests are pending and nothing was sent since the previous call. */
   synchronized void reportProgress() {
     if (wantsProgress && isQuiet && unanswered > 0 && out.isReady()) {
       send(WORKING);
@@ -134,8 +134,9 @@ final class ClientStream {
   }
 
   /**
-   * Sends a message that answers no request, if the client uses a session here though another
-   * server leads, or was told a lower feature level. It gets it once.
+   * Sends {@code message} to make the client reconnect, if it uses a session here although this
+   * server is not the leader, or if it knows a feature level below {@code level}. The message is
+   * sent once per such change.
    */
   synchronized void dismiss(boolean isLeader, int level, ServerMessage message) {
     if ((!isLeader && session != 0) || featureLevel < level) {
@@ -147,20 +148,20 @@ final class ClientStream {
     }
   }
 
-  /** Answers a request with one message. */
+  /** Responds to a request with one message. */
   synchronized void answer(ServerMessage message) {
     send(message);
     unanswered--;
     awaitNext();
   }
 
-  /** Answers a request with several messages, each made when it can be sent. */
+  /** Responds to a request with several messages, each built only when it can be sent. */
   synchronized void answer(Iterator<ServerMessage> messages) {
     pages.add(messages);
     proceed();
   }
 
-  /** Answers a request with a refusal. */
+  /** Responds to a request with a refusal, and records it in the metrics. */
   void refuse(RequestMetrics.Kind kind, Refusal.Builder refusal, long arrivedNanos) {
     try {
       metrics.ended(kind, RequestMetrics.Outcome.of(refusal), arrivedNanos);
@@ -197,7 +198,7 @@ final class ClientStream {
     }
   }
 
-  /** Ends the stream with an error, because of what the client sent. */
+  /** Closes the stream with an error status, unless it is already closed. */
   synchronized void fail(Status status) {
     if (!ended) {
       end();
@@ -205,7 +206,7 @@ final class ClientStream {
     }
   }
 
-  /** Ends the stream because of an unexpected failure to answer a request. */
+  /** Logs an unexpected exception from handling a request, and closes the stream with an error. */
   void failUnexpectedly(RuntimeException cause) {
     LOG.error("Failed to handle a request; closing its stream", cause);
     try {
@@ -215,7 +216,7 @@ final class ClientStream {
     }
   }
 
-  /** Ends the stream without an error. Unanswered requests stay unanswered. */
+  /** Closes the stream without an error. Pending requests get no response. */
   synchronized void complete() {
     if (!ended) {
       end();

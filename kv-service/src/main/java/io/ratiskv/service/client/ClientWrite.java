@@ -16,9 +16,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 
 /**
- * A client's write. If it can't be answered, its stream ends.
+ * A client's write request. An exception while sending the response closes the client's stream.
  *
- * @param arrivedNanos when it arrived, by {@link System#nanoTime}
+ * @param arrivedNanos the arrival time, from {@link System#nanoTime}
  */
 record ClientWrite(ClientStream stream, Command command, int steps, int bytes, long arrivedNanos)
     implements Request.Write {
@@ -81,7 +81,7 @@ record ClientWrite(ClientStream stream, Command command, int steps, int bytes, l
     } else if (reply instanceof Reply.Closed closed) {
       message.setClosed(SessionClosed.newBuilder().setSession(closed.session()));
     } else {
-      // Clients can ask for nothing else.
+      // A fence is the only other command that a client can send.
       Reply.Fenced fenced = (Reply.Fenced) reply;
       message.setFenced(
           Fenced.newBuilder().setSession(fenced.session()).setSequence(fenced.sequence()));
@@ -90,8 +90,8 @@ record ClientWrite(ClientStream stream, Command command, int steps, int bytes, l
   }
 
   /**
-   * The result as the state machine has encoded it. On the wire it is the same as the field itself,
-   * for which the applying thread would have to decode it first.
+   * Wraps the already encoded result as an unknown field. The wire format is the same as for the
+   * typed field, and the apply thread does not have to decode the result.
    */
   private static UnknownFieldSet result(ByteString encoded) {
     return UnknownFieldSet.newBuilder()

@@ -39,9 +39,9 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the clients' streams, scans and watches. */
+/** The gRPC service for client streams, scans and watches. */
 public final class KvGrpcService extends KvGrpc.KvImplBase {
-  /** The only one so far. */
+  /** The only protocol version that exists. */
   private static final int PROTOCOL_VERSION = 1;
 
   private final ServerIdentity identity;
@@ -52,7 +52,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
   private final Supplier<AccessRules> rules;
   private final Quotas quotas;
 
-  /** Serves one port; without {@code security} every client may do everything. */
+  /** Creates the service of one port. If {@code security} is null, no access rules apply. */
   public KvGrpcService(
       ServerIdentity identity,
       Committer committer,
@@ -71,10 +71,10 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
             security == null ? ClientLimits.DEFAULT : security.config().limits(), System::nanoTime);
   }
 
-  /** Identifies the client, and counts its call until that ends. */
+  /** Identifies the caller, and counts the current call against its quota until the call closes. */
   private Authorizer begin() {
     Authorizer access = new Authorizer(Authentication.caller(), rules, committer.raft(), quotas);
-    // The context of a call is cancelled however the call ends.
+    // gRPC cancels a call's context whenever the call closes, even on success.
     Context.current().addListener(ended -> access.end(), Runnable::run);
     return access;
   }
@@ -100,20 +100,19 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
   }
 
   /**
-   * Receives the messages of one client: checks each, and passes it to the committer or refuses it.
-   * The state machine's own rules decide on the form, so that no log entry is refused because of
-   * one of its commands.
+   * Receives the messages of one client, validates each, and passes it to the committer or rejects
+   * it. Validation uses the state machine's own decoders, so one malformed command cannot cause a
+   * whole log entry to be rejected.
    *
-   * <p>Called by one thread at a time, on one of gRPC's event loops. So it blocks only on Raft's
-   * lock: usually while an entry is appended, and for a few seconds at most while the server loses
-   * its leadership.
+   * <p>Called by one thread at a time, on a gRPC event loop. It blocks only on Raft's lock: usually
+   * while an entry is appended, and for at most a few seconds while the leader steps down.
    */
   private final class ConnectHandler implements StreamObserver<ClientMessage> {
     private final Authorizer access;
     private final ClientStream stream;
     private boolean greeted;
 
-    /** Starts the stream, unless the client has too many. */
+    /** Starts the stream, or fails it if the principal has too many open streams. */
     private ConnectHandler(Authorizer access, ClientStream stream) {
       this.access = access;
       this.stream = stream;
@@ -152,8 +151,8 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     }
 
     /**
-     * Drops the fields that this version doesn't know, which a newer client may send. They are not
-     * validated, so they must not get into the log, where they would count against an entry's size.
+     * Drops the fields that this version does not know, which a newer client may send. They are not
+     * validated, so they must not enter the log, where they would count against an entry's size.
      */
     @SuppressWarnings("unchecked") // The builder of a message builds the same type.
     private static <M extends Message> M known(M message) {
@@ -177,7 +176,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
         stream.complete();
         return;
       }
-      // In this order: a server that is found to lead has the cluster's current feature level.
+      // Check leadership before reading the feature level: a serving leader's level is current.
       Leader leader = committer.raft().leader();
       if (leader != null
           && leader.getServer().equals(identity.server())
@@ -217,7 +216,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       take(new ClientWrite(stream, command.setPrincipal(access.id()).build(), steps), refusal);
     }
 
-    /** Returns the {@link Request#steps} of a valid command. */
+    /** Validates a command, and returns its {@link Request#steps}. */
     private int check(Command.Builder command) throws MalformedException {
       if (command.hasBatch()) {
         Batch batch = command.getBatch();
@@ -234,9 +233,9 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     }
 
     /**
-     * Returns why a well-formed write is refused, or null. Forbidden operations are listed beside
-     * the batch instead of being removed. A retry is recognized by the batch's bytes, and every
-     * replica has to follow this leader's decision.
+     * Authorizes a well-formed write, and returns a refusal or null. Forbidden operations stay in
+     * the batch, because a retry is recognized by the batch's bytes. The command lists their
+     * positions instead, so that every replica follows this leader's decision.
      */
     private Refusal.@Nullable Builder refusal(Command.Builder command) throws MalformedException {
       Refusal.Builder refusal = access.toAsk();
@@ -288,11 +287,11 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     }
 
     /**
-     * Passes a request on, unless it is refused.
+     * Passes a request to the committer, or rejects it if {@code refusal} is not null.
      *
-     * <p>An answer makes room for the next message, so gRPC may deliver one while this thread is
-     * still answering. Then this thread holds locks that threads with Raft's lock may need, so it
-     * must not submit.
+     * <p>Sending a response requests the next message, so gRPC may deliver one while this thread is
+     * still responding. The thread then holds locks that a holder of Raft's lock may need, so it
+     * must not submit an entry itself.
      */
     private void take(Request request, Refusal.@Nullable Builder refusal) {
       Refusal.Builder why = refusal;
@@ -309,7 +308,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
 
     @Override
     public void onError(Throwable cause) {
-      // The client is gone; the stream's cancel handler does the rest.
+      // The client has disconnected; the stream's cancel handler cleans up.
     }
 
     @Override

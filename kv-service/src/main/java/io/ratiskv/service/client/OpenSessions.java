@@ -19,15 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes the end of sessions that were silent for longer than the parameters allow, while this
- * server is the leader. A session with an open stream to this server stays alive.
+ * Tracks the open client streams and, on the leader, proposes the expiry of sessions that have been
+ * idle for longer than the session TTL. A session with an open stream to this server does not
+ * expire.
  *
- * <p>It only proposes; the log decides. The session table keeps a session if one of its commands
- * was applied after the log index that the proposal names. So a wrong clock or a paused leader can
- * end a session early, which its client is told, but can't make a write take effect twice.
+ * <p>The state machine decides: it keeps a session if one of its commands was applied after the log
+ * index in the proposal. A wrong clock or a paused leader can therefore expire a session early,
+ * which is reported to its client, but cannot cause a write to be applied twice.
  */
 public final class OpenSessions {
-  /** The limit of proposals in one check; the next check continues. */
+  /** The maximum number of expiry proposals per check; the next check proposes the rest. */
   private static final int MAX_PROPOSALS = 256;
 
   private static final Logger LOG = LoggerFactory.getLogger(OpenSessions.class);
@@ -41,14 +42,17 @@ public final class OpenSessions {
   private final Set<ClientStream> streams = ConcurrentHashMap.newKeySet();
 
   /**
-   * By session. Empty while another server leads: a new leader gives each session the full time.
+   * The last activity of each session, by session id. Empty on a follower, so a new leader gives
+   * every session a full TTL.
    */
   private final Map<Long, Touch> touches = new HashMap<>();
 
-  /** The last log index that touched a session, and when this was noticed. */
+  /**
+   * The log index of a session's last command, and when this server last saw the session active.
+   */
   private record Touch(long lastIndex, long nanos) {}
 
-  /** Allows each stream so many unanswered requests. */
+  /** Creates a tracker whose streams each allow {@code maxPending} pending requests. */
   public OpenSessions(
       Committer committer, RequestMetrics metrics, int maxUnanswered, LongSupplier nanoTime) {
     this.committer = committer;
@@ -57,30 +61,33 @@ public final class OpenSessions {
     this.nanoTime = nanoTime;
   }
 
-  /** Makes the stream of a principal, which hasn't started. Any thread may call. */
+  /** Creates a principal's stream without starting it. Thread-safe. */
   ClientStream stream(ServerCallStreamObserver<ServerMessage> out, String principal) {
     return new ClientStream(out, principal, maxUnanswered, streams, metrics);
   }
 
-  /** The number of streams that use a session. Any thread may ask. */
+  /** Returns the number of streams that use a session. Thread-safe. */
   public long count() {
     return streams.stream().filter(stream -> stream.session() != 0).count();
   }
 
-  /** To be called a few times a second, by one thread. */
+  /**
+   * Sends address changes, redirects and heartbeats to clients, and proposes the expiry of idle
+   * sessions. One thread must call this a few times per second.
+   */
   public void check() {
     KvState now = committer.raft().state();
     boolean isLeader = committer.raft().isLeader();
-    // First, because the clients of a removed leader need the other members when they leave it.
+    // Send addresses first: the clients of a removed leader need them in order to reconnect.
     List<String> endpoints = List.copyOf(committer.raft().endpoints().values());
     streams.forEach(stream -> stream.reportEndpoints(endpoints));
-    // It lets a client connect to the leader anew. An idle one would stay here, and the leader
-    // would let its session expire; and clients learn the feature level only when they connect.
+    // This refusal makes a client reconnect to the leader. An idle client would otherwise stay here
+    // until its session expires. Clients also learn the feature level only when they connect.
     ServerMessage comeAgain =
         ServerMessage.newBuilder().setRefusal(committer.raft().notLeader()).build();
     streams.forEach(stream -> stream.dismiss(isLeader, now.featureLevel(), comeAgain));
     if (committer.raft().hasQuorum()) {
-      // A slow disk or link is no reason for clients to reconnect; a partitioned leader is.
+      // Heartbeats stop clients from leaving a slow leader; they should leave a partitioned one.
       streams.forEach(ClientStream::reportProgress);
     }
     if (isLeader) {
@@ -93,7 +100,7 @@ public final class OpenSessions {
   private void expire(KvState now) {
     Map<Long, Long> sessions = now.sessionLastIndices();
     touches.keySet().retainAll(sessions.keySet());
-    // Another principal can't keep a session alive.
+    // Only a stream of the session's owner keeps the session alive.
     Set<Long> streaming =
         streams.stream()
             .filter(stream -> !now.isAnothers(stream.session(), stream.principal))

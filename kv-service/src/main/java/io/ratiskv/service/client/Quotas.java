@@ -10,12 +10,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts each principal's open streams and requests a second. Anonymous clients aren't counted,
- * since they would all be one principal; nor are servers, which count the callers of their HTTP
- * ports. Thread-safe.
+ * Limits each principal's open streams and request rate. Anonymous clients are exempt, because they
+ * all share one principal. So are servers, which apply the limits to their own HTTP callers.
+ * Thread-safe.
  */
 public final class Quotas {
-  /** Beyond that, those without open streams are forgotten. They may then make a burst again. */
+  /** Above this many principals, those without open streams are evicted, resetting their burst. */
   private static final int MAX_REMEMBERED = 10_000;
 
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
@@ -31,7 +31,7 @@ public final class Quotas {
     this.nanoClock = nanoClock;
   }
 
-  /** Counts a new stream; returns null if there are too many. */
+  /** Counts a new stream, or returns null if the principal is at its stream limit. */
   synchronized @Nullable Use begin(Principal principal) {
     if (principal.id().isEmpty() || principal.role() == Role.PEER) {
       return new Use(0);
@@ -47,7 +47,7 @@ public final class Quotas {
     return use;
   }
 
-  /** Counts a request without a stream. Returns false if there are too many. */
+  /** Counts a request that has no stream. Returns false if it exceeds the principal's quota. */
   public boolean takesRequest(Principal principal) {
     Use use = begin(principal);
     if (use == null) {
@@ -61,20 +61,23 @@ public final class Quotas {
     use.streams--;
   }
 
-  /** The most streams that a principal may have open. */
+  /** Returns the maximum number of open streams per principal. */
   int limit() {
     return limits.streams();
   }
 
-  /** The streams and requests of one principal. */
+  /** The stream count and rate limiter of one principal. */
   final class Use {
-    /** 0: no limit. */
+    /** The allowed requests per second, or 0 for no limit. */
     final int perSecond;
 
-    /** Guarded by the quotas. */
+    /** The number of open streams. Guarded by the enclosing {@link Quotas}. */
     private int streams;
 
-    /** Up to when the quota is used up, a second ago at the earliest. Guarded by this. */
+    /**
+     * A token bucket: the time since this instant, capped at one second, is the unused quota.
+     * Guarded by this.
+     */
     private long usedNanos = nanoClock.getAsLong() - SECOND;
 
     private Use(int perSecond) {
@@ -82,7 +85,8 @@ public final class Quotas {
     }
 
     /**
-     * Counts a request. Returns false if there are too many; a burst may use up one second's quota.
+     * Counts a request, or returns false if it exceeds the rate limit. A burst may use one second's
+     * quota.
      */
     boolean takesRequest() {
       return perSecond == 0 || spend(SECOND / perSecond);

@@ -27,10 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The scans or the watches of all clients. One thread makes and sends their replies. Any thread may
- * call the public methods.
+ * The base class for a server's registry of scans or of watches. One thread builds and sends the
+ * replies of all calls. The public methods are thread-safe.
  *
- * @param <C> what they are
+ * @param <C> the type of call: scan or watch
  */
 abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RangeCalls.class);
@@ -40,10 +40,10 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
   final Committer committer;
   final RequestMetrics requests;
 
-  /** After {@link #close} it drops what it is given: all calls are cancelled by then. */
+  /** Runs all calls. After {@link #close} it discards tasks: all calls are cancelled by then. */
   final ScheduledThreadPoolExecutor thread;
 
-  /** Those that count. Changed by the thread alone. */
+  /** The calls that count against the limit. Modified only by {@link #thread}. */
   final Set<C> open = ConcurrentHashMap.newKeySet();
 
   /**
@@ -56,7 +56,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
   private final ServerIdentity identity;
   private final int limit;
 
-  /** Creates an object without calls, which are checked once in a period. */
+  /** Creates an empty registry that runs {@link #check} once per {@code period}. */
   RangeCalls(
       String name,
       ServerIdentity identity,
@@ -94,7 +94,9 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     open.forEach(call -> call.run(() -> call.end(refusal)));
   }
 
-  /** Begins a call, or refuses it. To be called while it starts. */
+  /**
+   * Validates, authorizes and starts a call, or rejects it. Called from the gRPC method handler.
+   */
   final void begin(C call, Authorizer access) {
     Refusal.Builder refusal = refusal(call.range, access);
     if (refusal == null) {
@@ -119,7 +121,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     return refusal == null ? access.toScan(range) : refusal;
   }
 
-  /** Why there may not be one more; null if there may. */
+  /** Returns a refusal if the limit on open calls is reached, otherwise null. */
   final Refusal.@Nullable Builder full() {
     int next = open.size() + 1;
     return next <= limit
@@ -132,12 +134,12 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
   /** Returns whether a call must fail so that the old values of its view can be freed. */
   final boolean retainsTooMuch(ScanPages view) {
     KvState current = committer.raft().state();
-    // A store above the default limit, which max-data allows, still gets a share for its scans.
+    // If max-data is raised above the default, scans still get a sixth of the budget.
     long free = Math.max(heapBudget - current.dataBytes(), heapBudget / 6);
     return view.retainedBytes(current, open.size()) > free;
   }
 
-  /** Counts a call until it ends. If there are too many, it ends now, and this returns false. */
+  /** Registers a call as open. If the limit is reached, rejects the call and returns false. */
   final boolean opens(C call) {
     Refusal.Builder full = open.contains(call) ? null : full();
     if (full != null) {
@@ -148,25 +150,25 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     return true;
   }
 
-  /** How many are open. */
+  /** Returns the number of open calls. */
   public int open() {
     return open.size();
   }
 
-  /** To be called once the port for clients is closed. */
+  /** Stops the registry's thread. Call it after the client port is closed. */
   @Override
   public void close() {
     thread.shutdownNow();
   }
 
   /**
-   * A scan or a watch. It is proved like a read, and then answered with many replies, as fast as
-   * its client reads.
+   * A scan or a watch. It starts like a read, by passing through the committer, and then streams
+   * replies as fast as its client reads them.
    *
-   * <p>Only the thread of its registry calls the methods that aren't those of a request, and uses
-   * what isn't final.
+   * <p>Except for the methods of {@link Request}, its methods and mutable fields are confined to
+   * the registry's thread.
    *
-   * @param <M> a reply
+   * @param <M> the reply type
    */
   abstract static class Call<M> implements Request.ReadOnly {
     final ScanRequest range;
@@ -175,13 +177,13 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     private final Kind kind;
     private final long arrivedNanos = System.nanoTime();
 
-    /** When the client got something last. */
+    /** When the last reply was sent to the client. */
     long sentNanos = arrivedNanos;
 
     private boolean isAnswered;
     boolean ended;
 
-    /** To be created while the call starts: gRPC takes handlers only then. */
+    /** Must run inside the gRPC method handler, because gRPC accepts callbacks only there. */
     Call(RangeCalls<?> calls, Kind kind, ScanRequest range, ServerCallStreamObserver<M> out) {
       this.calls = calls;
       this.kind = kind;
@@ -195,7 +197,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     abstract void proceed();
 
     /**
-     * Ends it if it has waited for its client for too long. Called now and then while it is open.
+     * Runs periodically while the call is open, for example to close it if its client has stalled.
      */
     abstract void check();
 
@@ -211,7 +213,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
       later(() -> end(refusal));
     }
 
-    /** Runs a task on the thread, unless the call has ended by then. Any thread may ask for it. */
+    /** Runs a task on the registry's thread, unless the call is closed by then. Thread-safe. */
     final void later(Runnable task) {
       calls.thread.execute(() -> run(task));
     }
@@ -240,7 +242,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
       }
     }
 
-    /** Sends the last reply. */
+    /** Sends the last reply and closes the call. */
     final void complete(M last) {
       end();
       send(last);
@@ -261,7 +263,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
       }
     }
 
-    /** Frees what it holds. */
+    /** Marks the call as closed and releases its resources. */
     void end() {
       ended = true;
       calls.open.remove(this);

@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts the requests of clients by kind and outcome, and times them from arrival to answer. A
- * batch of many operations is one request. Any thread may call.
+ * Counts client requests by kind and outcome, and measures their latency from arrival to response.
+ * A batch of many operations is one request. Thread-safe.
  */
 public final class RequestMetrics {
   private final Map<Kind, OfKind> kinds = new EnumMap<>(Kind.class);
@@ -35,18 +35,18 @@ public final class RequestMetrics {
 
   enum Outcome {
     DONE,
-    /** The batch was applied earlier; the answer is the stored one. */
+    /** The batch was already applied; the client gets the stored response. */
     DUPLICATE,
     NOT_LEADER,
     OVERLOADED,
     UNAVAILABLE,
     /** The request was submitted to Raft and may still take effect. */
     UNKNOWN,
-    /** The access rules forbid some of it. */
+    /** The access rules forbid all or part of the request. */
     DENIED,
-    /** The session table refused it: expired, out of order and so on. */
+    /** The session table rejected the request, for example as expired or out of order. */
     SESSION,
-    /** The request was malformed or broke a limit. */
+    /** The request was malformed or exceeded a limit. */
     INVALID;
 
     static Outcome of(Refusal.Builder refusal) {
@@ -63,11 +63,11 @@ public final class RequestMetrics {
     }
   }
 
-  /** The metrics of one kind of request. Its sum of times can't be had from the histogram. */
+  /** The metrics of one request kind. {@code nanos} sums latency; the histogram hides its sum. */
   private record OfKind(
       Map<Outcome, CounterDataPoint> outcomes, DistributionDataPoint times, LongAdder nanos) {}
 
-  /** How many requests there were, and how long they took together. */
+  /** A number of requests and their total latency. */
   public record Times(long count, double seconds) {}
 
   public RequestMetrics(PrometheusRegistry metrics) {
@@ -103,9 +103,9 @@ public final class RequestMetrics {
   }
 
   /**
-   * A request is answered or refused.
+   * Records the outcome and latency of a completed or rejected request.
    *
-   * @param arrivedNanos when it arrived, by {@link System#nanoTime}
+   * @param arrivedNanos the arrival time, from {@link System#nanoTime}
    */
   void ended(Kind kind, Outcome outcome, long arrivedNanos) {
     OfKind metrics = of(kind);
@@ -119,12 +119,12 @@ public final class RequestMetrics {
     keysRead.inc(keys);
   }
 
-  /** Keys read so far. */
+  /** Returns the total number of keys read. */
   public long keysRead() {
     return keysRead.getLongValue();
   }
 
-  /** The times of all batches of writes so far. */
+  /** Returns the count and total latency of all write batches. */
   public Times writes() {
     OfKind batches = of(Kind.BATCH);
     return new Times(

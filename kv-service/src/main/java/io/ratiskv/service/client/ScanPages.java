@@ -13,11 +13,11 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replies to a scan: the entries of a range as they were when this object was created. Each
- * reply is made when it can be sent. Not thread-safe.
+ * Splits a range into scan replies. They show the entries as of this object's creation, and each is
+ * built on demand. Not thread-safe.
  */
 final class ScanPages {
-  /** About what an entry takes in a reply beside its key and value. */
+  /** The approximate encoding overhead of an entry in a reply, excluding its key and value. */
   private static final int ENTRY_BYTES = 16;
 
   private final ScanRequest request;
@@ -32,7 +32,7 @@ final class ScanPages {
 
   private long count;
 
-  /** Called by the applying thread. Any thread may make the replies. */
+  /** Captures a view of the state, which must not change meanwhile. Any thread may then read it. */
   ScanPages(ScanRequest request, KvState state) {
     this(request, state, null);
   }
@@ -65,14 +65,14 @@ final class ScanPages {
     return Math.min(replaced, views * initialBytes) + (current == state ? 0 : state.dataBytes());
   }
 
-  /** A key that is due but not yet deleted has 1 ms left. */
+  /** Returns the remaining TTL: 0 without an expiry, and 1 ms if expired but not yet deleted. */
   private static long ttlMillis(long expiryMillis, long nowMillis) {
     return expiryMillis == Long.MAX_VALUE ? 0 : Math.max(1, expiryMillis - nowMillis);
   }
 
   /**
-   * Makes the next reply. It walks over a bounded number of keys. While keys are only counted,
-   * empty replies show the client that the scan goes on.
+   * Builds the next reply, visiting a bounded number of keys. A count-only scan returns empty
+   * replies until it is done, which show the client that it is making progress.
    */
   ScanReply next() {
     ScanReply.Builder page = ScanReply.newBuilder().setVersion(count == 0 ? version : 0);

@@ -20,22 +20,22 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The scans of all clients. Their number is limited, since each keeps the values that were replaced
- * since it began in memory; those that end with their first reply don't count. They rest between
- * their pages while there are writes ({@link Pace}). Any thread may call.
+ * Serves the scans of all clients. The number of open scans is limited, because each retains the
+ * values that were overwritten since it started; a scan that fits in one reply does not count.
+ * Scans are throttled while there are writes ({@link Pace}). Thread-safe.
  */
 public final class Scans extends RangeCalls<Scans.Scan> {
-  /** How long a scan waits for a client that reads nothing, usually. */
+  /** The default time after which a scan is closed if its client reads nothing. */
   public static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  /** Short, because writes can replace much of a small heap within a second. */
+  /** How often open scans are checked. Short, as writes can replace much of a small heap in 1 s. */
   private static final Duration CHECK_PERIOD = Duration.ofMillis(200);
 
   private final Duration timeout;
   private final AtomicLong entries = new AtomicLong();
   private final AtomicLong timeouts = new AtomicLong();
 
-  /** {@link Pace#rest}, but for tests. Called only by the scans' thread. */
+  /** Computes the delay between pages; tests replace it. Called only by the scan thread. */
   LongBinaryOperator pace =
       new Pace(
               Runtime.getRuntime().availableProcessors(),
@@ -53,32 +53,32 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     this.timeout = timeout;
   }
 
-  /** Begins a scan, or refuses it. To be called while the call starts. */
+  /** Starts a scan, or rejects it. Called from the gRPC method handler. */
   void begin(ScanRequest request, Authorizer access, ServerCallStreamObserver<ScanReply> out) {
     begin(new Scan(request, out), access);
   }
 
-  /** Entries sent so far. */
+  /** Returns the total number of entries sent. */
   public long entries() {
     return entries.get();
   }
 
-  /** How many scans ended because their client read nothing. */
+  /** Returns the number of scans that timed out because their client read nothing. */
   public long timeouts() {
     return timeouts.get();
   }
 
-  /** One scan. It sends one page in each turn, so that other scans get their turns too. */
+  /** One scan. It yields the shared thread after each page, so that other scans make progress. */
   final class Scan extends RangeCalls.Call<ScanReply> {
-    /** Null before the first turn. */
+    /** Null until the committer has provided the state, and after the scan is closed. */
     private @Nullable ScanPages pages;
 
-    /** Between two pages, so that writes go on. */
+    /** Whether the scan is waiting out the throttling delay between two pages. */
     private boolean isResting;
 
     private Scan(ScanRequest request, ServerCallStreamObserver<ScanReply> out) {
       super(Scans.this, RequestMetrics.Kind.SCAN, request, out);
-      // While a page is on its way, the next one is made.
+      // Lets the next page be built while the previous one is still being sent.
       out.setOnReadyThreshold(Limits.READ_PAGE_BYTES);
     }
 
@@ -151,22 +151,24 @@ public final class Scans extends RangeCalls<Scans.Scan> {
   }
 
   /**
-   * Says how long the scans of a server have to rest, so that they don't take processor time from
-   * writes. They needn't while there are no writes, or a processor is free. Not thread-safe.
+   * Throttles a server's scans so that they do not take CPU time from writes: an unthrottled scan
+   * of a million keys cuts write throughput to a quarter. There is no delay while there are no
+   * writes, or while a core is idle. Not thread-safe.
    */
   static final class Pace {
-    /** How often the load is measured while there are scans. */
+    /** How often the CPU load is sampled while scans are running. */
     private static final long LOAD_NANOS = Duration.ofMillis(100).toNanos();
 
-    /** How much time has to pass for each nanosecond of work, the work included. */
+    /** Throttled scans get one nanosecond of work per this many nanoseconds of elapsed time. */
     private static final long TIME_PER_WORK = 50;
 
-    /** How long scans may have rested in advance: enough for some thousand entries at once. */
+    /** The maximum credit that idle time earns: enough for a burst of a few thousand entries. */
     private static final long SAVED_NANOS = Duration.ofMillis(200).toNanos();
 
     /**
-     * A client waits for each page, some only for a second. Work that took long was mostly waiting
-     * itself, for garbage collection for example.
+     * The maximum delay between pages, because some clients wait only one second for a page. A page
+     * that took very long was probably stalled, for example by a GC pause, and used little CPU
+     * time.
      */
     private static final long MAX_REST_NANOS = Duration.ofMillis(100).toNanos();
 
@@ -178,14 +180,13 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     private long loadNanos;
     private boolean isAnyFree;
 
-    /** Negative if the scans have rested in advance. */
+    /** The delay that scans still owe; negative if they have credit from idle time. */
     private long restNanos = -SAVED_NANOS;
 
     /**
-     * Creates the pace of one server.
+     * Creates the throttle of one server.
      *
-     * @param load which part of the processors' time was used since the last call; negative:
-     *     unknown
+     * @param load supplies the CPU load since its last call, from 0 to 1; negative if unknown
      */
     Pace(int processors, DoubleSupplier load, LongSupplier clock) {
       this.processors = processors;
@@ -196,11 +197,11 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     }
 
     /**
-     * To be called after each page, except the last of a scan.
+     * Returns the delay before the next page, in nanoseconds; zero or less if there is none. Call
+     * it after each page except the last of a scan.
      *
-     * @param workNanos how long it took
-     * @param writes the number of writes so far
-     * @return the time until the next page; zero or less: it may follow at once
+     * @param workNanos the time spent on the page
+     * @param writes the total number of writes so far
      */
     long rest(long workNanos, long writes) {
       long now = clock.getAsLong();

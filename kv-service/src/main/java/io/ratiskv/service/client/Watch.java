@@ -18,12 +18,12 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watch. It has no queue: if its client is slow, it remembers its position in the history, and
- * goes on from there when the client is ready. If the history is beyond that position, it gets the
- * state anew.
+ * One watch. It has no queue: if its client is slow, the watch keeps its position in the change
+ * history and resumes there when the client is ready. If the history has discarded that position,
+ * the watch resends the full state, or fails if the client asked only for changes.
  */
 final class Watch extends RangeCalls.Call<WatchReply> {
-  /** About as much goes into a reply; a single value may be larger. */
+  /** The approximate size of a reply; a single large value may exceed it. */
   private static final int REPLY_BYTES = 32 << 10;
 
   private final Watches watches;
@@ -31,26 +31,26 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   private final boolean withPrevious;
 
   private enum Step {
-    /** Waits for the answer of the committer. */
+    /** Waiting for the committer to confirm leadership and provide the state. */
     ASKING,
-    /** Sends the state or changes that other watches have already got. */
+    /** Sending the initial state, or changes that other watches have already received. */
     BEHIND,
-    /** Gets changes when the watches' thread finds them. */
+    /** Caught up: receives new changes as {@link Watches} dispatches them. */
     CURRENT
   }
 
   private Step step = Step.ASKING;
 
-  /** The rest of the state, while it is being sent. */
+  /** The unsent pages of the initial state; null unless the state is being sent. */
   private @Nullable ScanPages pages;
 
-  /** The client has all changes before this position. */
+  /** The position in the change history before which all changes were sent to the client. */
   private long position;
 
-  /** The client knows everything up to this version, once the state is sent. */
+  /** The version up to which the client is current, once any initial state has been sent. */
   private long version;
 
-  /** To which the client's version belongs. */
+  /** The cluster epoch that the client's version belongs to. */
   private long epoch;
 
   private long clusterEpoch;
@@ -139,7 +139,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
       catchUp(history);
     }
     if (step == Step.BEHIND) {
-      // Other watches have their turn first.
+      // Yield the shared thread to other watches before continuing.
       later(this::proceed);
     }
   }
@@ -175,10 +175,10 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     }
   }
 
-  /** The watches' thread has found changes to the range. */
+  /** Sends new changes in this watch's range, if the watch is caught up. */
   void changed(List<ChangeHistory.Change> changes, ChangeHistory.Slice slice) {
     if (step == Step.CURRENT) {
-      // It may have read further than the thread.
+      // While catching up, this watch may have read past the shared position.
       List<ChangeHistory.Change> unknown =
           changes.stream().filter(each -> each.position() >= position).toList();
       if (!unknown.isEmpty() && !send(unknown, slice)) {
@@ -187,7 +187,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     }
   }
 
-  /** The history has forgotten changes that the thread hasn't read. */
+  /** Returns to catching up, because the history discarded changes before they were dispatched. */
   void missed() {
     if (step == Step.CURRENT) {
       step = Step.BEHIND;
@@ -195,7 +195,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     }
   }
 
-  /** Sends changes while the client is ready. Returns whether it got all. */
+  /** Sends changes while the client is ready. Returns whether all were sent. */
   private boolean send(List<ChangeHistory.Change> changes, ChangeHistory.Slice slice) {
     int next = 0;
     while (next < changes.size()) {
@@ -267,7 +267,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     if (step == Step.CURRENT && silentNanos >= progressNanos && out.isReady()) {
       sendProgress();
     } else if (pages != null && silentNanos >= 4 * progressNanos) {
-      // The state keeps the values in memory that were replaced since.
+      // Unsent state pages retain overwritten values, so a stalled client must not keep them.
       end(
           Refusals.of(
               Code.UNAVAILABLE, "the client stopped reading the initial state for too long"));

@@ -23,34 +23,34 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watches of all clients. One thread reads each change once from the {@link ChangeHistory}, and
- * sends it to the watches concerned. Watches cost the applying thread nothing but a wake-up after a
- * pause. Any thread may call the public methods.
+ * Serves the watches of all clients. One thread reads each change once from the {@link
+ * ChangeHistory}, and sends it to the matching watches. The only cost to the apply thread is waking
+ * that thread after an idle period. The public methods are thread-safe.
  */
 public final class Watches extends RangeCalls<Watch> {
   /**
-   * How often a watch without changes hears how far the server is, usually. A client that reads
-   * nothing of the state for four times as long loses its watch.
+   * The default interval at which an idle watch is sent the server's current version. A watch is
+   * closed if its client stops reading the initial state for four intervals.
    */
   public static final Duration PROGRESS = Duration.ofSeconds(15);
 
-  /** While changes come, the thread looks for more after this time, and need not be woken. */
+  /** The polling interval while changes keep arriving, which saves the apply thread a wake-up. */
   private static final long PAUSE_MILLIS = 1;
 
   final Duration progress;
   final AtomicLong changes = new AtomicLong();
   final AtomicLong restarts = new AtomicLong();
 
-  /** Used only by the thread, as all below. */
+  /** The open watches by key prefix. Confined to the watch thread, as are all fields below. */
   private final Index<Watch> index = new Index<>();
 
-  /** The one that all watches follow, while there are any. */
+  /** The change history that all open watches read. */
   @Nullable ChangeHistory history;
 
-  /** All changes before this position were given to the watches. */
+  /** The position in the history before which all changes were dispatched to the watches. */
   long position;
 
-  /** The version that belongs to the position. */
+  /** The store's version at {@link #position}. */
   long version;
 
   private boolean isLookDue;
@@ -65,7 +65,7 @@ public final class Watches extends RangeCalls<Watch> {
     this.progress = progress;
   }
 
-  /** Begins a watch, or refuses it. To be called while the call starts. */
+  /** Starts a watch, or rejects it. Called from the gRPC method handler. */
   void begin(WatchRequest request, Authorizer access, ServerCallStreamObserver<WatchReply> out) {
     Watch watch = new Watch(this, request, access, out);
     Refusal.Builder full = full();
@@ -77,13 +77,13 @@ public final class Watches extends RangeCalls<Watch> {
   }
 
   /**
-   * A watch begins to follow a history, or begins anew. Called by the thread, as all below.
+   * Subscribes a new or restarted watch to a change history. Called only by the watch thread.
    *
-   * @return false if it has ended instead
+   * @return false if the watch was closed instead
    */
   boolean follow(Watch watch, ChangeHistory of) {
     if (of != history) {
-      // An installed snapshot: this server didn't lead meanwhile.
+      // A snapshot install replaced the history, so this server was a follower in between.
       endAll(committer.raft().notLeader());
     }
     if (open.isEmpty()) {
@@ -103,7 +103,7 @@ public final class Watches extends RangeCalls<Watch> {
     index.remove(watch.range.getFrom(), watch.range.getEnd(), watch);
   }
 
-  /** Gives the next changes to the watches concerned. */
+  /** Reads the next changes from the history, and sends them to the matching watches. */
   private void look() {
     ChangeHistory from = history;
     if (from == null || open.isEmpty()) {
@@ -150,24 +150,24 @@ public final class Watches extends RangeCalls<Watch> {
     super.check();
   }
 
-  /** Changes sent so far. */
+  /** Returns the total number of changes sent. */
   public long changes() {
     return changes.get();
   }
 
-  /** How often a watch got the state anew, because the history didn't reach back. */
+  /** Returns how often a watch resent the full state because the history lacked its position. */
   public long restarts() {
     return restarts.get();
   }
 
   /**
-   * Finds the watches that may concern a key without a look at the others. Each is filed under what
-   * all keys of its range begin with. Not thread-safe.
+   * Finds the watches that may match a key without visiting all watches. Each watch is indexed by
+   * the prefix that all keys in its range share. Not thread-safe.
    *
-   * @param <W> a watch
+   * @param <W> the watch type
    */
   static final class Index<W> {
-    /** By the length of the beginning, and by the beginning. */
+    /** The watches by prefix length, then by prefix. */
     private final NavigableMap<Integer, Map<ByteString, Set<W>>> watches = new TreeMap<>();
 
     void add(ByteString from, ByteString end, W watch) {
@@ -189,7 +189,7 @@ public final class Watches extends RangeCalls<Watch> {
           });
     }
 
-    /** All watches whose range has the key, and few others. */
+    /** Returns all watches whose range contains the key, and possibly a few others. */
     List<W> candidates(ByteString key) {
       List<W> found = new ArrayList<>();
       watches

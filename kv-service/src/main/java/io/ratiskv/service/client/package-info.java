@@ -1,4 +1,4 @@
-/** The gRPC stream of one client: validation, authorization, quotas, sessions. */
+/** Serves clients' gRPC streams, scans and watches: validation, authorization, quotas, sessions. */
 @NullMarked
 package io.ratiskv.service.client;
 

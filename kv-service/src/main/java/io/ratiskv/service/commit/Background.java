@@ -7,11 +7,11 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs short tasks that must leave the thread that applies entries, or an event loop. The common
- * pool will not do: an embedded member shares it with an application that may saturate it.
+ * Runs short tasks that must not run on the apply thread or an event loop. The common pool is
+ * unsuitable: an embedded member shares it with an application that may saturate it.
  */
 public final class Background {
-  /** Each queued task belongs to a pending request. Idle threads exit after a second. */
+  /** The queue is bounded by the pending requests. Idle threads exit after one second. */
   public static final Executor THREADS = threads();
 
   private Background() {}

@@ -7,23 +7,23 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's time, in milliseconds. The leader measures it, each log entry carries it, and the
- * state takes it over; {@code log.proto} has the rules.
+ * The cluster time, in milliseconds. The leader measures it, each log entry carries it, and the
+ * state adopts it on apply; {@code log.proto} has the rules.
  *
- * <p>A new leader goes on from the state's time, and adds what has passed since this server applied
- * the last entry. It waits until an entry of its own term is applied for that, because those of
- * earlier leaders are applied then, too. Raft begins each term with such an entry. Any thread may
- * call.
+ * <p>A new leader continues from the state's time, and adds the time elapsed since this server
+ * applied the last entry. It starts measuring only once an entry of its own term is applied,
+ * because all entries of earlier leaders are applied by then. Raft starts each term with such an
+ * entry. Thread-safe.
  */
 public final class ClusterClock {
-  /** In place of a term, says that the time is not known. */
+  /** The term stamped on an entry whose time is unknown. */
   private static final long UNKNOWN = -1;
 
   private final Raft raft;
   private final LongSupplier nanoTime;
   private volatile @Nullable Start start;
 
-  /** The cluster's time when this server applied the last entry before it led. */
+  /** A term's baseline: the cluster time and local clock at the last entry applied before it. */
   private record Start(long term, long millis, long nanos) {}
 
   ClusterClock(Raft raft, LongSupplier nanoTime) {
@@ -31,7 +31,9 @@ public final class ClusterClock {
     this.nanoTime = nanoTime;
   }
 
-  /** The present time; that of the last entry applied as long as this server can't measure it. */
+  /**
+   * Returns the current cluster time, or the last applied entry's time if it cannot be measured.
+   */
   public long millis() {
     Start known = start();
     return known == null
@@ -39,14 +41,14 @@ public final class ClusterClock {
         : raft.state().timeMillis(known.term(), millis(known));
   }
 
-  /** How long ago this server applied an entry, in milliseconds. */
+  /** Returns the milliseconds since this server last applied an entry. */
   long sinceEntryMillis() {
     return (nanoTime.getAsLong() - raft.appliedNanos()) / 1_000_000;
   }
 
   /**
-   * Completes a log entry that is submitted next: with the time, if this server measures it, and
-   * with the cluster's feature level, unless the entry has a higher one.
+   * Builds a log entry that is about to be submitted. Adds the cluster time, if this server can
+   * measure it, and the cluster's feature level, unless the entry has a higher one.
    */
   LogEntry stamp(LogEntry.Builder entry) {
     int level = Math.max(FeatureLevel.BASIC, raft.state().featureLevel());
@@ -55,12 +57,13 @@ public final class ClusterClock {
     }
     Start known = start();
     return known == null
-        // Without a term, the next reading could jump ahead of what this entry lets expire.
+        // Mark the time as unknown, or the next reading could jump ahead of the time used for
+        // expiry.
         ? entry.setTerm(UNKNOWN).build()
         : entry.setTerm(known.term()).setTimeMillis(millis(known)).build();
   }
 
-  /** This server's reading. The time may lag behind it; the state knows by how much. */
+  /** Returns this server's raw clock reading. The state tracks how far cluster time lags behind. */
   private long millis(Start from) {
     return from.millis() + (nanoTime.getAsLong() - from.nanos()) / 1_000_000;
   }
@@ -74,7 +77,7 @@ public final class ClusterClock {
     if (raft.appliedTerm() != term) {
       return null;
     }
-    // In this order, so that neither a pause nor an entry in between makes the time run ahead.
+    // Read millis before nanos, so that a pause or an entry in between cannot move time ahead.
     long millis = raft.state().timeMillis();
     known = new Start(term, millis, raft.appliedNanos());
     start = known;

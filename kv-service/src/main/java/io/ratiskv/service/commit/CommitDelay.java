@@ -20,7 +20,7 @@ final class CommitDelay {
 
   private long endNanos;
 
-  /** Starts a delay after an entry with {@code requests} that was in flight for that time. */
+  /** Starts a delay after an entry with {@code requests} was in flight for {@code tookNanos}. */
   void entryFinished(int requests, long tookNanos, long now) {
     missing = requests;
     endNanos = now + Math.min(tookNanos, MAX_NANOS);

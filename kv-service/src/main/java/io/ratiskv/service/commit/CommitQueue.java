@@ -50,7 +50,7 @@ final class CommitQueue {
   private final LongSupplier nanoTime;
   private final Pacing pacing;
 
-  /** The requests that were admitted and have no response yet, and their bytes. */
+  /** The number of admitted requests that have no response yet; the next field has their size. */
   private final AtomicLong pendingRequests = new AtomicLong();
 
   private final AtomicLong pendingBytes = new AtomicLong();
@@ -89,7 +89,7 @@ final class CommitQueue {
 
   private long wakeNanos;
 
-  /** What the committer's thread does next: submit an entry, or begin a leadership check. */
+  /** The next action of the committer thread: submit an entry, or start a leadership check. */
   sealed interface Step permits PendingEntry, ReadChecks.Check {}
 
   CommitQueue(ServiceLimits limits, Raft raft, LongSupplier nanoTime) {

@@ -24,17 +24,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Group commit: takes the requests of all clients, submits them to Raft in shared log entries, and
- * refuses those that Raft rejects.
+ * Group commit: batches the requests of all clients into shared log entries, submits those to Raft,
+ * and fails the requests of entries that Raft rejects.
  *
- * <p>{@link CommitQueue} decides what goes into an entry, and when. {@link PendingEntry} answers
- * the requests of an entry when it is applied. Reads that come without a write need no entry: once
- * a leadership check has shown that no other server has led since they came, they are answered from
- * the applied state.
+ * <p>{@link CommitQueue} decides what goes into an entry, and when. {@link PendingEntry} responds
+ * to an entry's requests when it is applied. Reads without concurrent writes need no entry: they
+ * are served from the applied state once a leadership check confirms that no other leader was
+ * elected before they arrived.
  *
- * <p>One thread at a time submits, so entries enter the log in the order of their requests. Often
- * this is the thread that brings the request for which the next entry waited; otherwise it is the
- * committer's own. Any thread may call.
+ * <p>One thread at a time submits, so entries enter the log in request order. If an arriving
+ * request makes an entry due, the receiving network thread submits it, because waking another
+ * thread costs more than the work. That thread may wait for the Raft log's lock, and for an fsync
+ * if the leader steps down at that instant. Otherwise the committer thread submits; the apply
+ * thread never does. Thread-safe.
  */
 public final class Committer {
   private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
@@ -47,10 +49,10 @@ public final class Committer {
   private final CommitMetrics metrics;
   private final Thread thread = new Thread(this::run, "kv-committer");
 
-  /** Completed when a thread dies while it submits: no request would be answered after that. */
+  /** Completed if submitting throws, which is fatal: no later request would get a response. */
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
-  /** Creates a committer that waits for {@link #start}. */
+  /** Creates a committer whose thread does not run until {@link #start}. */
   public Committer(
       ServiceLimits limits,
       Raft raft,
@@ -67,9 +69,9 @@ public final class Committer {
   }
 
   /**
-   * Starts the committer's thread.
+   * Starts the committer thread.
    *
-   * @param fatal told if requests can't be submitted any more
+   * @param fatal halts the server if requests can no longer be submitted
    */
   public void start(Fatal fatal) {
     var unused =
@@ -83,17 +85,17 @@ public final class Committer {
   }
 
   /**
-   * Takes a request, which is answered later. Never blocks.
+   * Enqueues a request, which is completed asynchronously. Never blocks.
    *
-   * @return why the request is refused; null if it was taken
+   * @return the refusal, or null if the request was accepted
    */
   public Refusal.@Nullable Builder offer(Request request) {
     return offer(request, false);
   }
 
   /**
-   * Like {@link #offer}, but if the next entry waited for this request, the calling thread submits
-   * the entry. That saves a change of thread. It may wait for Raft's lock, so the caller must not
+   * Enqueues a request like {@link #offer}, but submits the next entry on the calling thread if it
+   * is due, which saves a thread handoff. This may wait for Raft's lock, so the caller must not
    * hold a lock.
    */
   public Refusal.@Nullable Builder offerAndSubmit(Request request) {
@@ -106,14 +108,14 @@ public final class Committer {
   }
 
   /**
-   * Returns why this server cannot serve a request as the leader, or null. After null, the state
-   * has every write of earlier leaders, so a caller checks this before it consults the state.
+   * Returns a refusal if this server cannot serve requests as the leader, otherwise null. Null
+   * implies that the state has every write of earlier leaders, so call this before reading it.
    */
   public Refusal.@Nullable Builder notLeading() {
     return raft.isLeader() ? notServing() : raft.notLeader();
   }
 
-  /** Returns why this server cannot serve its local state, or null. */
+  /** Returns a refusal if this server cannot serve its local state, otherwise null. */
   public Refusal.@Nullable Builder notServing() {
     Lifecycle phase = raft.lifecycle();
     return phase == Lifecycle.SERVING ? null : Refusals.of(Code.UNAVAILABLE, phase.reason());
@@ -151,10 +153,10 @@ public final class Committer {
   }
 
   /**
-   * Takes a read that is answered from this server's state as it is, without a leadership check.
-   * Never blocks.
+   * Enqueues a stale read, which is served from this server's local state without a leadership
+   * check. Never blocks.
    *
-   * @return why the read is refused; null if it was taken
+   * @return the refusal, or null if the read was accepted
    */
   public Refusal.@Nullable Builder offerStale(Request.ReadOnly read) {
     Refusal.Builder refusal = queue.admit(read);
@@ -196,10 +198,10 @@ public final class Committer {
   /**
    * The requests and entries in progress.
    *
-   * @param requests taken and not answered
-   * @param bytes of these requests
-   * @param waiting those of them that are in no entry yet
-   * @param entries submitted and not applied
+   * @param requests the number of accepted requests without a response
+   * @param bytes the total size of those requests
+   * @param waiting how many of those requests are not in an entry yet
+   * @param entries the number of entries submitted but not yet applied
    */
   public record Load(long requests, long bytes, int waiting, int entries) {}
 
@@ -219,7 +221,7 @@ public final class Committer {
     }
   }
 
-  /** Begins a check. Its reads are answered by the thread that ends it. */
+  /** Starts a leadership check. The thread that completes the check serves its reads. */
   private void checkLeadership(ReadChecks.Check check) {
     long begun = System.nanoTime();
     try {
@@ -237,7 +239,7 @@ public final class Committer {
     }
   }
 
-  /** Runs while no entry is applied. So the reads don't see what their clients wrote after them. */
+  /** Serves a confirmed check's reads. Apply is blocked, so they see no later write of a client. */
   private void answer(ReadChecks.Check check, KvState state) {
     for (Request.ReadOnly read : queue.takeReads(check)) {
       queue.release(read);
@@ -245,7 +247,7 @@ public final class Committer {
     }
   }
 
-  /** Ratis's answer refuses the requests that were not answered when the entry was applied. */
+  /** Submits an entry. When Ratis replies, any request that apply has not completed is rejected. */
   private void submit(PendingEntry entry) {
     LogEntry.Builder logEntry = entry.logEntry().setMaxDataBytes(dataLimit.bytes());
     EntryMessage message = new EntryMessage(clusterClock.stamp(logEntry), entry);
@@ -270,11 +272,11 @@ public final class Committer {
   }
 
   /**
-   * Submits an entry without commands at once, whatever waits. The caller must not hold a lock that
-   * is taken while an entry is applied.
+   * Submits an entry without commands immediately, bypassing the queue. The caller must not hold a
+   * lock that is taken while an entry is applied.
    *
-   * @param featureLevel of the entry, if the cluster's isn't higher
-   * @return as {@link Raft#submit}
+   * @param featureLevel the entry's feature level, unless the cluster's is higher
+   * @return the result of {@link Raft#submit}
    */
   public CompletableFuture<Optional<Refusal.Builder>> submitEmpty(int featureLevel) {
     LogEntry.Builder empty = LogEntry.newBuilder().setFeatureLevel(featureLevel);
@@ -282,10 +284,10 @@ public final class Committer {
   }
 
   /**
-   * Takes no more requests, and waits for those in progress. Then it refuses all that are in no
-   * entry yet.
+   * Stops accepting requests and waits for the queued ones to be submitted. Then rejects those that
+   * are still queued, and waits for the entries in flight.
    *
-   * @param timeout for the requests that wait, and again for the entries in flight
+   * @param timeout the limit for each of the two waits
    */
   public void close(Duration timeout) throws InterruptedException {
     queue.close();
@@ -299,8 +301,8 @@ public final class Committer {
   }
 
   /**
-   * Counts and times the log entries that this server submits as the leader, and the leadership
-   * checks for reads that need none, when they end.
+   * Counts and times the log entries that this server submits as the leader, and its leadership
+   * checks. Both are recorded on completion.
    */
   private static final class CommitMetrics {
     private final Counter entries;

@@ -30,7 +30,7 @@ public final class DataLimit {
   private final long limit;
   private final Raft raft;
 
-  /** The growth of the requests that were admitted and have no response yet. */
+  /** The estimated growth, in bytes, of the admitted requests that have no response yet. */
   private final AtomicLong promised = new AtomicLong();
 
   DataLimit(long limit, Raft raft) {
@@ -38,15 +38,16 @@ public final class DataLimit {
     this.raft = raft;
   }
 
-  /** The most bytes of data. */
+  /** Returns the data limit in bytes. */
   public long bytes() {
     return limit;
   }
 
   /**
-   * A batch whose command lists the operations that don't fit.
+   * A batch whose command lists the operations that would exceed the data limit.
    *
-   * @param growth of its other operations, which counts in {@code promised} until its response
+   * @param growth the estimated bytes that its other operations add, which count in {@code
+   *     reserved} until the response
    */
   record Estimated(Request.Write write, Command command, long growth, AtomicLong promised)
       implements Request.Write {
@@ -82,7 +83,7 @@ public final class DataLimit {
     }
   }
 
-  /** Returns what to commit instead of a request; null if it needs no estimate. */
+  /** Returns the request to commit instead of the given one, or null if it needs no estimate. */
   @Nullable Estimated estimate(Request request) {
     if (raft.state().featureLevel() >= FeatureLevel.ENFORCED_LIMITS
         || !(request instanceof Request.Write write && write.command().hasBatch())) {
@@ -93,14 +94,14 @@ public final class DataLimit {
           write,
           OperationDecoder.decode(write.command().getBatch().getOperations(), FeatureLevel.NEWEST));
     } catch (MalformedException e) {
-      // No replica executes it either.
+      // No replica executes a malformed batch, so it adds no data.
       return null;
     }
   }
 
   private synchronized Estimated estimate(Request.Write write, List<Operation> operations) {
     Command.Builder command = write.command().toBuilder();
-    // In this order, so that a request that is applied meanwhile counts at least once.
+    // Read the reservations first, so that a concurrently applied request counts at least once.
     long before = promised.get() + raft.state().dataBytes();
     long growth = 0;
     for (int i = 0; i < operations.size(); i++) {
@@ -151,7 +152,7 @@ public final class DataLimit {
     return bytes;
   }
 
-  /** Returns whether a transaction is small, uses a lease and leaves no permanent key. */
+  /** Returns whether a transaction may use the lock reserve: small, leased, no permanent key. */
   private static boolean isLock(Operation operation) {
     Transaction parts = operation.getTransaction();
     return operation.getKind() == Operation.Kind.TRANSACTION
@@ -174,7 +175,7 @@ public final class DataLimit {
     return branch.stream().anyMatch(part -> part.getLease() != 0);
   }
 
-  /** Returns whether an operation deletes the key of a write, or makes it expire. */
+  /** Returns whether {@code by} deletes the key of {@code write}, or gives it an expiry. */
   private static boolean isCleanedUp(Operation write, Operation by) {
     boolean expires =
         by.getKind() == Operation.Kind.EXPIRE && (by.getLease() != 0 || by.getMillis() != 0);

@@ -7,49 +7,53 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * Submits an empty entry when a lease or a key is due, while this server leads: the state deletes
- * what is due whenever an entry is applied. Thread-safe.
+ * Makes the leader submit an empty entry when a lease or key is due to expire, because the state
+ * deletes expired data only when it applies an entry. Thread-safe.
  *
- * <p>Before that, it submits one now and then for the time that is in it: a server that was started
- * since the last entry doesn't know how long ago that was. If it leads next, all that expires is
- * late by so much.
+ * <p>While an expiry is pending, it also submits occasional entries to record the cluster time. A
+ * server that restarted after the last entry cannot know how old that entry is; if it becomes the
+ * leader, every expiry is late by that age. An idle cluster with nothing to expire writes no
+ * entries.
  */
 public final class ExpiryTrigger {
-  /** How late an expiry may become in this way, as a part of the time that was left. */
+  /** The time is recorded once the last entry's age exceeds the remaining TTL divided by this. */
   private static final int LATE_PART = 100;
 
-  /** Less than the time between two checks. */
+  /** The minimum interval between entries that only record the time; below the check interval. */
   private static final long MIN_PAUSE_MILLIS = 400;
 
   /**
-   * An entry deletes 1,000 keys at most. With so many entries at once their way through the log
-   * hardly counts. With more, a write that comes after them would wait for too long.
+   * The maximum number of entries in flight. Each deletes at most 1,000 keys. This many hide the
+   * commit latency; more would delay the next write for too long.
    */
   private static final int MAX_ENTRIES = 16;
 
   private final LongSupplier nextExpiryMillis;
   private final Committer committer;
 
-  /** The reply to the last entry. Ratis may never give it if the leadership was lost meanwhile. */
+  /** The reply to the last entry. Ratis may never complete it if leadership is lost. */
   private CompletableFuture<Optional<Refusal.Builder>> last = new CompletableFuture<>();
 
-  /** 0 before the first entry. */
+  /** The term in which the last entry was submitted, or 0 before the first entry. */
   private long lastTerm;
 
-  /** How many are submitted at once: twice as many each time that more is due after them. */
+  /** The number of entries submitted together. It doubles while expired keys remain. */
   private int entries = 1;
 
   /**
-   * A trigger for one server.
+   * Creates the trigger of one server.
    *
-   * @param nextExpiryMillis the cluster's time at which something expires next
+   * @param nextExpiryMillis supplies the cluster time of the next expiry
    */
   public ExpiryTrigger(LongSupplier nextExpiryMillis, Committer committer) {
     this.nextExpiryMillis = nextExpiryMillis;
     this.committer = committer;
   }
 
-  /** To be called a few times a second. As long as more is due, it goes on by itself. */
+  /**
+   * Submits an entry if one is due, and keeps submitting in the background while expired keys
+   * remain. Call it a few times per second.
+   */
   public synchronized void check() {
     submitIfDue(1);
   }
@@ -63,7 +67,7 @@ public final class ExpiryTrigger {
       for (int i = 0; i < entries; i++) {
         last = committer.submitEmpty(FeatureLevel.BASIC);
       }
-      // Not on the thread that applies entries, which must not wait for Raft's lock.
+      // Continue off the apply thread, which must not wait for Raft's lock.
       var unused = last.thenAcceptAsync(this::ended, Background.THREADS);
     }
   }

@@ -2,15 +2,15 @@ package io.ratiskv.service.commit;
 
 import java.util.function.LongConsumer;
 
-/** Checks that no other server has led since the check began. */
+/** Confirms that this server was still the leader when the check started. */
 public interface LeadershipCheck {
   long FAILED = -1;
 
   /**
-   * Begins a check, for all reads that came before.
+   * Starts a check that covers all reads that have already arrived.
    *
-   * @param done is told the index up to which the state must be applied before it answers these
-   *     reads, or {@link #FAILED}; at most once, by any thread, perhaps before this method returns
+   * @param done receives the log index that must be applied before those reads are served, or
+   *     {@link #FAILED}. Called at most once, on any thread, possibly before this method returns
    */
   void begin(LongConsumer done);
 }

@@ -11,16 +11,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The requests that share one log entry: writes, which are its commands, and reads. A read is
- * answered from the state after the commands that came before it, and before those that came later.
+ * The requests that share one log entry: writes, which are its commands, and reads. A read sees the
+ * commands that arrived before it, and none that arrived later.
  *
- * <p>{@link CommitQueue} fills it. Then its requests are either answered, by the thread that
- * applies the entry, or refused. Both can happen at once: a leader that loses its leadership
- * refuses entries that it is still applying. Each request then gets whichever comes first.
+ * <p>{@link CommitQueue} fills it. Its requests are then either completed by the apply thread or
+ * rejected. The two can race, because a leader that steps down rejects entries that it is still
+ * applying. Each request gets whichever outcome comes first.
  *
- * <p>The lock is this object. The applying thread takes it while it holds the state machine's lock.
- * Clients are answered, and the lock of {@link CommitQueue} is taken, while it is held. So a thread
- * that holds it must not call {@link Raft#readAt}, which takes the state machine's lock.
+ * <p>Guarded by this object's lock, which the apply thread takes while holding the state machine's
+ * lock. Responses are sent, and the lock of {@link CommitQueue} is taken, under this lock. Its
+ * holder must therefore not call {@link Raft#readAt}, which takes the state machine's lock.
  */
 final class PendingEntry implements EntryListener, CommitQueue.Step {
   private final CommitQueue queue;
@@ -28,10 +28,12 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
   private final LogEntry.Builder logEntry = LogEntry.newBuilder();
   private final List<Request> requests = new ArrayList<>();
 
-  /** How many of {@link #requests} are answered, from the first on. Guarded by this. */
+  /** How many leading elements of {@link #requests} have a response. Guarded by this. */
   private int answered;
 
-  /** Creates an entry without requests, of a leader with this digest. */
+  /**
+   * Creates an empty entry that carries the leader's digest, for replicas to compare with theirs.
+   */
   PendingEntry(CommitQueue queue, KvState.DigestAt digest, long now) {
     this.queue = queue;
     this.createdNanos = now;
@@ -60,7 +62,7 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
     return createdNanos;
   }
 
-  /** The entry, but for what {@link ClusterClock#stamp} adds. */
+  /** Returns the log entry, still without the fields that {@link ClusterClock#stamp} adds. */
   LogEntry.Builder logEntry() {
     return logEntry;
   }
@@ -78,7 +80,7 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
     }
   }
 
-  /** Answers the reads that came before the next command. */
+  /** Serves the reads that arrived before the next command. */
   private void answerReads(KvState state) {
     while (answered < requests.size() && requests.get(answered) instanceof Request.ReadOnly read) {
       next();
@@ -86,14 +88,14 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
     }
   }
 
-  /** Refuses the requests that are not answered yet. */
+  /** Rejects the requests that have no response yet. */
   synchronized void refuse(Refusal.Builder refusal) {
     while (answered < requests.size()) {
       next().refused(refusal.clone());
     }
   }
 
-  /** The next request, which is answered or refused now. */
+  /** Marks the next request as completed and returns it. The caller must send its response. */
   private Request next() {
     Request request = requests.get(answered);
     answered++;

@@ -20,7 +20,7 @@ final class ReadChecks {
 
   private final Pacing pacing;
 
-  /** Oldest first. */
+  /** The checks in flight, oldest first. */
   private final ArrayDeque<Check> inFlight = new ArrayDeque<>();
 
   private long suspendedUntilNanos;

@@ -6,7 +6,7 @@ import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.core.MalformedException;
 import org.jspecify.annotations.Nullable;
 
-/** Makes refusals. Their message is for people; programs read the code and the numbers. */
+/** Creates refusals (error responses). Messages are for people; programs use code and numbers. */
 public final class Refusals {
   private Refusals() {}
 
@@ -26,7 +26,7 @@ public final class Refusals {
     return of(e.code(), String.valueOf(e.getMessage())).setActual(e.actual()).setLimit(e.limit());
   }
 
-  /** Null if the client expects no other cluster. */
+  /** Returns a refusal if the client expects a different cluster name, otherwise null. */
   public static Refusal.@Nullable Builder wrongCluster(String expected, ServerIdentity identity) {
     return expected.isEmpty() || expected.equals(identity.cluster())
         ? null

@@ -2,7 +2,7 @@ package io.ratiskv.service.commit;
 
 import io.ratiskv.protocol.v1.Refusal;
 
-/** A command that the service itself submitted was refused. */
+/** Thrown when a command that the server itself submitted is rejected. */
 public final class RefusedException extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -13,7 +13,7 @@ public final class RefusedException extends Exception {
     unknown = refusal.getUnknown();
   }
 
-  /** Whether the command may still be applied, or may have been. */
+  /** Returns whether the outcome is unknown: the command may have been applied, or may still be. */
   public boolean isUnknown() {
     return unknown;
   }

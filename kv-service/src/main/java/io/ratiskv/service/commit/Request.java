@@ -7,11 +7,11 @@ import io.ratiskv.statemachine.core.Reply;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A request for the {@link Committer}. It is answered or refused exactly once. The thread that does
- * so answers other requests too, so none of the methods may throw or block.
+ * A request for the {@link Committer}. It is completed or rejected exactly once. The thread that
+ * does so also serves other requests, so no method may throw or block.
  */
 public interface Request {
-  /** The size that counts towards the limit of pending bytes. */
+  /** Returns the size in bytes that counts against the limit on pending bytes. */
   int bytes();
 
   /** Returns the {@link io.ratiskv.protocol.WorkSteps} of its operations. */
@@ -19,12 +19,12 @@ public interface Request {
     return 0;
   }
 
-  /** Returns a key that is equal for the requests that must stay in their order. */
+  /** Returns a key that identifies the client. Requests with equal keys keep their order. */
   default Object client() {
     return this;
   }
 
-  /** Called in place of an answer. */
+  /** Called instead of the normal completion if the request is rejected. */
   void refused(Refusal.Builder refusal);
 
   /** A request that becomes a command of a log entry. */
@@ -34,16 +34,16 @@ public interface Request {
     void replied(Reply reply);
   }
 
-  /** A request that is answered from the state. */
+  /** A request that is served from the state and adds no command to the log. */
   interface ReadOnly extends Request {
     void answered(KvState state);
   }
 
   /**
-   * A command that the service itself submits.
+   * A command that the server itself submits, such as a session expiry.
    *
-   * @param reply completed by {@link Background}: a thread that applies entries must not run what
-   *     depends on it
+   * @param reply completed on a {@link Background} thread, because its callbacks must not run on
+   *     the apply thread
    */
   record OwnWrite(Command command, int bytes, CompletableFuture<Reply> reply) implements Write {
     public static OwnWrite of(Command.Builder command) {

@@ -19,10 +19,10 @@ import java.util.Queue;
  * <p>Not thread-safe: guarded by the lock of {@link CommitQueue}.
  */
 final class WorkScheduler {
-  /** In steps. A larger batch takes the second share alone. */
+  /** The size of one share, in work steps. A larger batch takes the second share alone. */
   static final int SHARE = 128;
 
-  /** The next client comes first. The first request of each queue has steps. */
+  /** The held requests by client, in round-robin order. The head of each queue has steps. */
   private final Map<Object, Queue<Request>> held = new LinkedHashMap<>();
 
   private int heldRequests;
@@ -65,7 +65,7 @@ final class WorkScheduler {
     queuedSteps += steps;
   }
 
-  /** Notes that a request has left the commit queue. */
+  /** Records that a request has left the commit queue. */
   void removed(Request request) {
     queuedSteps -= request.steps();
   }
@@ -74,7 +74,7 @@ final class WorkScheduler {
     return heldRequests;
   }
 
-  /** Takes out all held requests, when the commit queue is emptied. */
+  /** Removes and returns all held requests. Call it when the commit queue is emptied. */
   List<Request> drain() {
     List<Request> rest = new ArrayList<>();
     held.values().forEach(rest::addAll);

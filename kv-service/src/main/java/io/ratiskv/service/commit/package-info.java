@@ -1,6 +1,6 @@
 /**
- * Group commit: batches the requests of all clients into log entries, submits these to Raft, and
- * answers the requests.
+ * Group commit: batches the requests of all clients into log entries, submits them to Raft, and
+ * sends the responses.
  */
 @NullMarked
 package io.ratiskv.service.commit;

@@ -20,9 +20,9 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the caller by the certificate of its connection, and checks that its role may call the
- * method. The service Kv is for everybody; a method of another one that isn't named here is for
- * administrators. A server that relays a call names the caller in a header.
+ * Identifies the caller by its connection's certificate, and checks that its role may call the
+ * method. Every role may call the Kv service; other methods require the admin role unless {@link
+ * #mayCall} lists them. A server that relays a call identifies the original caller in a header.
  */
 public final class Authentication implements ServerInterceptor {
   private static final Context.Key<Principal> CALLER =
@@ -30,12 +30,12 @@ public final class Authentication implements ServerInterceptor {
 
   private final boolean knowsClients;
 
-  /** Without {@code security}, callers are not identified. */
+  /** Creates the interceptor. If {@code security} is null, all callers are anonymous. */
   Authentication(@Nullable Security security) {
     knowsClients = security != null && security.config().knowsClients();
   }
 
-  /** Returns the principal that starts the current call. To be called before the first message. */
+  /** Returns the principal of the current gRPC call. Call it before the first message arrives. */
   public static Principal caller() {
     return CALLER.get();
   }
@@ -86,8 +86,8 @@ public final class Authentication implements ServerInterceptor {
     return switch (role) {
       case ADMIN, ANONYMOUS -> true;
       case CLIENT, READ_ONLY -> isAboutKeys;
-      // A server changes the members when it rejoins. It could do all this through Raft's port
-      // anyway.
+      // A server changes the membership when it rejoins. This grants nothing that it could not
+      // already do through the peer port.
       case PEER ->
           isAboutKeys
               || method.equals(PeerGrpc.getAskTermMethod())

@@ -15,17 +15,17 @@ import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** The port for clients: TLS, authentication and the limits of a connection. */
+/** Configures the client port: TLS, authentication and connection limits. */
 public final class ClientPort {
   private static final int MAX_METADATA_BYTES = 8 << 10;
   private static final long HANDSHAKE_SECONDS = 5;
 
-  /** How long a connection stays open without a call. A client always has one. */
+  /** How long a connection may stay open without a call. A live client always has a call open. */
   private static final long IDLE_MINUTES = 5;
 
   private ClientPort() {}
 
-  /** Creates a port without services; without {@code security} in plain text. */
+  /** Returns a server builder without services. It uses plaintext if {@code security} is null. */
   public static NettyServerBuilder open(InetSocketAddress address, @Nullable Security security) {
     ClientLimits limits = security == null ? ClientLimits.DEFAULT : security.config().limits();
     CancelledStreams.silence();
@@ -33,13 +33,13 @@ public final class ClientPort {
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
-            // With a fixed window, gRPC sends no pings to find a good one.
+            // A fixed window disables the pings that gRPC uses to tune flow control.
             .flowControlWindow(Limits.MAX_MESSAGE_BYTES)
             .maxInboundMetadataSize(MAX_METADATA_BYTES)
             .maxConcurrentCallsPerConnection(Limits.MAX_STREAMS_PER_CONNECTION)
             .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
             .maxConnectionIdle(IDLE_MINUTES, TimeUnit.MINUTES)
-            // Clients may ping. The server pings too, to find connections that broke silently.
+            // Allow client keepalives. The server also pings, to detect dead connections.
             .permitKeepAliveTime(5, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .keepAliveTime(30, TimeUnit.SECONDS)
@@ -52,7 +52,7 @@ public final class ClientPort {
     return credentials == null ? builder : builder.sslContext(credentials.listening());
   }
 
-  /** Starts a server. If it can't listen on the address, the exception says which and why. */
+  /** Starts a server. If it cannot bind, the exception names the address and the cause. */
   public static void listen(Server server, InetSocketAddress address) throws IOException {
     try {
       server.start();
@@ -63,13 +63,13 @@ public final class ClientPort {
   }
 
   /**
-   * Limits the connections of clients, counted from the end of their handshakes. A connection
-   * beyond the limit is closed at once; its client tries another server, or tries again.
+   * Limits the number of client connections, counting each once its handshake completes. A
+   * connection over the limit is closed immediately; its client retries or tries another server.
    */
   static final class Connections extends ServerTransportFilter {
     /**
-     * Marks counted connections. gRPC also reports the end of a connection whose handshake never
-     * finished.
+     * Marks counted connections, because gRPC also reports the termination of connections whose
+     * handshake never completed.
      */
     private static final Attributes.Key<Boolean> COUNTED = Attributes.Key.create("kv-counted");
 
@@ -80,7 +80,7 @@ public final class ClientPort {
       this.limit = limit;
     }
 
-    /** gRPC ends a connection for which this throws, and logs the exception, without a stack. */
+    /** Throws if the limit is reached; gRPC then closes the connection and logs the message. */
     @Override
     public Attributes transportReady(Attributes transport) {
       if (open.incrementAndGet() > limit) {
@@ -94,7 +94,7 @@ public final class ClientPort {
       return transport.toBuilder().set(COUNTED, true).build();
     }
 
-    /** The transport is null, or without our mark, if the connection was never ready. */
+    /** Releases a connection's slot. A connection that was never ready has none. */
     @Override
     public void transportTerminated(@Nullable Attributes transport) {
       if (transport != null && transport.get(COUNTED) != null) {

@@ -9,8 +9,9 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Rejects every call on the client port that expects another cluster, by its {@link Headers#EPOCH}.
- * A caller cannot know where a new connection to a verified address leads. Thread-safe.
+ * Rejects calls on the client port whose {@link Headers#EPOCH} names another cluster. The client
+ * cannot check this itself: an address that it verified earlier may now belong to another cluster.
+ * Thread-safe.
  */
 public final class EpochCheck implements ServerInterceptor {
   private final LongSupplier epoch;
@@ -18,7 +19,7 @@ public final class EpochCheck implements ServerInterceptor {
   /**
    * Creates the check of one server.
    *
-   * @param epoch of this server's cluster; 0 while the server has no state, and so no data to serve
+   * @param epoch supplies the cluster's epoch, or 0 while the server has no state to serve
    */
   public EpochCheck(LongSupplier epoch) {
     this.epoch = epoch;

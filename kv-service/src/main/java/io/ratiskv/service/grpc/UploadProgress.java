@@ -17,8 +17,9 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a client that its request is still arriving. The client cannot see this itself, because its
- * bytes wait in socket buffers; it would take a slow link for a dead server and resend forever.
+ * Notifies a client that its request is still being received. The client cannot see this itself,
+ * because its bytes wait in socket buffers; it would mistake a slow link for a dead server and
+ * retry forever.
  */
 final class UploadProgress extends ServerStreamTracer.Factory implements ServerInterceptor {
   private static final Context.Key<Tracer> TRACER = Context.key("kv-upload");
@@ -78,10 +79,10 @@ final class UploadProgress extends ServerStreamTracer.Factory implements ServerI
     }
   }
 
-  /** A call on which both its service and the tracer send. */
+  /** Serializes the messages that the service and the tracer send on the same call. */
   private static final class SharedCall
       extends SimpleForwardingServerCall<ClientMessage, ServerMessage> {
-    /** From the first response to the end. Guarded by this. */
+    /** True from the first response until the call closes. Guarded by this. */
     private boolean isOpen;
 
     SharedCall(ServerCall<ClientMessage, ServerMessage> call) {

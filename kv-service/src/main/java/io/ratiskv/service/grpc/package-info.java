@@ -1,4 +1,4 @@
-/** The port for clients: TLS, authentication and the limits of a connection. */
+/** The client port: TLS, authentication and connection limits. */
 @NullMarked
 package io.ratiskv.service.grpc;
 

@@ -10,9 +10,9 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
 /**
- * Tells the other servers this server's term. {@link ReadIndex} relies on this: a server that has
- * voted in a term never answers an earlier one. Ratis ensures it by raising the term before it
- * replies to a vote request ({@code RaftServerImpl.requestVote}).
+ * Reports this server's current term to its peers. {@link ReadIndex} relies on one invariant: a
+ * server that has voted in a term never reports an earlier term. Ratis ensures this by raising the
+ * term before it replies to a vote request ({@code RaftServerImpl.requestVote}).
  */
 public final class PeerHandler extends PeerGrpc.PeerImplBase {
   private final RatisRaft raft;
@@ -29,7 +29,7 @@ public final class PeerHandler extends PeerGrpc.PeerImplBase {
     return new Answering((ServerCallStreamObserver<TermAnswer>) out);
   }
 
-  /** The answers to one peer. Called by one thread at a time. */
+  /** Responds to the term queries of one peer. Called by one thread at a time. */
   private final class Answering implements StreamObserver<TermQuestion> {
     private final ServerCallStreamObserver<TermAnswer> out;
     private boolean ended;

@@ -28,42 +28,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ReadIndex of Ongaro's thesis (section 6.4): the leader checks without a log entry that no
- * other server has led, by asking the others for their term. Ratis's own heartbeats can't be used:
- * {@code ReadIndexHeartbeats} counts the answer to an earlier heartbeat for a later read.
+ * Implements ReadIndex (Ongaro's thesis, section 6.4): the leader confirms its leadership without a
+ * log entry, by querying the other voters' terms. Ratis's own heartbeats cannot be used: {@code
+ * ReadIndexHeartbeats} counts the response to an earlier heartbeat for a later read.
  *
- * <p>Why it is correct: the leader asks after the reads came. A majority of the voters, including
- * the leader, answers that its term is no later than the leader's. So none of this majority had
- * voted in a later term when the reads came, and no other server could have been elected without
- * one of their votes. Every write acknowledged by then was therefore committed in the leader's term
- * or before. The leader's commit index covers these writes, because the leader has committed an
- * entry of its own term. No clock is involved. While the voters are being changed, the check fails.
- * If too few answer, it never ends; the committer doesn't wait for long.
+ * <p>Why it is correct: the leader sends the queries after the reads arrived. A quorum of the
+ * voters, including the leader, reports a term no later than the leader's. So no member of this
+ * quorum had voted in a later term when the reads arrived, and no other server could have been
+ * elected without one of their votes. Every write acknowledged by then was therefore committed in
+ * the leader's term or before. The leader's commit index covers these writes, because the leader
+ * has committed an entry of its own term. No clock is involved. The check fails during a membership
+ * change. Without a quorum of responses it never completes, and the committer times it out.
  *
- * <p>The connection to each voter is opened for its first question, and kept. Any thread may call.
+ * <p>The connection to each voter is opened on first use and kept open. Thread-safe.
  */
 public final class ReadIndex implements LeadershipCheck, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReadIndex.class);
 
-  /** The limit of unanswered questions. A server that hangs gets no more. */
+  /** The maximum number of pending queries per peer, which bounds the memory for a hung peer. */
   private static final int MAX_UNANSWERED = 64;
 
-  /** How long a server is not asked again after its stream failed. */
+  /** The backoff before a failed stream is reopened. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final RatisRaft raft;
   private final @Nullable SslContext tls;
   private final PeerGate gate;
 
-  /** This field and the one below are guarded by this. */
+  /** The stream to each voter. This field and the next are guarded by this. */
   private final Map<Voter, PeerStream> streams = new HashMap<>();
 
   private boolean closed;
 
   /**
-   * Creates an object without connections.
+   * Creates the check without opening any connection.
    *
-   * @param credentials of this server; null for plain text
+   * @param credentials this server's TLS credentials, or null for plaintext
    */
   public ReadIndex(RatisRaft raft, @Nullable Credentials credentials, PeerGate gate) {
     this.raft = raft;
@@ -81,13 +81,16 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
     }
   }
 
-  /** Gets the terms of the other voters, and tells {@code done} once they prove that nobody led. */
+  /**
+   * Returns a consumer of the other voters' terms, which passes the commit index to {@code done}
+   * once a quorum has reported no later term.
+   */
   static LongConsumer proof(Lead lead, LongConsumer done) {
     List<Voter> others = lead.others();
     if (others.isEmpty()) {
       done.accept(lead.committed());
     }
-    // Together with this server, a majority.
+    // The number of confirmations that form a quorum together with this server.
     AtomicInteger missing = new AtomicInteger((others.size() + 1) / 2);
     return answer -> {
       if (answer <= lead.term() && missing.decrementAndGet() == 0) {
@@ -97,10 +100,10 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
   }
 
   /**
-   * Asks each of these voters, and closes the connections to all others.
+   * Queries the term of each given voter, and closes the connections to all other servers.
    *
-   * @param answers gets the terms in which they were after they were asked: at most one from each,
-   *     by any thread. Those that don't answer, or are lost, are not reported
+   * @param terms receives each voter's term as of a time after this call: at most one per voter, on
+   *     any thread. Voters that fail or do not respond are not reported
    */
   synchronized void ask(List<Voter> voters, LongConsumer answers) {
     if (closed) {
@@ -132,9 +135,9 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
   private ManagedChannel connect(Voter voter) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(ServerNames.target(voter.endpoint()))
-            // Saves a change of thread for each answer.
+            // Saves a thread handoff per response.
             .directExecutor()
-            // With a fixed window, gRPC sends no pings to find a good one.
+            // A fixed window disables the pings that gRPC uses to tune flow control.
             .flowControlWindow(Limits.MAX_MESSAGE_BYTES)
             .keepAliveTime(10, TimeUnit.SECONDS)
             .keepAliveTimeout(5, TimeUnit.SECONDS);
@@ -158,7 +161,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
     streams.clear();
   }
 
-  /** One gRPC stream, until it ends. The answers that it owes then are lost. */
+  /** One gRPC stream of term queries to a peer. Pending queries are dropped when it closes. */
   static final class PeerStream implements StreamObserver<TermAnswer> {
     private final TermQuestion question;
     private final ManagedChannel channel;
@@ -166,8 +169,8 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
     private final StreamObserver<TermQuestion> questions;
 
     /**
-     * In the order of the questions. One that may not have been sent stays here: no answer counts
-     * for a question that came after it. Guarded by this.
+     * The callbacks of pending queries, in send order. A callback stays queued even if sending
+     * threw, so that a response is never credited to a later query. Guarded by this.
      */
     private final Queue<LongConsumer> unanswered = new ArrayDeque<>();
 
@@ -178,7 +181,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
       this.question = question;
       this.channel = channel;
       this.gate = gate;
-      // This may fail at once, and call onError before it returns.
+      // This may fail immediately, and call onError before it returns.
       this.questions = PeerGrpc.newStub(channel).askTerm(this);
     }
 
@@ -186,7 +189,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
       return hasEnded && System.nanoTime() - endNanos > PAUSE_NANOS;
     }
 
-    /** Asks for the term, if that is possible now. */
+    /** Sends a term query, unless the stream is closed or too many queries are pending. */
     synchronized void ask(LongConsumer answer) {
       if (!hasEnded && unanswered.size() < MAX_UNANSWERED) {
         unanswered.add(answer);

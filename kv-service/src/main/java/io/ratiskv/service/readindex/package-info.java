@@ -1,4 +1,4 @@
-/** Lets a leader answer reads without a log entry, by asking the other servers for their terms. */
+/** Lets the leader serve linearizable reads without a log entry, by querying its peers' terms. */
 @NullMarked
 package io.ratiskv.service.readindex;
 

@@ -30,18 +30,18 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the calls that have the header {@link Headers#RELAY} to the leader. Runs after
+ * Forwards calls that have the {@link Headers#RELAY} header to the leader. Runs after
  * authentication, and forwards the caller's identity and the expected epoch, but no other header.
  * So a client cannot choose its identity, and a call is never relayed twice.
  *
- * <p>Each client connection gets its own connection to the leader, and closes it when it ends. The
+ * <p>Each client connection gets a dedicated connection to the leader, and both close together. The
  * port's limits on connections and streams therefore also bound the relay. The relay keeps no other
  * state: sessions, timeouts and failover work between the client and the leader.
  */
 public final class Relay extends ServerTransportFilter implements ServerInterceptor {
   private static final Attributes.Key<Upstream> UPSTREAM = Attributes.Key.create("kv-upstream");
 
-  /** These methods are about the server that is called. */
+  /** Methods that are never relayed, because they apply to the server that receives them. */
   private static final Set<MethodDescriptor<?, ?>> LOCAL =
       Set.of(
           AdminGrpc.getGetStatusMethod(),
@@ -103,7 +103,10 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
         call, upstream.newCall(leader, call.getMethodDescriptor()), forwarded, leader);
   }
 
-  /** An older leader would ignore the caller's identity, and apply this server's permissions. */
+  /**
+   * Returns whether a call can be relayed. Authenticated calls require feature level 4, because an
+   * older leader would apply this server's permissions instead of the caller's.
+   */
   private boolean mayRelay(Leader leader, Principal caller) {
     return !leader.getEndpoint().isEmpty()
         && gate.allows(leader.getServer())
@@ -126,7 +129,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
       return channel.newCall(method, CallOptions.DEFAULT);
     }
 
-    /** Calls in progress continue; those of a closed client connection are cancelled anyway. */
+    /** Shuts the channel down gracefully. Calls continue unless their client has disconnected. */
     synchronized void close() {
       if (channel != null) {
         channel.shutdown();

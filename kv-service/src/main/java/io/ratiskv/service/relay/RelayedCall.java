@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the messages of one call in both directions, with backpressure: it reads the next message
- * from one side only when the other side can take it. So each direction holds one message, besides
- * its flow control window.
+ * from one side only when the other side is ready. So each direction buffers one message, in
+ * addition to its flow control window.
  *
- * <p>gRPC has no backpressure towards a side that takes a single message. A second message in such
- * a direction fails the call, as it does without a relay.
+ * <p>gRPC has no backpressure in a direction that carries a single message. A second message in
+ * such a direction fails the call, as it does without a relay.
  */
 final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
   private final ServerCall<Q, A> client;
@@ -41,7 +41,7 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
       this.isSingle = isSingle;
     }
 
-    /** Counts a message, and returns whether the sink may have it. */
+    /** Counts a message. Returns false for a second message where only one is allowed. */
     boolean admit() {
       return !isSingle || !isUsed.getAndSet(true);
     }
@@ -86,7 +86,10 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
     }
   }
 
-  /** {@link Responses#onClose} then closes the client's call, which only one thread may use. */
+  /**
+   * Cancels the call to the leader. {@link Responses#onClose} then closes the client's call, which
+   * only one thread may use.
+   */
   private void fail(String why) {
     failure = Status.INTERNAL.withDescription(why);
     leader.cancel(why, null);
@@ -142,7 +145,7 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
       client.close(own == null ? forClient(status) : own, new Metadata());
     }
 
-    /** The leader's own statuses have no cause: with one, the connection to it has failed. */
+    /** Maps a connection failure to UNAVAILABLE. Statuses sent by the leader have no cause. */
     private Status forClient(Status status) {
       Throwable cause = status.getCause();
       return cause == null
