@@ -49,7 +49,7 @@ final class Authorizer {
   }
 
   /** Returns a refusal if this call exceeds the principal's limit on open streams. */
-  Refusal.@Nullable Builder toCall() {
+  Refusal.@Nullable Builder checkStreamLimit() {
     return use != null
         ? null
         : Refusals.of(
@@ -61,9 +61,9 @@ final class Authorizer {
   }
 
   /** Counts a request, and returns a refusal if it exceeds the rate limit or the stream limit. */
-  Refusal.@Nullable Builder toAsk() {
+  Refusal.@Nullable Builder checkRateLimit() {
     return use == null || use.takesRequest()
-        ? toCall()
+        ? checkStreamLimit()
         : Refusals.of(
                 Code.OVERLOADED,
                 principal + " exceeded the rate limit of " + use.perSecond + " requests per second")
@@ -76,7 +76,7 @@ final class Authorizer {
   }
 
   /** Returns a refusal if another principal opened the session. */
-  Refusal.@Nullable Builder toUse(long session) {
+  Refusal.@Nullable Builder checkSessionOwner(long session) {
     return raft.state().isAnothers(session, principal.id()) ? Refusals.of(Code.DENIED, 0, 0) : null;
   }
 
@@ -92,7 +92,7 @@ final class Authorizer {
    * access keeps its session: its writes are denied individually, and it can still resolve earlier
    * writes. Only the read-only role can never use a session.
    */
-  Refusal.@Nullable Builder toWrite(boolean isOpening) {
+  Refusal.@Nullable Builder checkWriteAccess(boolean isOpening) {
     boolean mayWrite =
         isOpening
             ? rules.get().allowsAny(principal, Action.WRITE)
@@ -126,7 +126,7 @@ final class Authorizer {
   }
 
   /** Returns a refusal unless the client may read every key in the range. */
-  Refusal.@Nullable Builder toScan(ScanRequest scan) {
+  Refusal.@Nullable Builder checkRangeAccess(ScanRequest scan) {
     return rules.get().allowsRange(principal, Action.READ, scan.getFrom(), scan.getEnd())
         ? null
         : Refusals.of(Code.DENIED, principal + " is not permitted to read the whole range");

@@ -44,7 +44,7 @@ record ClientRead(
   }
 
   @Override
-  public void answered(KvState state) {
+  public void serve(KvState state) {
     try {
       long applied = read.getSession() == 0 ? 0 : state.lastSequence(read.getSession());
       if (applied < read.getAfterSequence()) {
@@ -55,7 +55,7 @@ record ClientRead(
       stream.metrics.read(read.getKeysCount());
       Outcome outcome = denied.isEmpty() ? Outcome.DONE : Outcome.DENIED;
       stream.metrics.ended(Kind.READ, outcome, arrivedNanos);
-      stream.answer(new Pages(this, state));
+      stream.respond(new Pages(this, state));
     } catch (RuntimeException e) {
       stream.failUnexpectedly(e);
     }

@@ -32,7 +32,7 @@ final class ClientStream {
 
   private final ServerCallStreamObserver<ServerMessage> out;
   final String principal;
-  private final int maxUnanswered;
+  private final int maxPending;
   private final Set<ClientStream> open;
   final RequestMetrics metrics;
 
@@ -45,9 +45,9 @@ final class ClientStream {
   /** The read responses that still have unsent pages. */
   private final Queue<Iterator<ServerMessage>> pages = new ArrayDeque<>();
 
-  private int unanswered;
+  private int pending;
   private boolean awaitingMessage;
-  private boolean ended;
+  private boolean closed;
   private boolean wantsProgress;
 
   /** The last Welcome sent; null unless the client asked for the members' addresses. */
@@ -60,12 +60,12 @@ final class ClientStream {
   ClientStream(
       ServerCallStreamObserver<ServerMessage> out,
       String principal,
-      int maxUnanswered,
+      int maxPending,
       Set<ClientStream> open,
       RequestMetrics metrics) {
     this.out = out;
     this.principal = principal;
-    this.maxUnanswered = maxUnanswered;
+    this.maxPending = maxPending;
     this.open = open;
     this.metrics = metrics;
     out.disableAutoRequest();
@@ -86,9 +86,9 @@ final class ClientStream {
    */
   synchronized boolean received() {
     awaitingMessage = false;
-    unanswered++;
+    pending++;
     awaitNext();
-    return !ended;
+    return !closed;
   }
 
   /** Returns whether the calling thread holds this stream's lock, as it does while responding. */
@@ -106,15 +106,15 @@ final class ClientStream {
   }
 
   /** Records the feature level reported to the client, and whether it wants progress messages. */
-  synchronized void welcomed(int told, boolean asksForProgress) {
-    featureLevel = told;
+  synchronized void recordHandshake(int level, boolean asksForProgress) {
+    featureLevel = level;
     wantsProgress = asksForProgress;
   }
 
   /** Responds to the client's Hello. */
   synchronized void welcome(Welcome welcome, boolean wantsEndpoints) {
     lastWelcome = wantsEndpoints ? welcome : null;
-    answer(ServerMessage.newBuilder().setWelcome(welcome).build());
+    respond(ServerMessage.newBuilder().setWelcome(welcome).build());
   }
 
   /** Resends the Welcome if the members' addresses have changed and the client asked for them. */
@@ -127,10 +127,10 @@ final class ClientStream {
 
   /** Sends a heartbeat if requests are pending and nothing was sent since the previous call. */
   synchronized void reportProgress() {
-    if (wantsProgress && isQuiet && unanswered > 0 && out.isReady()) {
+    if (wantsProgress && isQuiet && pending > 0 && out.isReady()) {
       send(WORKING);
     }
-    isQuiet = unanswered > 0;
+    isQuiet = pending > 0;
   }
 
   /**
@@ -138,7 +138,7 @@ final class ClientStream {
    * server is not the leader, or if it knows a feature level below {@code level}. The message is
    * sent once per such change.
    */
-  synchronized void dismiss(boolean isLeader, int level, ServerMessage message) {
+  synchronized void requestReconnect(boolean isLeader, int level, ServerMessage message) {
     if ((!isLeader && session != 0) || featureLevel < level) {
       if (!isLeader) {
         session = 0;
@@ -149,14 +149,14 @@ final class ClientStream {
   }
 
   /** Responds to a request with one message. */
-  synchronized void answer(ServerMessage message) {
+  synchronized void respond(ServerMessage message) {
     send(message);
-    unanswered--;
+    pending--;
     awaitNext();
   }
 
   /** Responds to a request with several messages, each built only when it can be sent. */
-  synchronized void answer(Iterator<ServerMessage> messages) {
+  synchronized void respond(Iterator<ServerMessage> messages) {
     pages.add(messages);
     proceed();
   }
@@ -165,27 +165,27 @@ final class ClientStream {
   void refuse(RequestMetrics.Kind kind, Refusal.Builder refusal, long arrivedNanos) {
     try {
       metrics.ended(kind, RequestMetrics.Outcome.of(refusal), arrivedNanos);
-      answer(ServerMessage.newBuilder().setRefusal(refusal).build());
+      respond(ServerMessage.newBuilder().setRefusal(refusal).build());
     } catch (RuntimeException e) {
       failUnexpectedly(e);
     }
   }
 
   private synchronized void proceed() {
-    while (!ended && out.isReady() && !pages.isEmpty()) {
+    while (!closed && out.isReady() && !pages.isEmpty()) {
       Iterator<ServerMessage> first = pages.element();
       if (first.hasNext()) {
         send(first.next());
       } else {
         pages.remove();
-        unanswered--;
+        pending--;
       }
     }
     awaitNext();
   }
 
   private void awaitNext() {
-    if (!ended && !awaitingMessage && unanswered < maxUnanswered && out.isReady()) {
+    if (!closed && !awaitingMessage && pending < maxPending && out.isReady()) {
       awaitingMessage = true;
       out.request(1);
     }
@@ -193,14 +193,14 @@ final class ClientStream {
 
   private void send(ServerMessage message) {
     isQuiet = false;
-    if (!ended) {
+    if (!closed) {
       out.onNext(message);
     }
   }
 
   /** Closes the stream with an error status, unless it is already closed. */
   synchronized void fail(Status status) {
-    if (!ended) {
+    if (!closed) {
       end();
       out.onError(status.asRuntimeException());
     }
@@ -218,14 +218,14 @@ final class ClientStream {
 
   /** Closes the stream without an error. Pending requests get no response. */
   synchronized void complete() {
-    if (!ended) {
+    if (!closed) {
       end();
       out.onCompleted();
     }
   }
 
   private synchronized void end() {
-    ended = true;
+    closed = true;
     pages.clear();
     open.remove(this);
   }

@@ -42,7 +42,7 @@ record ClientWrite(ClientStream stream, Command command, int steps, int bytes, l
       if (reply instanceof Reply.Opened opened) {
         stream.uses(opened.session());
       }
-      stream.answer(message(reply));
+      stream.respond(message(reply));
     } catch (RuntimeException e) {
       stream.failUnexpectedly(e);
     }

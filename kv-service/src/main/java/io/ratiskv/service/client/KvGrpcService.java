@@ -116,7 +116,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     private ConnectHandler(Authorizer access, ClientStream stream) {
       this.access = access;
       this.stream = stream;
-      Refusal.Builder tooMany = access.toCall();
+      Refusal.Builder tooMany = access.checkStreamLimit();
       if (tooMany == null) {
         stream.start();
       } else {
@@ -137,15 +137,15 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
         return;
       }
       switch (message.getKindCase()) {
-        case HELLO -> greet(message.getHello());
-        case OPEN -> write(Command.newBuilder().setOpen(known(message.getOpen())));
+        case HELLO -> handleHello(message.getHello());
+        case OPEN -> write(Command.newBuilder().setOpen(withoutUnknownFields(message.getOpen())));
         case BATCH -> {
           stream.uses(message.getBatch().getSession());
-          write(Command.newBuilder().setBatch(known(message.getBatch())));
+          write(Command.newBuilder().setBatch(withoutUnknownFields(message.getBatch())));
         }
-        case CLOSE -> write(Command.newBuilder().setClose(known(message.getClose())));
-        case FENCE -> write(Command.newBuilder().setFence(known(message.getFence())));
-        case READ -> read(known(message.getRead()));
+        case CLOSE -> write(Command.newBuilder().setClose(withoutUnknownFields(message.getClose())));
+        case FENCE -> write(Command.newBuilder().setFence(withoutUnknownFields(message.getFence())));
+        case READ -> read(withoutUnknownFields(message.getRead()));
         default -> stream.fail(Status.UNIMPLEMENTED.withDescription("unknown message type"));
       }
     }
@@ -155,13 +155,13 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
      * validated, so they must not enter the log, where they would count against an entry's size.
      */
     @SuppressWarnings("unchecked") // The builder of a message builds the same type.
-    private static <M extends Message> M known(M message) {
+    private static <M extends Message> M withoutUnknownFields(M message) {
       return message.getUnknownFields().asMap().isEmpty()
           ? message
           : (M) message.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();
     }
 
-    private void greet(Hello hello) {
+    private void handleHello(Hello hello) {
       greeted = true;
       Refusal.Builder refusal =
           hello.getProtocolVersion() < PROTOCOL_VERSION
@@ -172,7 +172,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
                       + " is not supported; the minimum is 1")
               : Refusals.wrongCluster(hello.getCluster(), identity);
       if (refusal != null) {
-        stream.answer(ServerMessage.newBuilder().setRefusal(refusal).build());
+        stream.respond(ServerMessage.newBuilder().setRefusal(refusal).build());
         stream.complete();
         return;
       }
@@ -180,11 +180,11 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       Leader leader = committer.raft().leader();
       if (leader != null
           && leader.getServer().equals(identity.server())
-          && committer.notLeading() != null) {
+          && committer.checkLeader() != null) {
         leader = null;
       }
       int featureLevel = committer.raft().state().featureLevel();
-      stream.welcomed(featureLevel, hello.getWantsProgress());
+      stream.recordHandshake(featureLevel, hello.getWantsProgress());
       Welcome.Builder welcome =
           Welcome.newBuilder()
               .setProtocolVersion(PROTOCOL_VERSION)
@@ -203,7 +203,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     }
 
     private void write(Command.Builder command) {
-      Refusal.Builder refusal = committer.notLeading();
+      Refusal.Builder refusal = committer.checkLeader();
       int steps = 0;
       try {
         if (refusal == null) {
@@ -213,7 +213,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       } catch (MalformedException e) {
         refusal = Refusals.of(e);
       }
-      take(new ClientWrite(stream, command.setPrincipal(access.id()).build(), steps), refusal);
+      enqueue(new ClientWrite(stream, command.setPrincipal(access.id()).build(), steps), refusal);
     }
 
     /** Validates a command, and returns its {@link Request#steps}. */
@@ -238,9 +238,9 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
      * positions instead, so that every replica follows this leader's decision.
      */
     private Refusal.@Nullable Builder refusal(Command.Builder command) throws MalformedException {
-      Refusal.Builder refusal = access.toAsk();
+      Refusal.Builder refusal = access.checkRateLimit();
       if (refusal == null) {
-        refusal = access.toWrite(command.hasOpen());
+        refusal = access.checkWriteAccess(command.hasOpen());
       }
       if (refusal == null && command.hasBatch()) {
         command.addAllDenied(access.deniedOperations(command.getBatch().getOperations()));
@@ -255,18 +255,18 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       Refusal.Builder refusal;
       try {
         check(read);
-        refusal = access.toAsk();
+        refusal = access.checkRateLimit();
       } catch (MalformedException e) {
         refusal = Refusals.of(e);
       }
       if (refusal == null) {
-        refusal = committer.notLeading();
+        refusal = committer.checkLeader();
       }
       if (refusal == null) {
-        refusal = access.toUse(read.getSession());
+        refusal = access.checkSessionOwner(read.getSession());
       }
       Set<Integer> denied = refusal == null ? access.deniedReads(read.getKeysList()) : Set.of();
-      take(new ClientRead(stream, read, denied, committer.clock()::millis), refusal);
+      enqueue(new ClientRead(stream, read, denied, committer.clock()::millis), refusal);
     }
 
     private static void check(Read read) throws MalformedException {
@@ -293,7 +293,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
      * still responding. The thread then holds locks that a holder of Raft's lock may need, so it
      * must not submit an entry itself.
      */
-    private void take(Request request, Refusal.@Nullable Builder refusal) {
+    private void enqueue(Request request, Refusal.@Nullable Builder refusal) {
       Refusal.Builder why = refusal;
       if (why == null) {
         why =

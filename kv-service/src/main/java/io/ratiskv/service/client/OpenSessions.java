@@ -35,7 +35,7 @@ public final class OpenSessions {
 
   private final Committer committer;
   private final RequestMetrics metrics;
-  private final int maxUnanswered;
+  private final int maxPending;
   private final LongSupplier nanoTime;
 
   /** The open streams, which add and remove themselves. */
@@ -54,16 +54,16 @@ public final class OpenSessions {
 
   /** Creates a tracker whose streams each allow {@code maxPending} pending requests. */
   public OpenSessions(
-      Committer committer, RequestMetrics metrics, int maxUnanswered, LongSupplier nanoTime) {
+      Committer committer, RequestMetrics metrics, int maxPending, LongSupplier nanoTime) {
     this.committer = committer;
     this.metrics = metrics;
-    this.maxUnanswered = maxUnanswered;
+    this.maxPending = maxPending;
     this.nanoTime = nanoTime;
   }
 
   /** Creates a principal's stream without starting it. Thread-safe. */
   ClientStream stream(ServerCallStreamObserver<ServerMessage> out, String principal) {
-    return new ClientStream(out, principal, maxUnanswered, streams, metrics);
+    return new ClientStream(out, principal, maxPending, streams, metrics);
   }
 
   /** Returns the number of streams that use a session. Thread-safe. */
@@ -83,9 +83,9 @@ public final class OpenSessions {
     streams.forEach(stream -> stream.reportEndpoints(endpoints));
     // This refusal makes a client reconnect to the leader. An idle client would otherwise stay here
     // until its session expires. Clients also learn the feature level only when they connect.
-    ServerMessage comeAgain =
+    ServerMessage redirect =
         ServerMessage.newBuilder().setRefusal(committer.raft().notLeader()).build();
-    streams.forEach(stream -> stream.dismiss(isLeader, now.featureLevel(), comeAgain));
+    streams.forEach(stream -> stream.requestReconnect(isLeader, now.featureLevel(), redirect));
     if (committer.raft().hasQuorum()) {
       // Heartbeats stop clients from leaving a slow leader; they should leave a partitioned one.
       streams.forEach(ClientStream::reportProgress);

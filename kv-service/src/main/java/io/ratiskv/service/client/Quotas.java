@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Quotas {
   /** Above this many principals, those without open streams are evicted, resetting their burst. */
-  private static final int MAX_REMEMBERED = 10_000;
+  private static final int MAX_TRACKED = 10_000;
 
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
   private final ClientLimits limits;
   private final LongSupplier nanoClock;
 
-  /** Guarded by this. */
+  /** The usage of each principal, by id. Guarded by this. */
   final Map<String, Use> uses = new HashMap<>();
 
   public Quotas(ClientLimits limits, LongSupplier nanoClock) {
@@ -36,7 +36,7 @@ public final class Quotas {
     if (principal.id().isEmpty() || principal.role() == Role.PEER) {
       return new Use(0);
     }
-    if (uses.size() > MAX_REMEMBERED) {
+    if (uses.size() > MAX_TRACKED) {
       uses.values().removeIf(use -> use.streams == 0);
     }
     Use use = uses.computeIfAbsent(principal.id(), id -> new Use(limits.requestsPerSecond()));
@@ -95,11 +95,11 @@ public final class Quotas {
     private synchronized boolean spend(long nanos) {
       long now = nanoClock.getAsLong();
       usedNanos += Math.max(0, now - usedNanos - SECOND);
-      boolean isLeft = now - usedNanos >= nanos;
-      if (isLeft) {
+      boolean isAvailable = now - usedNanos >= nanos;
+      if (isAvailable) {
         usedNanos += nanos;
       }
-      return isLeft;
+      return isAvailable;
     }
   }
 }

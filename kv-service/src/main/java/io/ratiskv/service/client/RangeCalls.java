@@ -116,13 +116,13 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     }
     Refusal.Builder refusal = Refusals.wrongCluster(range.getCluster(), identity);
     if (refusal == null) {
-      refusal = access.toAsk();
+      refusal = access.checkRateLimit();
     }
-    return refusal == null ? access.toScan(range) : refusal;
+    return refusal == null ? access.checkRangeAccess(range) : refusal;
   }
 
   /** Returns a refusal if the limit on open calls is reached, otherwise null. */
-  final Refusal.@Nullable Builder full() {
+  final Refusal.@Nullable Builder checkCapacity() {
     int next = open.size() + 1;
     return next <= limit
         ? null
@@ -140,8 +140,8 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
   }
 
   /** Registers a call as open. If the limit is reached, rejects the call and returns false. */
-  final boolean opens(C call) {
-    Refusal.Builder full = open.contains(call) ? null : full();
+  final boolean register(C call) {
+    Refusal.Builder full = open.contains(call) ? null : checkCapacity();
     if (full != null) {
       call.end(full);
       return false;
@@ -180,7 +180,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     /** When the last reply was sent to the client. */
     long sentNanos = arrivedNanos;
 
-    private boolean isAnswered;
+    private boolean isOutcomeRecorded;
     boolean ended;
 
     /** Must run inside the gRPC method handler, because gRPC accepts callbacks only there. */
@@ -230,14 +230,14 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     }
 
     final void send(M reply) {
-      answered(Outcome.DONE);
+      recordOutcome(Outcome.DONE);
       sentNanos = System.nanoTime();
       out.onNext(reply);
     }
 
-    private void answered(Outcome outcome) {
-      if (!isAnswered) {
-        isAnswered = true;
+    private void recordOutcome(Outcome outcome) {
+      if (!isOutcomeRecorded) {
+        isOutcomeRecorded = true;
         calls.requests.ended(kind, outcome, arrivedNanos);
       }
     }
@@ -251,7 +251,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
 
     final void end(Refusal.Builder refusal) {
       if (!ended) {
-        answered(Outcome.of(refusal.setUnknown(false)));
+        recordOutcome(Outcome.of(refusal.setUnknown(false)));
         complete(reply(refusal));
       }
     }

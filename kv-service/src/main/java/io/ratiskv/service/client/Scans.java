@@ -41,7 +41,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
               Runtime.getRuntime().availableProcessors(),
               ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)::getCpuLoad,
               System::nanoTime)
-          ::rest;
+          ::delayNanos;
 
   public Scans(
       ServerIdentity identity,
@@ -74,7 +74,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     private @Nullable ScanPages pages;
 
     /** Whether the scan is waiting out the throttling delay between two pages. */
-    private boolean isResting;
+    private boolean isThrottled;
 
     private Scan(ScanRequest request, ServerCallStreamObserver<ScanReply> out) {
       super(Scans.this, RequestMetrics.Kind.SCAN, request, out);
@@ -83,7 +83,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     }
 
     @Override
-    public void answered(KvState state) {
+    public void serve(KvState state) {
       ScanPages found = new ScanPages(range, state, committer.clock().millis());
       later(
           () -> {
@@ -95,11 +95,11 @@ public final class Scans extends RangeCalls<Scans.Scan> {
 
     @Override
     void proceed() {
-      if (pages == null || isResting) {
+      if (pages == null || isThrottled) {
         return;
       }
       if (!out.isReady()) {
-        opens(this);
+        register(this);
         return;
       }
       long begin = System.nanoTime();
@@ -107,17 +107,17 @@ public final class Scans extends RangeCalls<Scans.Scan> {
       if (page.getDone()) {
         entries.addAndGet(page.getEntriesCount());
         complete(page);
-      } else if (opens(this)) {
+      } else if (register(this)) {
         entries.addAndGet(page.getEntriesCount());
         send(page);
-        isResting = true;
-        long rest = pace.applyAsLong(System.nanoTime() - begin, requests.writes().count());
-        var unused = thread.schedule(() -> run(this::resume), rest, TimeUnit.NANOSECONDS);
+        isThrottled = true;
+        long delayNanos = pace.applyAsLong(System.nanoTime() - begin, requests.writes().count());
+        var unused = thread.schedule(() -> run(this::resume), delayNanos, TimeUnit.NANOSECONDS);
       }
     }
 
     private void resume() {
-      isResting = false;
+      isThrottled = false;
       proceed();
     }
 
@@ -163,14 +163,14 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     private static final long TIME_PER_WORK = 50;
 
     /** The maximum credit that idle time earns: enough for a burst of a few thousand entries. */
-    private static final long SAVED_NANOS = Duration.ofMillis(200).toNanos();
+    private static final long MAX_CREDIT_NANOS = Duration.ofMillis(200).toNanos();
 
     /**
      * The maximum delay between pages, because some clients wait only one second for a page. A page
      * that took very long was probably stalled, for example by a GC pause, and used little CPU
      * time.
      */
-    private static final long MAX_REST_NANOS = Duration.ofMillis(100).toNanos();
+    private static final long MAX_DELAY_NANOS = Duration.ofMillis(100).toNanos();
 
     private final int processors;
     private final DoubleSupplier load;
@@ -178,10 +178,10 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     private long lastNanos;
     private long lastWrites;
     private long loadNanos;
-    private boolean isAnyFree;
+    private boolean isCoreIdle;
 
     /** The delay that scans still owe; negative if they have credit from idle time. */
-    private long restNanos = -SAVED_NANOS;
+    private long owedNanos = -MAX_CREDIT_NANOS;
 
     /**
      * Creates the throttle of one server.
@@ -203,19 +203,19 @@ public final class Scans extends RangeCalls<Scans.Scan> {
      * @param workNanos the time spent on the page
      * @param writes the total number of writes so far
      */
-    long rest(long workNanos, long writes) {
+    long delayNanos(long workNanos, long writes) {
       long now = clock.getAsLong();
-      restNanos = Math.max(restNanos - (now - lastNanos), -SAVED_NANOS);
+      owedNanos = Math.max(owedNanos - (now - lastNanos), -MAX_CREDIT_NANOS);
       lastNanos = now;
       if (now - loadNanos >= LOAD_NANOS) {
         loadNanos = now;
-        isAnyFree = processors * (1 - load.getAsDouble()) >= 1;
+        isCoreIdle = processors * (1 - load.getAsDouble()) >= 1;
       }
-      if (!isAnyFree && writes != lastWrites) {
-        restNanos = Math.min(restNanos + workNanos * TIME_PER_WORK, MAX_REST_NANOS);
+      if (!isCoreIdle && writes != lastWrites) {
+        owedNanos = Math.min(owedNanos + workNanos * TIME_PER_WORK, MAX_DELAY_NANOS);
       }
       lastWrites = writes;
-      return restNanos;
+      return owedNanos;
     }
   }
 }

@@ -32,14 +32,14 @@ final class Watch extends RangeCalls.Call<WatchReply> {
 
   private enum Step {
     /** Waiting for the committer to confirm leadership and provide the state. */
-    ASKING,
+    AWAITING_STATE,
     /** Sending the initial state, or changes that other watches have already received. */
-    BEHIND,
+    CATCHING_UP,
     /** Caught up: receives new changes as {@link Watches} dispatches them. */
     CURRENT
   }
 
-  private Step step = Step.ASKING;
+  private Step step = Step.AWAITING_STATE;
 
   /** The unsent pages of the initial state; null unless the state is being sent. */
   private @Nullable ScanPages pages;
@@ -80,14 +80,14 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     this.start = request.getStart();
   }
 
-  boolean concerns(ByteString key) {
+  boolean matches(ByteString key) {
     var order = ByteString.unsignedLexicographicalComparator();
     return order.compare(key, range.getFrom()) >= 0
         && (range.getEnd().isEmpty() || order.compare(key, range.getEnd()) < 0);
   }
 
   @Override
-  public void answered(KvState state) {
+  public void serve(KvState state) {
     ChangeHistory history = state.history();
     if (start == WatchRequest.Start.NEXT_CHANGE) {
       start = WatchRequest.Start.CHANGES;
@@ -117,7 +117,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
 
   private void begin(KvState state, long next, long known, @Nullable ScanPages found) {
     if (watches.follow(this, state.history())) {
-      step = Step.BEHIND;
+      step = Step.CATCHING_UP;
       position = next;
       version = known;
       pages = found;
@@ -130,7 +130,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   @Override
   void proceed() {
     ChangeHistory history = watches.history;
-    if (step != Step.BEHIND || history == null || !out.isReady()) {
+    if (step != Step.CATCHING_UP || history == null || !out.isReady()) {
       return;
     }
     if (pages != null) {
@@ -138,7 +138,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     } else {
       catchUp(history);
     }
-    if (step == Step.BEHIND) {
+    if (step == Step.CATCHING_UP) {
       // Yield the shared thread to other watches before continuing.
       later(this::proceed);
     }
@@ -158,7 +158,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   private void catchUp(ChangeHistory history) {
     ChangeHistory.Slice slice = history.from(position);
     if (slice == null) {
-      step = Step.ASKING;
+      step = Step.AWAITING_STATE;
       Refusal.Builder refusal = watches.committer.offer(this);
       if (refusal != null) {
         end(refusal);
@@ -166,7 +166,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
       return;
     }
     List<ChangeHistory.Change> missed =
-        slice.changes().stream().filter(each -> concerns(each.key().toByteString())).toList();
+        slice.changes().stream().filter(each -> matches(each.key().toByteString())).toList();
     if (send(missed, slice) && position >= watches.position) {
       step = Step.CURRENT;
       if (missed.isEmpty()) {
@@ -179,10 +179,10 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   void changed(List<ChangeHistory.Change> changes, ChangeHistory.Slice slice) {
     if (step == Step.CURRENT) {
       // While catching up, this watch may have read past the shared position.
-      List<ChangeHistory.Change> unknown =
+      List<ChangeHistory.Change> unsent =
           changes.stream().filter(each -> each.position() >= position).toList();
-      if (!unknown.isEmpty() && !send(unknown, slice)) {
-        step = Step.BEHIND;
+      if (!unsent.isEmpty() && !send(unsent, slice)) {
+        step = Step.CATCHING_UP;
       }
     }
   }
@@ -190,7 +190,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   /** Returns to catching up, because the history discarded changes before they were dispatched. */
   void missed() {
     if (step == Step.CURRENT) {
-      step = Step.BEHIND;
+      step = Step.CATCHING_UP;
       proceed();
     }
   }
@@ -256,7 +256,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   void check() {
     if (rules != access.rules()) {
       rules = access.rules();
-      Refusal.Builder refusal = access.toScan(range);
+      Refusal.Builder refusal = access.checkRangeAccess(range);
       if (refusal != null) {
         end(refusal);
         return;

@@ -35,7 +35,7 @@ public final class Watches extends RangeCalls<Watch> {
   public static final Duration PROGRESS = Duration.ofSeconds(15);
 
   /** The polling interval while changes keep arriving, which saves the apply thread a wake-up. */
-  private static final long PAUSE_MILLIS = 1;
+  private static final long POLL_MILLIS = 1;
 
   final Duration progress;
   final AtomicLong changes = new AtomicLong();
@@ -53,7 +53,7 @@ public final class Watches extends RangeCalls<Watch> {
   /** The store's version at {@link #position}. */
   long version;
 
-  private boolean isLookDue;
+  private boolean isPollScheduled;
 
   public Watches(
       ServerIdentity identity,
@@ -68,7 +68,7 @@ public final class Watches extends RangeCalls<Watch> {
   /** Starts a watch, or rejects it. Called from the gRPC method handler. */
   void begin(WatchRequest request, Authorizer access, ServerCallStreamObserver<WatchReply> out) {
     Watch watch = new Watch(this, request, access, out);
-    Refusal.Builder full = full();
+    Refusal.Builder full = checkCapacity();
     if (full == null) {
       begin(watch, access);
     } else {
@@ -91,11 +91,11 @@ public final class Watches extends RangeCalls<Watch> {
       position = of.end();
       version = 0;
     }
-    if (watch.ended || !opens(watch)) {
+    if (watch.ended || !register(watch)) {
       return false;
     }
     index.add(watch.range.getFrom(), watch.range.getEnd(), watch);
-    look();
+    dispatch();
     return true;
   }
 
@@ -104,7 +104,7 @@ public final class Watches extends RangeCalls<Watch> {
   }
 
   /** Reads the next changes from the history, and sends them to the matching watches. */
-  private void look() {
+  private void dispatch() {
     ChangeHistory from = history;
     if (from == null || open.isEmpty()) {
       return;
@@ -113,32 +113,32 @@ public final class Watches extends RangeCalls<Watch> {
     if (slice == null) {
       position = from.end();
       open.forEach(watch -> watch.run(watch::missed));
-      look();
+      dispatch();
       return;
     }
-    Map<Watch, List<ChangeHistory.Change>> news = new LinkedHashMap<>();
+    Map<Watch, List<ChangeHistory.Change>> changesByWatch = new LinkedHashMap<>();
     for (ChangeHistory.Change change : slice.changes()) {
       ByteString key = change.key().toByteString();
       for (Watch watch : index.candidates(key)) {
-        if (watch.concerns(key)) {
-          news.computeIfAbsent(watch, first -> new ArrayList<>()).add(change);
+        if (watch.matches(key)) {
+          changesByWatch.computeIfAbsent(watch, first -> new ArrayList<>()).add(change);
         }
       }
     }
     position = slice.end();
     version = slice.version();
-    news.forEach((watch, found) -> watch.run(() -> watch.changed(found, slice)));
+    changesByWatch.forEach((watch, found) -> watch.run(() -> watch.changed(found, slice)));
     if (slice.changes().isEmpty()) {
-      from.await(position, () -> thread.execute(this::look));
-    } else if (!isLookDue) {
-      isLookDue = true;
-      var unused = thread.schedule(this::lookAgain, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+      from.await(position, () -> thread.execute(this::dispatch));
+    } else if (!isPollScheduled) {
+      isPollScheduled = true;
+      var unused = thread.schedule(this::pollAgain, POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
-  private void lookAgain() {
-    isLookDue = false;
-    look();
+  private void pollAgain() {
+    isPollScheduled = false;
+    dispatch();
   }
 
   @Override
@@ -146,7 +146,7 @@ public final class Watches extends RangeCalls<Watch> {
     if (!committer.raft().isLeader() || committer.raft().state().history() != history) {
       endAll(committer.raft().notLeader());
     }
-    look();
+    dispatch();
     super.check();
   }
 
@@ -171,20 +171,20 @@ public final class Watches extends RangeCalls<Watch> {
     private final NavigableMap<Integer, Map<ByteString, Set<W>>> watches = new TreeMap<>();
 
     void add(ByteString from, ByteString end, W watch) {
-      ByteString beginning = beginning(from, end);
+      ByteString prefix = prefix(from, end);
       watches
-          .computeIfAbsent(beginning.size(), length -> new HashMap<>())
-          .computeIfAbsent(beginning, each -> new LinkedHashSet<>())
+          .computeIfAbsent(prefix.size(), length -> new HashMap<>())
+          .computeIfAbsent(prefix, each -> new LinkedHashSet<>())
           .add(watch);
     }
 
     void remove(ByteString from, ByteString end, W watch) {
-      ByteString beginning = beginning(from, end);
+      ByteString prefix = prefix(from, end);
       watches.computeIfPresent(
-          beginning.size(),
+          prefix.size(),
           (length, ofLength) -> {
             ofLength.computeIfPresent(
-                beginning, (each, same) -> same.remove(watch) && same.isEmpty() ? null : same);
+                prefix, (each, same) -> same.remove(watch) && same.isEmpty() ? null : same);
             return ofLength.isEmpty() ? null : ofLength;
           });
     }
@@ -200,7 +200,7 @@ public final class Watches extends RangeCalls<Watch> {
       return found;
     }
 
-    private static ByteString beginning(ByteString from, ByteString end) {
+    private static ByteString prefix(ByteString from, ByteString end) {
       int shared = 0;
       int most = Math.min(from.size(), end.size());
       while (shared < most && from.byteAt(shared) == end.byteAt(shared)) {

@@ -39,9 +39,9 @@ final class CommitQueue {
   private static final int COMMAND_OVERHEAD_BYTES = 8;
 
   /**
-   * This many entries that are full of bytes or work keep disk, network and state machine busy.
-   * More would delay light requests, and keep a partitioned leader from stepping down, because Ratis
-   * checks its quorum only while nothing is appended.
+   * The limit on full or expensive entries in flight, enough to keep the disk, network and state
+   * machine busy. More would delay cheap requests, and keep a partitioned leader from stepping
+   * down, because Ratis checks its quorum only while nothing is appended.
    */
   private static final int MAX_HEAVY_ENTRIES = 4;
 
@@ -55,7 +55,10 @@ final class CommitQueue {
 
   private final AtomicLong pendingBytes = new AtomicLong();
 
-  /** In order of arrival, after the reads in {@link #checks}. Guarded by this, as is all below. */
+  /**
+   * The queued requests, oldest first; all arrived after the reads in {@link #checks}. Guarded by
+   * this, as are all fields below.
+   */
   private final ArrayDeque<Request> waiting = new ArrayDeque<>();
 
   private final ReadChecks checks;
@@ -349,7 +352,7 @@ final class CommitQueue {
     LockSupport.unpark(thread);
   }
 
-  /** Removes all requests that are in no entry. */
+  /** Removes and returns all requests that are not in an entry yet. */
   synchronized List<Request> drain() {
     cancelChecks();
     List<Request> rest = new ArrayList<>(waiting);

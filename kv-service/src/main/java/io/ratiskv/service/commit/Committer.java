@@ -111,7 +111,7 @@ public final class Committer {
    * Returns a refusal if this server cannot serve requests as the leader, otherwise null. Null
    * implies that the state has every write of earlier leaders, so call this before reading it.
    */
-  public Refusal.@Nullable Builder notLeading() {
+  public Refusal.@Nullable Builder checkLeader() {
     return raft.isLeader() ? notServing() : raft.notLeader();
   }
 
@@ -122,7 +122,7 @@ public final class Committer {
   }
 
   private Refusal.@Nullable Builder offer(Request request, boolean maySubmit) {
-    Refusal.Builder refusal = notLeading();
+    Refusal.Builder refusal = checkLeader();
     if (refusal != null) {
       return refusal;
     }
@@ -167,7 +167,7 @@ public final class Committer {
             Refusal.Builder unable = notServing();
             if (unable != null) {
               read.refused(unable);
-            } else if (!raft.readAt(0, read::answered)) {
+            } else if (!raft.readAt(0, read::serve)) {
               read.refused(Refusals.of(Code.UNAVAILABLE, Lifecycle.LOADING.reason()));
             }
           });
@@ -223,13 +223,13 @@ public final class Committer {
 
   /** Starts a leadership check. The thread that completes the check serves its reads. */
   private void checkLeadership(ReadChecks.Check check) {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     try {
       leadershipCheck.begin(
           index -> {
             boolean isConfirmed = index != LeadershipCheck.FAILED;
-            metrics.checkEnded(begun, isConfirmed);
-            if (!isConfirmed || !raft.readAt(index, state -> answer(check, state))) {
+            metrics.checkEnded(startNanos, isConfirmed);
+            if (!isConfirmed || !raft.readAt(index, state -> serveReads(check, state))) {
               queue.checkFailed(check);
             }
           });
@@ -240,10 +240,10 @@ public final class Committer {
   }
 
   /** Serves a confirmed check's reads. Apply is blocked, so they see no later write of a client. */
-  private void answer(ReadChecks.Check check, KvState state) {
+  private void serveReads(ReadChecks.Check check, KvState state) {
     for (Request.ReadOnly read : queue.takeReads(check)) {
       queue.release(read);
-      read.answered(state);
+      read.serve(state);
     }
   }
 
@@ -263,12 +263,12 @@ public final class Committer {
   }
 
   private CompletableFuture<Optional<Refusal.Builder>> submit(EntryMessage message, int requests) {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     return raft.submit(message)
         .whenComplete(
             (refusal, failed) ->
                 metrics.entryEnded(
-                    begun, message.getContent().size(), requests, refusal.isEmpty()));
+                    startNanos, message.getContent().size(), requests, refusal.isEmpty()));
   }
 
   /**
@@ -350,15 +350,15 @@ public final class Committer {
               "Duration of the checks in ratiskv_leadership_checks_total.");
     }
 
-    void entryEnded(long begunNanos, int ofBytes, int ofRequests, boolean isApplied) {
-      entryTimes.observe((System.nanoTime() - begunNanos) / 1e9);
+    void entryEnded(long startNanos, int ofBytes, int ofRequests, boolean isApplied) {
+      entryTimes.observe((System.nanoTime() - startNanos) / 1e9);
       bytes.inc(ofBytes);
       requests.inc(ofRequests);
       entries.labelValues(isApplied ? "applied" : "refused").inc();
     }
 
-    void checkEnded(long begunNanos, boolean isConfirmed) {
-      checkTimes.observe((System.nanoTime() - begunNanos) / 1e9);
+    void checkEnded(long startNanos, boolean isConfirmed) {
+      checkTimes.observe((System.nanoTime() - startNanos) / 1e9);
       checks.labelValues(isConfirmed ? "confirmed" : "failed").inc();
     }
   }

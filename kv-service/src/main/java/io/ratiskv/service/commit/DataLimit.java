@@ -31,7 +31,7 @@ public final class DataLimit {
   private final Raft raft;
 
   /** The estimated growth, in bytes, of the admitted requests that have no response yet. */
-  private final AtomicLong promised = new AtomicLong();
+  private final AtomicLong reserved = new AtomicLong();
 
   DataLimit(long limit, Raft raft) {
     this.limit = limit;
@@ -49,7 +49,7 @@ public final class DataLimit {
    * @param growth the estimated bytes that its other operations add, which count in {@code
    *     reserved} until the response
    */
-  record Estimated(Request.Write write, Command command, long growth, AtomicLong promised)
+  record Estimated(Request.Write write, Command command, long growth, AtomicLong reserved)
       implements Request.Write {
     @Override
     public int bytes() {
@@ -79,7 +79,7 @@ public final class DataLimit {
     }
 
     void release() {
-      promised.addAndGet(-growth);
+      reserved.addAndGet(-growth);
     }
   }
 
@@ -102,7 +102,7 @@ public final class DataLimit {
   private synchronized Estimated estimate(Request.Write write, List<Operation> operations) {
     Command.Builder command = write.command().toBuilder();
     // Read the reservations first, so that a concurrently applied request counts at least once.
-    long before = promised.get() + raft.state().dataBytes();
+    long before = reserved.get() + raft.state().dataBytes();
     long growth = 0;
     for (int i = 0; i < operations.size(); i++) {
       Operation operation = operations.get(i);
@@ -119,8 +119,8 @@ public final class DataLimit {
                 .setLimit(limit));
       }
     }
-    promised.addAndGet(growth);
-    return new Estimated(write, command.build(), growth, promised);
+    reserved.addAndGet(growth);
+    return new Estimated(write, command.build(), growth, reserved);
   }
 
   private static long growth(Operation operation) {

@@ -17,10 +17,10 @@ import java.util.function.LongSupplier;
  */
 public final class ExpiryTrigger {
   /** The time is recorded once the last entry's age exceeds the remaining TTL divided by this. */
-  private static final int LATE_PART = 100;
+  private static final int LATENESS_DIVISOR = 100;
 
   /** The minimum interval between entries that only record the time; below the check interval. */
-  private static final long MIN_PAUSE_MILLIS = 400;
+  private static final long MIN_INTERVAL_MILLIS = 400;
 
   /**
    * The maximum number of entries in flight. Each deletes at most 1,000 keys. This many hide the
@@ -58,12 +58,12 @@ public final class ExpiryTrigger {
     submitIfDue(1);
   }
 
-  private synchronized void submitIfDue(int atOnce) {
+  private synchronized void submitIfDue(int count) {
     long term = committer.raft().term();
     boolean isInFlight = term == lastTerm && !last.isDone();
     if (!isInFlight && committer.raft().isLeader() && isEntryDue()) {
       lastTerm = term;
-      entries = atOnce;
+      entries = count;
       for (int i = 0; i < entries; i++) {
         last = committer.submitEmpty(FeatureLevel.BASIC);
       }
@@ -75,7 +75,7 @@ public final class ExpiryTrigger {
   private boolean isEntryDue() {
     long left = nextExpiryMillis.getAsLong() - committer.clock().millis();
     return left <= 0
-        || committer.clock().sinceEntryMillis() > Math.max(MIN_PAUSE_MILLIS, left / LATE_PART);
+        || committer.clock().sinceEntryMillis() > Math.max(MIN_INTERVAL_MILLIS, left / LATENESS_DIVISOR);
   }
 
   private void ended(Optional<Refusal.Builder> refusal) {

@@ -29,7 +29,7 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
   private final List<Request> requests = new ArrayList<>();
 
   /** How many leading elements of {@link #requests} have a response. Guarded by this. */
-  private int answered;
+  private int completed;
 
   /**
    * Creates an empty entry that carries the leader's digest, for replicas to compare with theirs.
@@ -69,38 +69,38 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
 
   @Override
   public synchronized void started(KvState state) {
-    answerReads(state);
+    serveReads(state);
   }
 
   @Override
   public synchronized void replied(KvState state, int position, Reply reply) {
-    if (answered < requests.size() && next() instanceof Request.Write write) {
+    if (completed < requests.size() && next() instanceof Request.Write write) {
       write.replied(reply);
-      answerReads(state);
+      serveReads(state);
     }
   }
 
   /** Serves the reads that arrived before the next command. */
-  private void answerReads(KvState state) {
-    while (answered < requests.size() && requests.get(answered) instanceof Request.ReadOnly read) {
+  private void serveReads(KvState state) {
+    while (completed < requests.size() && requests.get(completed) instanceof Request.ReadOnly read) {
       next();
-      read.answered(state);
+      read.serve(state);
     }
   }
 
   /** Rejects the requests that have no response yet. */
   synchronized void refuse(Refusal.Builder refusal) {
-    while (answered < requests.size()) {
+    while (completed < requests.size()) {
       next().refused(refusal.clone());
     }
   }
 
   /** Marks the next request as completed and returns it. The caller must send its response. */
   private Request next() {
-    Request request = requests.get(answered);
-    answered++;
+    Request request = requests.get(completed);
+    completed++;
     queue.release(request);
-    if (answered == requests.size()) {
+    if (completed == requests.size()) {
       queue.finished(this);
     }
     return request;

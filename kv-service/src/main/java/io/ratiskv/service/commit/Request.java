@@ -14,7 +14,7 @@ public interface Request {
   /** Returns the size in bytes that counts against the limit on pending bytes. */
   int bytes();
 
-  /** Returns the {@link io.ratiskv.protocol.WorkSteps} of its operations. */
+  /** Returns the {@link io.ratiskv.protocol.WorkSteps} of the request's operations. */
   default int steps() {
     return 0;
   }
@@ -36,7 +36,7 @@ public interface Request {
 
   /** A request that is served from the state and adds no command to the log. */
   interface ReadOnly extends Request {
-    void answered(KvState state);
+    void serve(KvState state);
   }
 
   /**

@@ -27,7 +27,7 @@ final class WorkScheduler {
 
   private int heldRequests;
 
-  /** The steps of the requests in the commit queue. */
+  /** The total work steps of the requests in the commit queue. */
   private long queuedSteps;
 
   /** Holds a request back, or returns false if it enters the commit queue now. */

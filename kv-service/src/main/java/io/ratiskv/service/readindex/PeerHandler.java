@@ -26,15 +26,15 @@ public final class PeerHandler extends PeerGrpc.PeerImplBase {
 
   @Override
   public StreamObserver<TermQuestion> askTerm(StreamObserver<TermAnswer> out) {
-    return new Answering((ServerCallStreamObserver<TermAnswer>) out);
+    return new TermResponder((ServerCallStreamObserver<TermAnswer>) out);
   }
 
   /** Responds to the term queries of one peer. Called by one thread at a time. */
-  private final class Answering implements StreamObserver<TermQuestion> {
+  private final class TermResponder implements StreamObserver<TermQuestion> {
     private final ServerCallStreamObserver<TermAnswer> out;
     private boolean ended;
 
-    Answering(ServerCallStreamObserver<TermAnswer> out) {
+    TermResponder(ServerCallStreamObserver<TermAnswer> out) {
       this.out = out;
     }
 

@@ -46,10 +46,10 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReadIndex.class);
 
   /** The maximum number of pending queries per peer, which bounds the memory for a hung peer. */
-  private static final int MAX_UNANSWERED = 64;
+  private static final int MAX_PENDING = 64;
 
   /** The backoff before a failed stream is reopened. */
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final RatisRaft raft;
   private final @Nullable SslContext tls;
@@ -77,7 +77,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
     if (lead == null) {
       done.accept(FAILED);
     } else {
-      ask(lead.others(), proof(lead, done));
+      ask(lead.others(), quorumCounter(lead, done));
     }
   }
 
@@ -85,15 +85,15 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
    * Returns a consumer of the other voters' terms, which passes the commit index to {@code done}
    * once a quorum has reported no later term.
    */
-  static LongConsumer proof(Lead lead, LongConsumer done) {
+  static LongConsumer quorumCounter(Lead lead, LongConsumer done) {
     List<Voter> others = lead.others();
     if (others.isEmpty()) {
       done.accept(lead.committed());
     }
     // The number of confirmations that form a quorum together with this server.
     AtomicInteger missing = new AtomicInteger((others.size() + 1) / 2);
-    return answer -> {
-      if (answer <= lead.term() && missing.decrementAndGet() == 0) {
+    return response -> {
+      if (response <= lead.term() && missing.decrementAndGet() == 0) {
         done.accept(lead.committed());
       }
     };
@@ -105,18 +105,18 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
    * @param terms receives each voter's term as of a time after this call: at most one per voter, on
    *     any thread. Voters that fail or do not respond are not reported
    */
-  synchronized void ask(List<Voter> voters, LongConsumer answers) {
+  synchronized void ask(List<Voter> voters, LongConsumer terms) {
     if (closed) {
       return;
     }
     for (Voter voter : voters) {
       try {
         PeerStream stream = streams.get(voter);
-        if (stream == null || stream.mayOpenAgain()) {
+        if (stream == null || stream.mayReopen()) {
           stream = open(voter, stream == null ? connect(voter) : stream.channel);
           streams.put(voter, stream);
         }
-        stream.ask(answers);
+        stream.ask(terms);
       } catch (RuntimeException e) {
         LOG.debug("cannot query the term of {}", voter, e);
       }
@@ -172,7 +172,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
      * The callbacks of pending queries, in send order. A callback stays queued even if sending
      * threw, so that a response is never credited to a later query. Guarded by this.
      */
-    private final Queue<LongConsumer> unanswered = new ArrayDeque<>();
+    private final Queue<LongConsumer> pending = new ArrayDeque<>();
 
     private volatile boolean hasEnded;
     private volatile long endNanos;
@@ -185,26 +185,26 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
       this.questions = PeerGrpc.newStub(channel).askTerm(this);
     }
 
-    boolean mayOpenAgain() {
-      return hasEnded && System.nanoTime() - endNanos > PAUSE_NANOS;
+    boolean mayReopen() {
+      return hasEnded && System.nanoTime() - endNanos > BACKOFF_NANOS;
     }
 
     /** Sends a term query, unless the stream is closed or too many queries are pending. */
-    synchronized void ask(LongConsumer answer) {
-      if (!hasEnded && unanswered.size() < MAX_UNANSWERED) {
-        unanswered.add(answer);
+    synchronized void ask(LongConsumer response) {
+      if (!hasEnded && pending.size() < MAX_PENDING) {
+        pending.add(response);
         questions.onNext(question);
       }
     }
 
     @Override
-    public void onNext(TermAnswer answer) {
+    public void onNext(TermAnswer response) {
       LongConsumer first;
       synchronized (this) {
-        first = unanswered.poll();
+        first = pending.poll();
       }
       if (first != null && gate.allows(question.getServer())) {
-        first.accept(answer.getTerm());
+        first.accept(response.getTerm());
       }
     }
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How a leader handles requests with keys that the access rules forbid. */
+/** Tests how the leader handles requests for keys that the access rules forbid. */
 class AccessTest {
   private static final Principal BILLING = new Principal(Role.CLIENT, "billing");
 
@@ -117,7 +117,7 @@ class AccessTest {
     return Operation.newBuilder().setKind(Operation.Kind.TRANSACTION).setTransaction(transaction);
   }
 
-  /** The positions of the operations that a client may not execute which may only write to log/. */
+  /** Returns the denied positions for a client that may use billing/ but only write log/. */
   private List<Integer> denied(Operation.Builder... operations) throws Exception {
     Operations.Builder all = Operations.newBuilder();
     for (Operation.Builder each : operations) {
@@ -128,9 +128,9 @@ class AccessTest {
     return raft.next().entry().getCommands(0).getDeniedList();
   }
 
-  /** Whether a condition holds says something about its key. */
+  /** Conditions need read access too, because their result reveals something about the key. */
   @Test
-  void aTransactionIsForbiddenIfOneOfItsKeysIs() throws Exception {
+  void aTransactionIsForbiddenIfAnyOfItsKeysIsForbidden() throws Exception {
     Operation.Builder allowed = operation(Operation.Kind.PUT, "billing/1");
     assertThat(
             denied(
@@ -143,13 +143,13 @@ class AccessTest {
   }
 
   @Test
-  void aTransactionIsForbiddenIfItGetsAForbiddenKey() throws Exception {
+  void aTransactionIsForbiddenIfItReadsAForbiddenKey() throws Exception {
     assertThat(denied(transaction("billing/1", operation(Operation.Kind.GET, "log/1"))))
         .containsExactly(0);
   }
 
   @Test
-  void anIncrementNeedsTheRightToReadToo() throws Exception {
+  void anIncrementAlsoRequiresReadPermission() throws Exception {
     assertThat(
             denied(
                 operation(Operation.Kind.INCREMENT, "billing/1"),
@@ -169,7 +169,7 @@ class AccessTest {
         .containsExactly(1, 2);
   }
 
-  /** So it can learn the outcome of writes from before the rules changed. */
+  /** The client needs its session to resolve writes that it sent before the rules changed. */
   @Test
   void aClientThatMayNoLongerWriteKeepsItsSession() throws Exception {
     greeted("client/billing read *").onNext(puts("billing/1"));

@@ -44,14 +44,14 @@ class ClientReadTest {
             .addKeys(ByteString.copyFromUtf8("stays"))
             .build();
     FakeClient client = new FakeClient();
-    new ClientRead(client.stream(), read, Set.of(), () -> now).answered(state);
+    new ClientRead(client.stream(), read, Set.of(), () -> now).serve(state);
     return client.sent().get(0).getRead().getResultsList().stream()
         .map(ReadResult::getExpiresAfterMillis)
         .toList();
   }
 
   @Test
-  void aReadSaysHowLongAKeyIsStillThereByTheLeadersClock() {
+  void aReadReportsTheRemainingTtlByTheLeadersClock() {
     OpenSession open =
         OpenSession.newBuilder().setNonce(ByteString.copyFromUtf8("0123456789abcdef")).build();
     apply(1, 900, Command.newBuilder().setOpen(open));

@@ -10,30 +10,30 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ClientStreamTest {
-  private static final ServerMessage ANSWER = ServerMessage.getDefaultInstance();
+  private static final ServerMessage RESPONSE = ServerMessage.getDefaultInstance();
 
   private final FakeCall<ServerMessage> call = new FakeCall<>();
   private final ClientStream stream =
       new ClientStream(call, "", 2, new HashSet<>(), new RequestMetrics(new PrometheusRegistry()));
 
   @Test
-  void noMessageIsReadFromAClientWithTooManyUnansweredRequests() {
+  void noMessageIsReadFromAClientWithTooManyPendingRequests() {
     stream.start();
     stream.received();
     stream.received();
     assertThat(call.requested()).as("the first, and one more").isEqualTo(2);
 
-    stream.answer(ANSWER);
+    stream.respond(RESPONSE);
 
     assertThat(call.requested()).isEqualTo(3);
   }
 
   @Test
-  void noMessageIsReadFromAClientThatDoesNotTakeItsAnswers() {
+  void noMessageIsReadFromAClientThatDoesNotReadItsResponses() {
     stream.start();
     call.setReady(false);
     stream.received();
-    stream.answer(ANSWER);
+    stream.respond(RESPONSE);
     assertThat(call.requested()).isEqualTo(1);
 
     call.setReady(true);
@@ -42,12 +42,12 @@ class ClientStreamTest {
   }
 
   @Test
-  void thePagesOfAReadAreMadeWhenTheyCanBeSent() {
+  void thePagesOfAReadAreSentOnlyWhenTheClientIsReady() {
     stream.start();
     stream.received();
     call.setReady(false);
 
-    stream.answer(List.of(page(1), page(2)).iterator());
+    stream.respond(List.of(page(1), page(2)).iterator());
     assertThat(call.sent()).isEmpty();
     call.setReady(true);
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Which thread submits a client request to Raft. */
+/** Tests how a client's requests are validated, and which thread submits them to Raft. */
 class ConnectHandlerTest {
   private final FakeRaft raft = new FakeRaft();
   private final FakeCall<ServerMessage> call = new FakeCall<>();
@@ -54,12 +54,9 @@ class ConnectHandlerTest {
     assertThat(raft.submitter()).isSameAs(Thread.currentThread());
   }
 
-  /**
-   * The answering thread holds the lock of the stream, which threads with the lock of Raft may
-   * need.
-   */
+  /** The responding thread holds the stream's lock, which a holder of Raft's lock may need. */
   @Test
-  void aWriteThatArrivesDuringAnAnswerIsSubmittedByAnotherThread() throws Exception {
+  void aWriteThatArrivesDuringAResponseIsSubmittedByAnotherThread() throws Exception {
     StreamObserver<ClientMessage> handler = greeted();
     handler.onNext(read());
     call.whenRequested(() -> handler.onNext(open()));
@@ -82,7 +79,7 @@ class ConnectHandlerTest {
   }
 
   @Test
-  void anOperationAboveTheClustersFeatureLevelIsRefused() throws Exception {
+  void anOperationAboveTheClustersFeatureLevelIsRejected() throws Exception {
     applyEntry(FeatureLevel.BASIC);
     StreamObserver<ClientMessage> handler = greeted();
     handler.onNext(expire());
@@ -97,7 +94,7 @@ class ConnectHandlerTest {
     assertThat(raft.next().entry().getFeatureLevel()).isEqualTo(FeatureLevel.EXPIRY);
   }
 
-  /** An older server would refuse the whole entry, with the writes of other clients. */
+  /** An older server would reject the whole entry, including the writes of other clients. */
   @Test
   void aNewLeaderKeepsAnOperationOutOfTheLogUntilItKnowsTheClustersFeatureLevel() {
     raft.lifecycle = Lifecycle.REPLAYING;
@@ -109,7 +106,7 @@ class ConnectHandlerTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SERVING")
-  void aServerThatIsNotServingDoesNotClaimToLeadAndDecidesNothing(Lifecycle phase) {
+  void aServerThatIsNotServingClaimsNoLeadershipAndRejectsRequests(Lifecycle phase) {
     raft.lifecycle = phase;
 
     StreamObserver<ClientMessage> handler = greeted();
@@ -124,7 +121,7 @@ class ConnectHandlerTest {
   }
 
   @Test
-  void aFollowerDoesNotJudgeAWriteByItsOwnFeatureLevel() {
+  void aFollowerRedirectsAWriteWithoutCheckingItsFeatureLevel() {
     raft.loseLeadership();
 
     greeted().onNext(expire());
@@ -133,7 +130,7 @@ class ConnectHandlerTest {
   }
 
   @Test
-  void aBatchWithMuchWorkWaitsForItsTurnAndHoldsBackOnlyItsOwnStream() throws Exception {
+  void anExpensiveBatchIsDeferredAndDelaysOnlyItsOwnStream() throws Exception {
     applyEntry(FeatureLevel.NEWEST);
     StreamObserver<ClientMessage> heavy = greeted();
     heavy.onNext(open());
@@ -184,7 +181,7 @@ class ConnectHandlerTest {
         .build();
   }
 
-  /** Takes one request at a time. */
+  /** Opens a stream that allows one pending request, and sends its Hello. */
   private StreamObserver<ClientMessage> greeted() {
     KvGrpcService streams =
         new KvGrpcService(

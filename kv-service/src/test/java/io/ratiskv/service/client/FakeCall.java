@@ -5,7 +5,7 @@ import java.util.List;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/** A client's call that records the messages sent to it. The test decides when it is ready. */
+/** A fake gRPC call that records the messages sent on it. The test controls its readiness. */
 final class FakeCall<M> extends ServerCallStreamObserver<M> {
   private final List<M> sent = new ArrayList<>();
   private Runnable onReady = () -> {};
@@ -22,7 +22,7 @@ final class FakeCall<M> extends ServerCallStreamObserver<M> {
     return List.copyOf(sent);
   }
 
-  /** How many messages the server has requested so far. */
+  /** Returns how many messages the server has requested so far. */
   synchronized int requested() {
     return requested;
   }
@@ -53,8 +53,8 @@ final class FakeCall<M> extends ServerCallStreamObserver<M> {
     onSent.run();
   }
 
-  /** From now on {@link #isReady} throws. */
-  synchronized void breaks() {
+  /** Makes {@link #isReady} throw from now on. */
+  synchronized void startFailing() {
     broken = true;
   }
 
@@ -66,7 +66,7 @@ final class FakeCall<M> extends ServerCallStreamObserver<M> {
     return ready;
   }
 
-  /** Runs the action each time that the server asks for a message, on the asking thread. */
+  /** Runs the action whenever the server requests a message, on the requesting thread. */
   void whenRequested(Runnable action) {
     onRequest = action;
   }
@@ -94,7 +94,7 @@ final class FakeCall<M> extends ServerCallStreamObserver<M> {
     completed = true;
   }
 
-  /** Whether the server has ended the call without an error. */
+  /** Returns whether the server has closed the call without an error. */
   boolean completed() {
     return completed;
   }

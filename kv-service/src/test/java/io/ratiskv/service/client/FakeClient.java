@@ -15,7 +15,7 @@ import java.util.Set;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
-/** A client's requests, and the answers to them. */
+/** Creates the requests of one client, and records the responses. */
 public final class FakeClient {
   private final FakeCall<ServerMessage> call = new FakeCall<>();
   private final ClientStream stream =
@@ -30,17 +30,17 @@ public final class FakeClient {
     return call.sent();
   }
 
-  /** Runs the action after each answer, on the answering thread. */
+  /** Runs the action after each response, on the responding thread. */
   public void whenSent(Runnable action) {
     call.whenSent(action);
   }
 
-  /** From now on each answer to it fails with an unexpected exception. */
-  public void breaks() {
-    call.breaks();
+  /** Makes every later response to this client throw an unexpected exception. */
+  public void startFailing() {
+    call.startFailing();
   }
 
-  /** The error that ended its stream; null if there is none. */
+  /** Returns the error that closed the client's stream, or null. */
   public @Nullable Throwable failure() {
     return call.failure();
   }

@@ -34,7 +34,7 @@ class OpenSessionsTest {
   @BeforeEach
   void openASession() {
     committer.start(raft);
-    contact();
+    touchSession();
     sessions.check();
   }
 
@@ -50,7 +50,7 @@ class OpenSessionsTest {
   }
 
   @Test
-  void theExpiryOfASessionIsProposedWhenItWasSilentForTooLong() throws Exception {
+  void theExpiryOfASessionIsProposedWhenItIsIdleBeyondItsTtl() throws Exception {
     now = TTL;
     sessions.check();
     assertThat(raft.nothingSubmitted()).as("not before its time").isTrue();
@@ -64,7 +64,7 @@ class OpenSessionsTest {
   }
 
   @Test
-  void aClientThatAskedForTheMembersIsToldOfEachChangeOnce() {
+  void aClientThatAskedForTheMembersIsNotifiedOfEachChangeOnce() {
     FakeCall<ServerMessage> older = new FakeCall<>();
     ClientStream uninterested = sessions.stream(older, "");
     uninterested.start();
@@ -81,9 +81,9 @@ class OpenSessionsTest {
   }
 
   @Test
-  void aWriteOfASessionRestartsItsTime() {
+  void aWriteResetsTheTtlOfItsSession() {
     now = TTL;
-    contact();
+    touchSession();
     sessions.check();
 
     now = 2 * TTL;
@@ -105,7 +105,7 @@ class OpenSessionsTest {
 
   @Test
   void aStreamOfAnotherPrincipalDoesNotKeepASessionAlive() throws Exception {
-    // A stream may name a session before somebody opens it.
+    // A stream can claim a session id before its owner opens that session.
     stream("client/another").uses(1);
     now = TTL + 1;
     sessions.check();
@@ -114,7 +114,7 @@ class OpenSessionsTest {
   }
 
   @Test
-  void aNewLeaderGivesEachSessionItsFullTime() throws Exception {
+  void aNewLeaderGivesEachSessionAFullTtl() throws Exception {
     raft.loseLeadership();
     now = 10 * TTL;
     sessions.check();
@@ -129,7 +129,7 @@ class OpenSessionsTest {
   }
 
   @Test
-  void aServerThatLosesItsLeadershipSendsItsClientsToTheNewLeader() {
+  void aServerThatLosesLeadershipRedirectsItsClientsToTheNewLeader() {
     stream("").uses(1);
 
     raft.loseLeadership();
@@ -141,10 +141,10 @@ class OpenSessionsTest {
     assertThat(call.sent().get(0).getRefusal().getLeader().getServer()).isEqualTo("n2");
   }
 
-  /** Otherwise it would never use the new operations. */
+  /** Otherwise the client would never use the operations of the new feature level. */
   @Test
-  void aClientThatWasToldALowerFeatureLevelConnectsAnew() {
-    stream("").welcomed(FeatureLevel.BASIC, false);
+  void aClientIsAskedToReconnectWhenTheFeatureLevelRises() {
+    stream("").recordHandshake(FeatureLevel.BASIC, false);
     sessions.check();
     assertThat(call.sent()).isEmpty();
 
@@ -157,8 +157,8 @@ class OpenSessionsTest {
     assertThat(call.sent().get(0).getRefusal().getLeader().getServer()).isEqualTo("n1");
   }
 
-  /** The session is opened, or opened again. */
-  private void contact() {
+  /** Applies an OpenSession command; repeating it counts as activity of the same session. */
+  private void touchSession() {
     LogEntry entry =
         LogEntry.newBuilder()
             .setFeatureLevel(1)

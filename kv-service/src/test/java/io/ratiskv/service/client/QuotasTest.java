@@ -31,7 +31,7 @@ class QuotasTest {
   }
 
   @Test
-  void anonymousClientsAreNotCounted() {
+  void anonymousClientsAreExemptFromQuotas() {
     Quotas quotas = quotas(1, 1);
     for (int i = 0; i < 5; i++) {
       assertThat(quotas.begin(Principal.NOBODY).takesRequest()).isTrue();
@@ -40,7 +40,7 @@ class QuotasTest {
   }
 
   @Test
-  void serversAreNotCountedForTheCallersOfTheirHttpPorts() {
+  void serversAreExemptFromQuotas() {
     Quotas quotas = quotas(1, 1);
     for (int i = 0; i < 5; i++) {
       assertThat(quotas.begin(new Principal(Role.PEER, "n1")).takesRequest()).isTrue();
@@ -58,7 +58,7 @@ class QuotasTest {
   }
 
   @Test
-  void aBurstMayHaveTheRequestsOfOneSecond() {
+  void aBurstMayUseOneSecondOfQuota() {
     Quotas.Use use = quotas(1, 10).begin(ALICE);
     for (int i = 0; i < 10; i++) {
       assertThat(use.takesRequest()).isTrue();

@@ -47,7 +47,7 @@ class RequestMetricsTest {
     Read read =
         Read.newBuilder().addKeys(ByteString.copyFromUtf8("k")).addKeys(ByteString.EMPTY).build();
     new ClientRead(stream, read, Set.of(), () -> 0, 1, System.nanoTime() - 3_000_000_000L)
-        .answered(KvState.empty());
+        .serve(KvState.empty());
 
     assertThat(Metrics.text(metrics))
         .contains(

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Scans of 40 entries of 1 MiB over a real connection. */
+/** Tests scans of 40 entries of 1 MiB each over a real gRPC connection. */
 class ScanCallTest {
   private static final int KEYS = 40;
 
@@ -40,7 +40,7 @@ class ScanCallTest {
   private Server server;
   private ManagedChannel channel;
 
-  /** Reads only what the test asks for. */
+  /** A client that reads only as many replies as the test requests. */
   private static final class Reader implements ClientResponseObserver<ScanRequest, ScanReply> {
     private final List<ScanReply> replies = new CopyOnWriteArrayList<>();
     private volatile @Nullable ClientCallStreamObserver<ScanRequest> call;
@@ -113,7 +113,7 @@ class ScanCallTest {
     return reader;
   }
 
-  /** Each of the other scans gives the slow one a turn, too. */
+  /** The count scans cycle the scan thread, so the slow scan has many chances to run ahead. */
   @Slow
   @Test
   void theServerSendsNoFasterThanTheClientReads() throws Exception {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** How long scans rest between their pages. Each page takes a millisecond here. */
+/** Tests the throttling of scans. Each page takes one simulated millisecond. */
 class ScanPaceTest {
   private static final long PAGE = 1_000_000;
 
@@ -13,7 +13,7 @@ class ScanPaceTest {
   private double load = 0.8;
   private final Scans.Pace pace = new Scans.Pace(4, () -> load, () -> now);
 
-  /** Makes pages for a second, as fast as it may, and returns how many. */
+  /** Produces pages for one second, as fast as the throttle allows, and returns their number. */
   private int pagesInASecond(int writesForEach) {
     long end = now + 1_000 * PAGE;
     int pages = 0;
@@ -21,41 +21,41 @@ class ScanPaceTest {
       now += PAGE;
       pages++;
       writes += writesForEach;
-      now += Math.max(0, pace.rest(PAGE, writes));
+      now += Math.max(0, pace.delayNanos(PAGE, writes));
     }
     return pages;
   }
 
   @Test
-  void scansTakeAFiftiethOfAProcessorWhileWritesNeedThemAll() {
+  void scansUseTwoPercentOfACoreWhileWritesSaturateTheCpu() {
     pagesInASecond(1);
     assertThat(pagesInASecond(1)).isBetween(19, 21);
   }
 
   @Test
-  void scansDoNotRestWithoutWrites() {
+  void scansAreNotThrottledWithoutWrites() {
     pagesInASecond(0);
     assertThat(pagesInASecond(0)).isEqualTo(1_000);
   }
 
   @Test
-  void scansDoNotRestWhileAProcessorIsFree() {
+  void scansAreNotThrottledWhileACoreIsIdle() {
     load = 0.7;
     pagesInASecond(1);
     assertThat(pagesInASecond(1)).isEqualTo(1_000);
   }
 
   @Test
-  void aShortScanIsMadeAtOnceThoughThereAreWrites() {
+  void aShortScanIsNotThrottledEvenDuringWrites() {
     pagesInASecond(0);
     for (int page = 0; page < 4; page++) {
-      assertThat(pace.rest(PAGE, ++writes)).isNotPositive();
+      assertThat(pace.delayNanos(PAGE, ++writes)).isNotPositive();
     }
   }
 
   @Test
-  void aLongPauseWithinAPageDelaysTheNextOneByATenthOfASecondAtMost() {
+  void aLongPauseWithinAPageDelaysTheNextPageByAtMost100Milliseconds() {
     now += 500 * PAGE;
-    assertThat(pace.rest(500 * PAGE, ++writes)).isEqualTo(100 * PAGE);
+    assertThat(pace.delayNanos(500 * PAGE, ++writes)).isEqualTo(100 * PAGE);
   }
 }

@@ -26,18 +26,18 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Scans of a leader with the keys a, b/1, b/2, b/3 and c, in the order of their versions. */
+/** Tests scans on a leader whose keys a, b/1, b/2, b/3 and c were written in this order. */
 class ScanTest {
   private static final Principal BILLING = new Principal(Role.CLIENT, "billing");
 
-  /** Each value fills a reply. */
+  /** A value large enough to fill one reply. */
   private static final String LARGE = "x".repeat(300_000);
 
   private final FakeRaft raft = new FakeRaft();
   private final FakeClient client = new FakeClient();
   private final Committer committer = raft.committer();
   private final Scans scans = scans(committer, 2);
-  private final Authorizer everything = authorizer(ClientLimits.DEFAULT, "client/billing read *");
+  private final Authorizer fullAccess = authorizer(ClientLimits.DEFAULT, "client/billing read *");
   private long sequence;
 
   static Scans scans(Committer committer, int limit) {
@@ -73,10 +73,10 @@ class ScanTest {
   }
 
   private void put(String key, String value) throws InterruptedException {
-    int answered = client.sent().size();
+    int responses = client.sent().size();
     committer.offer(client.put(1, ++sequence, key, value));
     raft.apply(raft.next());
-    assertThat(client.sent()).hasSize(answered + 1);
+    assertThat(client.sent()).hasSize(responses + 1);
   }
 
   private static ScanRequest.Builder range(String from, String end) {
@@ -93,7 +93,7 @@ class ScanTest {
 
   private void begin(ScanRequest.Builder request, FakeCall<ScanReply> call)
       throws InterruptedException {
-    scans.begin(request.build(), everything, call);
+    scans.begin(request.build(), fullAccess, call);
     raft.nextLeadershipCheck().accept(0);
   }
 
@@ -136,7 +136,7 @@ class ScanTest {
   }
 
   @Test
-  void aDescendingScanBeginsWithTheLastKey() throws Exception {
+  void aDescendingScanStartsWithTheLastKey() throws Exception {
     assertThat(keys(replies(range("b/", "c").setDescending(true))))
         .containsExactly("b/3", "b/2", "b/1");
     assertThat(keys(replies(ScanRequest.newBuilder().setDescending(true).setLimit(2))))
@@ -151,7 +151,7 @@ class ScanTest {
   }
 
   @Test
-  void aScanForKeysSendsNoValues() throws Exception {
+  void aKeysOnlyScanSendsNoValues() throws Exception {
     List<ScanReply> replies = replies(ScanRequest.newBuilder().setKeysOnly(true));
     assertThat(replies).hasSize(1);
     assertThat(keys(replies)).containsExactly("a", "b/1", "b/2", "b/3", "c");
@@ -164,7 +164,7 @@ class ScanTest {
         .containsExactly(ScanReply.newBuilder().setVersion(5).setCount(4).setDone(true).build());
   }
 
-  /** Otherwise its client could take it for dead. */
+  /** Otherwise the client could conclude that the server is dead. */
   @Test
   void aLongCountSendsEmptyRepliesBeforeItsResult() throws Exception {
     Operations.Builder longKeys = Operations.newBuilder();
@@ -184,13 +184,13 @@ class ScanTest {
   }
 
   @Test
-  void aScanOfAnEmptyRangeSaysThatItIsComplete() throws Exception {
+  void aScanOfAnEmptyRangeReportsCompletion() throws Exception {
     assertThat(replies(range("x", "b")))
         .containsExactly(ScanReply.newBuilder().setVersion(5).setDone(true).build());
   }
 
   @Test
-  void aClientThatReadsNothingHoldsBackItsScanButNotTheWritesWhichItDoesNotSee() throws Exception {
+  void aStalledScanNeitherBlocksNorSeesLaterWrites() throws Exception {
     FakeCall<ScanReply> call = new FakeCall<>();
     call.whenSent(() -> call.setReady(false));
     begin(range("b/", ""), call);
@@ -215,7 +215,7 @@ class ScanTest {
     large.whenSent(
         () -> {
           if (large.sent().size() == 1) {
-            scans.begin(range("x", "").build(), everything, small);
+            scans.begin(range("x", "").build(), fullAccess, small);
             nextLeadershipCheck();
           }
           assertThat(small.completed()).isEqualTo(large.sent().size() > 1);
@@ -226,18 +226,18 @@ class ScanTest {
   }
 
   @Test
-  void aClientThatIsReadyGetsTheNextPageOnlyAfterTheRest() throws Exception {
-    try (Scans resting = scans(committer, 2)) {
-      resting.pace = (workNanos, writes) -> Duration.ofHours(1).toNanos();
+  void aReadyClientGetsTheNextPageOnlyAfterTheThrottlingDelay() throws Exception {
+    try (Scans throttled = scans(committer, 2)) {
+      throttled.pace = (workNanos, writes) -> Duration.ofHours(1).toNanos();
       FakeCall<ScanReply> large = new FakeCall<>();
-      resting.begin(ScanRequest.getDefaultInstance(), everything, large);
+      throttled.begin(ScanRequest.getDefaultInstance(), fullAccess, large);
       raft.nextLeadershipCheck().accept(0);
       await().until(() -> large.sent().size() == 1);
 
       large.setReady(true);
 
       FakeCall<ScanReply> later = new FakeCall<>();
-      resting.begin(range("x", "").build(), everything, later);
+      throttled.begin(range("x", "").build(), fullAccess, later);
       raft.nextLeadershipCheck().accept(0);
       completed(later);
       assertThat(large.sent()).hasSize(1);
@@ -253,7 +253,7 @@ class ScanTest {
   }
 
   @Test
-  void aScanGoesOnAfterItsServerHasLostTheLeadership() throws Exception {
+  void aScanContinuesAfterItsServerLosesLeadership() throws Exception {
     FakeCall<ScanReply> call = new FakeCall<>();
     call.whenSent(raft::loseLeadership);
     begin(ScanRequest.newBuilder(), call);
@@ -261,52 +261,52 @@ class ScanTest {
   }
 
   @Test
-  void aScanIsRefusedIfItsClientMayNotReadTheWholeRange() {
+  void aScanIsRejectedIfItsClientMayNotReadTheWholeRange() {
     Authorizer some = authorizer(ClientLimits.DEFAULT, "client/billing read b/");
     Refusal refusal = refusal(range("b/", "b1"), some);
     assertThat(refusal.getCode()).isEqualTo(Code.DENIED);
     assertThat(refusal.getMessage())
         .isEqualTo("client/billing is not permitted to read the whole range");
-    assertThat(some.toScan(range("b/", "b0").build())).isNull();
+    assertThat(some.checkRangeAccess(range("b/", "b0").build())).isNull();
   }
 
   @Test
-  void aScanCountsAsARequestOfItsClient() {
-    Authorizer oneASecond = authorizer(new ClientLimits(10, 10, 1), "client/billing read *");
-    assertThat(oneASecond.toAsk()).isNull();
-    Refusal refusal = refusal(ScanRequest.newBuilder(), oneASecond);
+  void aScanCountsAgainstItsClientsRateLimit() {
+    Authorizer onePerSecond = authorizer(new ClientLimits(10, 10, 1), "client/billing read *");
+    assertThat(onePerSecond.checkRateLimit()).isNull();
+    Refusal refusal = refusal(ScanRequest.newBuilder(), onePerSecond);
     assertThat(refusal.getCode()).isEqualTo(Code.OVERLOADED);
     assertThat(refusal.getLimit()).isEqualTo(1);
   }
 
   @Test
-  void aScanWithATooLongKeyIsRefusedWithItsLengthAndTheLimit() {
-    Refusal refusal = refusal(range("", "k".repeat(4097)), everything);
+  void aScanWithATooLongKeyIsRejectedWithItsLengthAndTheLimit() {
+    Refusal refusal = refusal(range("", "k".repeat(4097)), fullAccess);
     assertThat(refusal.getCode()).isEqualTo(Code.KEY_TOO_LARGE);
     assertThat(refusal.getActual()).isEqualTo(4097);
     assertThat(refusal.getLimit()).isEqualTo(4096);
-    assertThat(refusal(range("k".repeat(4097), ""), everything).getCode())
+    assertThat(refusal(range("k".repeat(4097), ""), fullAccess).getCode())
         .isEqualTo(Code.KEY_TOO_LARGE);
   }
 
   @Test
-  void aScanOfAnotherClusterIsRefused() {
-    Refusal refusal = refusal(ScanRequest.newBuilder().setCluster("d"), everything);
+  void aScanOfAnotherClusterIsRejected() {
+    Refusal refusal = refusal(ScanRequest.newBuilder().setCluster("d"), fullAccess);
     assertThat(refusal.getCode()).isEqualTo(Code.WRONG_CLUSTER);
     assertThat(refusal.getMessage()).isEqualTo("this is cluster 'c', the client expects 'd'");
   }
 
   @Test
-  void aServerThatDoesNotLeadRefusesAScanAndNamesTheLeader() {
+  void aFollowerRejectsAScanAndNamesTheLeader() {
     raft.loseLeadership();
-    Refusal refusal = refusal(ScanRequest.newBuilder(), everything);
+    Refusal refusal = refusal(ScanRequest.newBuilder(), fullAccess);
     assertThat(refusal.getCode()).isEqualTo(Code.NOT_LEADER);
     assertThat(refusal.getLeader().getServer()).isEqualTo("n2");
     assertThat(scans.open()).isZero();
   }
 
   @Test
-  void scansOverTheLimitAreRefusedUntilAnotherEnds() throws Exception {
+  void scansOverTheLimitAreRejectedUntilOneCloses() throws Exception {
     FakeCall<ScanReply> slow = new FakeCall<>();
     slow.setReady(false);
     begin(ScanRequest.newBuilder(), slow);
@@ -329,17 +329,17 @@ class ScanTest {
   }
 
   @Test
-  void aScanEndsWithAnErrorIfItsClientReadsNothingForTooLong() throws Exception {
-    try (Scans impatient = scans(committer, 1, Duration.ofMillis(1))) {
+  void aScanTimesOutIfItsClientStopsReading() throws Exception {
+    try (Scans shortTimeout = scans(committer, 1, Duration.ofMillis(1))) {
       FakeCall<ScanReply> call = new FakeCall<>();
       call.setReady(false);
-      impatient.begin(ScanRequest.getDefaultInstance(), everything, call);
+      shortTimeout.begin(ScanRequest.getDefaultInstance(), fullAccess, call);
       raft.nextLeadershipCheck().accept(0);
 
       await().until(() -> call.failure() != null);
       assertThat(Status.fromThrowable(call.failure()).getCode()).isEqualTo(Status.Code.ABORTED);
-      assertThat(impatient.timeouts()).isEqualTo(1);
-      assertThat(impatient.open()).isZero();
+      assertThat(shortTimeout.timeouts()).isEqualTo(1);
+      assertThat(shortTimeout.open()).isZero();
     }
   }
 

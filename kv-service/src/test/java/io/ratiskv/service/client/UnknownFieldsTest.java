@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Messages with fields that this version doesn't know, from a newer or a malicious client. */
+/** Tests messages with unknown fields, as sent by a newer or a malicious client. */
 class UnknownFieldsTest {
   private final FakeRaft raft = new FakeRaft();
   private final Committer committer = raft.committer();
@@ -54,7 +54,7 @@ class UnknownFieldsTest {
   }
 
   @Test
-  void aRequestWithALargeUnknownFieldDoesNotBlockTheRequestsBehindIt() throws Exception {
+  void aRequestWithALargeUnknownFieldDoesNotBlockLaterRequests() throws Exception {
     ByteString large = ByteString.copyFrom(new byte[Limits.MAX_MESSAGE_BYTES - 100]);
     CloseSession padded =
         CloseSession.newBuilder()

@@ -18,7 +18,7 @@ class WatchIndexTest {
   }
 
   @Test
-  void ofTenThousandWatchesAChangeLooksOnlyAtThoseOfItsKey() {
+  void aLookupAmongTenThousandWatchesReturnsOnlyThoseWithAMatchingPrefix() {
     for (int i = 0; i < 5_000; i++) {
       add("user/" + i + "/", "user/" + i + "0");
       add("key" + i, "key" + i + "\0");
@@ -30,7 +30,7 @@ class WatchIndexTest {
   }
 
   @Test
-  void aChangeFindsRangesOfEveryKind() {
+  void aLookupFindsUnboundedBoundedAndPrefixRanges() {
     add("", "");
     add("b", "");
     add("b/1", "b/3");

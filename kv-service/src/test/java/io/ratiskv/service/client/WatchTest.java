@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Watches of b/ at a leader where a, b/1 and b/2 were written, in this order. */
+/** Tests watches of the prefix b/ on a leader where a, b/1 and b/2 were written in this order. */
 class WatchTest {
   private static final Principal BILLING = new Principal(Role.CLIENT, "billing");
 
@@ -115,7 +115,7 @@ class WatchTest {
     watches.begin(request.build(), new Authorizer(BILLING, () -> rules, raft, quotas), call);
   }
 
-  /** Begins a watch, and waits until it knows everything. */
+  /** Starts a watch, and waits until it has caught up. */
   private FakeCall<WatchReply> begin(WatchRequest.Builder request) throws InterruptedException {
     FakeCall<WatchReply> call = call(request);
     raft.nextLeadershipCheck().accept(0);
@@ -128,32 +128,32 @@ class WatchTest {
         .anyMatch(reply -> !reply.getIsState() && reply.getChangesCount() == 0);
   }
 
-  /** What the client was told, such as "state b/1=2", "4 b/1=x" and "5 b/1". */
-  private static List<String> told(FakeCall<WatchReply> call) {
-    List<String> told = new ArrayList<>();
+  /** Returns the events received, such as "state b/1=2", "4 b/1=x" (put) and "5 b/1" (delete). */
+  private static List<String> events(FakeCall<WatchReply> call) {
+    List<String> events = new ArrayList<>();
     for (WatchReply reply : call.sent()) {
       reply
           .getStateList()
-          .forEach(each -> told.add("state " + text(each.getKey()) + "=" + text(each.getValue())));
+          .forEach(each -> events.add("state " + text(each.getKey()) + "=" + text(each.getValue())));
       reply
           .getChangesList()
           .forEach(
               each ->
-                  told.add(
+                  events.add(
                       each.getVersion()
                           + " "
                           + text(each.getKey())
                           + (each.getDeleted() ? "" : "=" + text(each.getValue()))));
     }
-    return told;
+    return events;
   }
 
   private static String text(ByteString bytes) {
     return bytes.size() > 100 ? "large" : bytes.toStringUtf8();
   }
 
-  private static void awaitTold(FakeCall<WatchReply> call, String... expected) {
-    await().untilAsserted(() -> assertThat(told(call)).containsExactly(expected));
+  private static void awaitEvents(FakeCall<WatchReply> call, String... expected) {
+    await().untilAsserted(() -> assertThat(events(call)).containsExactly(expected));
   }
 
   private static Refusal refusal(FakeCall<WatchReply> call) {
@@ -175,28 +175,28 @@ class WatchTest {
     write(put("b/3", "x"), put("c", "y"));
     write(delete, put("b/3", "z"));
 
-    awaitTold(call, "state b/1=2", "state b/2=3", "4 b/3=x", "6 b/1", "7 b/3=z");
+    awaitEvents(call, "state b/1=2", "state b/2=3", "4 b/3=x", "6 b/1", "7 b/3=z");
     assertThat(call.sent().get(call.sent().size() - 1).getVersion()).isEqualTo(7);
     assertThat(watches.changes()).isEqualTo(3);
   }
 
   @Test
-  void aWatchThatAsksForItAlsoGetsWhatAKeyHadBefore() throws Exception {
+  void aWatchReceivesPreviousValuesOnRequest() throws Exception {
     FakeCall<WatchReply> without = begin(range().setAfterVersion(3));
     FakeCall<WatchReply> with = begin(range().setAfterVersion(3).setWithPrevious(true));
     write(put("b/2", "x"), put("b/new", "y"));
-    awaitTold(without, "4 b/2=x", "5 b/new=y");
-    awaitTold(with, "4 b/2=x", "5 b/new=y");
+    awaitEvents(without, "4 b/2=x", "5 b/new=y");
+    awaitEvents(with, "4 b/2=x", "5 b/new=y");
     assertThat(previous(without)).containsExactly("0 ", "0 ");
     assertThat(previous(with)).containsExactly("3 3", "0 ");
   }
 
   @Test
-  void aChangeWithTwoLargestValuesFitsIntoAMessage() throws Exception {
+  void aChangeWithTwoMaximumSizeValuesFitsIntoAMessage() throws Exception {
     FakeCall<WatchReply> call = begin(range().setAfterVersion(3).setWithPrevious(true));
     write(put("b/2", "x".repeat(Limits.MAX_VALUE_BYTES)));
     write(put("b/2", "y".repeat(Limits.MAX_VALUE_BYTES)));
-    awaitTold(call, "4 b/2=large", "5 b/2=large");
+    awaitEvents(call, "4 b/2=large", "5 b/2=large");
     assertThat(call.sent())
         .allMatch(reply -> reply.getSerializedSize() <= Limits.MAX_MESSAGE_BYTES);
   }
@@ -214,47 +214,47 @@ class WatchTest {
     FakeCall<WatchReply> quick = begin(range().setAfterVersion(3));
     slow.setReady(false);
     write(put("b/1", "x"), put("b/1", "y"));
-    awaitTold(quick, "4 b/1=x", "5 b/1=y");
+    awaitEvents(quick, "4 b/1=x", "5 b/1=y");
     write(put("b/1", "z"));
-    awaitTold(quick, "4 b/1=x", "5 b/1=y", "6 b/1=z");
-    assertThat(told(slow)).isEmpty();
+    awaitEvents(quick, "4 b/1=x", "5 b/1=y", "6 b/1=z");
+    assertThat(events(slow)).isEmpty();
 
     slow.setReady(true);
-    awaitTold(slow, "4 b/1=x", "5 b/1=y", "6 b/1=z");
+    awaitEvents(slow, "4 b/1=x", "5 b/1=y", "6 b/1=z");
     write(put("b/2", "!"));
-    awaitTold(slow, "4 b/1=x", "5 b/1=y", "6 b/1=z", "7 b/2=!");
+    awaitEvents(slow, "4 b/1=x", "5 b/1=y", "6 b/1=z", "7 b/2=!");
   }
 
   @Test
-  void aWatchGoesOnAfterTheVersionThatItsClientKnows() throws Exception {
-    awaitTold(begin(range().setAfterVersion(2)), "3 b/2=3");
+  void aWatchResumesAfterTheVersionThatItsClientKnows() throws Exception {
+    awaitEvents(begin(range().setAfterVersion(2)), "3 b/2=3");
     assertThat(watches.restarts()).isZero();
   }
 
   @Test
-  void aWatchOfChangesAloneBeginsWithTheNextOneAndEndsIfItMissesSome() throws Exception {
+  void aChangesOnlyWatchSkipsTheStateAndFailsIfItWouldMissChanges() throws Exception {
     WatchRequest.Builder changes = range().setStart(WatchRequest.Start.CHANGES);
     FakeCall<WatchReply> next = begin(range().setStart(WatchRequest.Start.NEXT_CHANGE));
     assertThat(next.sent()).containsExactly(WatchReply.newBuilder().setVersion(3).build());
     write(put("b/1", "x"));
-    awaitTold(next, "4 b/1=x");
+    awaitEvents(next, "4 b/1=x");
     next.cancel();
     await().until(() -> watches.open() == 0);
 
-    awaitTold(begin(changes.clone().setAfterVersion(0)), "2 b/1=2", "3 b/2=3", "4 b/1=x");
+    awaitEvents(begin(changes.clone().setAfterVersion(0)), "2 b/1=2", "3 b/2=3", "4 b/1=x");
     FakeCall<WatchReply> other = call(changes.clone().setAfterVersion(3).setEpoch(9));
     raft.nextLeadershipCheck().accept(0);
     assertThat(refusal(other).getCode()).isEqualTo(Code.CHANGES_FORGOTTEN);
-    assertThat(told(other)).isEmpty();
+    assertThat(events(other)).isEmpty();
   }
 
   @Test
-  void aVersionOfAnotherEpochIsNoPlaceToGoOnFrom() throws Exception {
-    awaitTold(begin(range().setAfterVersion(2).setEpoch(9)), "state b/1=2", "state b/2=3");
+  void aWatchDoesNotResumeFromAVersionOfAnotherEpoch() throws Exception {
+    awaitEvents(begin(range().setAfterVersion(2).setEpoch(9)), "state b/1=2", "state b/2=3");
   }
 
   @Test
-  void aClientThatMissedForgottenChangesGetsTheStateAnew() throws Exception {
+  void aClientThatFallsBehindTheHistoryReceivesTheFullStateAgain() throws Exception {
     FakeCall<WatchReply> slow = begin(range().setAfterVersion(3));
     slow.setReady(false);
     write(put("b/1", "missed"));
@@ -265,40 +265,40 @@ class WatchTest {
 
     slow.setReady(true);
     raft.nextLeadershipCheck().accept(0);
-    awaitTold(slow, "state b/1=missed", "state b/2=last");
+    awaitEvents(slow, "state b/1=missed", "state b/2=last");
     assertThat(watches.restarts()).isEqualTo(1);
     write(put("b/2", "next"));
-    awaitTold(slow, "state b/1=missed", "state b/2=last", "26 b/2=next");
+    awaitEvents(slow, "state b/1=missed", "state b/2=last", "26 b/2=next");
 
-    awaitTold(begin(range().setAfterVersion(3)), "state b/1=missed", "state b/2=next");
+    awaitEvents(begin(range().setAfterVersion(3)), "state b/1=missed", "state b/2=next");
   }
 
   @Test
-  void theChangesOfATransactionBelongTogetherInHoweverManyReplies() throws Exception {
+  void aTransactionSplitAcrossRepliesReportsItsVersionOnlyInTheLast() throws Exception {
     FakeCall<WatchReply> call = begin(range().setAfterVersion(3));
     int before = call.sent().size();
     write(all(put("b/1", "x"), put("b/2", "y")));
     String large = "x".repeat(100_000);
-    awaitTold(call, "4 b/1=x", "4 b/2=y");
+    awaitEvents(call, "4 b/1=x", "4 b/2=y");
     write(all(put("b/1", large), put("b/2", large)), put("b/3", ""));
-    awaitTold(call, "4 b/1=x", "4 b/2=y", "5 b/1=large", "5 b/2=large", "6 b/3=");
+    awaitEvents(call, "4 b/1=x", "4 b/2=y", "5 b/1=large", "5 b/2=large", "6 b/3=");
     assertThat(call.sent().subList(before, call.sent().size()))
         .extracting(WatchReply::getVersion)
         .containsExactly(4L, 0L, 5L, 6L);
   }
 
   @Test
-  void aQuietWatchHearsHowFarTheServerIs() throws Exception {
+  void anIdleWatchReceivesTheServersCurrentVersion() throws Exception {
     watches.close();
     watches = watches(committer, 2, Duration.ofMillis(20));
     FakeCall<WatchReply> call = begin(range().setAfterVersion(3));
     write(put("a", "x"));
     await().until(() -> call.sent().contains(WatchReply.newBuilder().setVersion(4).build()));
-    assertThat(told(call)).isEmpty();
+    assertThat(events(call)).isEmpty();
   }
 
   @Test
-  void aClientThatReadsNothingOfTheStateLosesItsWatch() throws Exception {
+  void aWatchIsClosedIfItsClientDoesNotReadTheInitialState() throws Exception {
     watches.close();
     watches = watches(committer, 2, Duration.ofMillis(2));
     FakeCall<WatchReply> call = new FakeCall<>();
@@ -310,7 +310,7 @@ class WatchTest {
   }
 
   @Test
-  void aWatchEndsWhenItsServerLosesTheLeadership() throws Exception {
+  void aWatchIsClosedWhenItsServerLosesLeadership() throws Exception {
     FakeCall<WatchReply> call = begin(range());
     raft.loseLeadership();
     assertThat(refusal(call).getCode()).isEqualTo(Code.NOT_LEADER);
@@ -320,14 +320,14 @@ class WatchTest {
   }
 
   @Test
-  void aWatchEndsWhenItsServerInstallsASnapshot() throws Exception {
+  void aWatchIsClosedWhenItsServerInstallsASnapshot() throws Exception {
     FakeCall<WatchReply> call = begin(range());
     raft.install(KvState.empty());
     assertThat(refusal(call).getCode()).isEqualTo(Code.NOT_LEADER);
   }
 
   @Test
-  void aWatchEndsWhenItsClientMayNotReadTheRangeAnyMore() throws Exception {
+  void aWatchIsClosedWhenItsClientLosesReadAccess() throws Exception {
     FakeCall<WatchReply> call = begin(range());
     rules = AccessRules.parse(List.of("client/billing read b/1"));
     assertThat(refusal(call).getCode()).isEqualTo(Code.DENIED);
@@ -335,21 +335,21 @@ class WatchTest {
   }
 
   @Test
-  void aWatchThatFailsUnexpectedlyEndsAlone() throws Exception {
+  void aWatchThatFailsUnexpectedlyDoesNotAffectOtherWatches() throws Exception {
     FakeCall<WatchReply> broken = begin(range().setAfterVersion(3));
     FakeCall<WatchReply> other = begin(range().setAfterVersion(3));
-    broken.breaks();
+    broken.startFailing();
 
     write(put("b/1", "x"));
     await().until(() -> broken.failure() != null);
     write(put("b/1", "y"));
 
-    awaitTold(other, "4 b/1=x", "5 b/1=y");
+    awaitEvents(other, "4 b/1=x", "5 b/1=y");
     assertThat(watches.open()).isEqualTo(1);
   }
 
   @Test
-  void watchesOverTheLimitAreRefusedUntilAnotherEnds() throws Exception {
+  void watchesOverTheLimitAreRejectedUntilOneCloses() throws Exception {
     FakeCall<WatchReply> first = begin(range());
     begin(range());
     Refusal refusal = refusal(call(range()));
@@ -364,7 +364,7 @@ class WatchTest {
   }
 
   @Test
-  void aWatchOfAnotherClusterOrWithATooLongKeyIsRefused() {
+  void aWatchOfAnotherClusterOrWithATooLongKeyIsRejected() {
     assertThat(refusal(call(range().setCluster("d"))).getCode()).isEqualTo(Code.WRONG_CLUSTER);
     ByteString tooLong = ByteString.copyFromUtf8("k".repeat(4097));
     assertThat(refusal(call(range().setEnd(tooLong))).getCode()).isEqualTo(Code.KEY_TOO_LARGE);

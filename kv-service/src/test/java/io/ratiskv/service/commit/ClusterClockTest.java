@@ -32,7 +32,7 @@ class ClusterClockTest {
   }
 
   @Test
-  void aLeaderMeasuresTheTimeFromItsFirstAppliedEntryOn() throws Exception {
+  void aLeaderStartsMeasuringTimeAtItsFirstAppliedEntry() throws Exception {
     pass(1000);
     LogEntry first = submit();
     assertThat(first.getTerm()).as("not known").isEqualTo(-1);
@@ -48,7 +48,7 @@ class ClusterClockTest {
   }
 
   @Test
-  void aNewLeaderAddsWhatHasPassedSinceItAppliedTheLastEntry() throws Exception {
+  void aNewLeaderAddsTheTimeElapsedSinceItAppliedTheLastEntry() throws Exception {
     submit();
     submit();
     pass(70);
@@ -57,7 +57,7 @@ class ClusterClockTest {
     pass(1000);
     raft.beginTerm(2);
     assertThat(clock.millis()).as("until it has applied the log").isEqualTo(70);
-    raft.applyRaftsOwn();
+    raft.applyTermStartEntry();
     assertThat(clock.millis()).isEqualTo(1070);
     pass(5);
     submit();
@@ -65,13 +65,13 @@ class ClusterClockTest {
   }
 
   @Test
-  void theTimeDoesNotJumpAfterAnEntryThatIsMadeBeforeItIsKnown() throws Exception {
+  void theClusterTimeDoesNotJumpAfterAnEntryWithoutATimestamp() throws Exception {
     submit();
     submit();
     pass(1000);
     raft.beginTerm(2);
     var unused = committer.submitEmpty(FeatureLevel.EXPIRY);
-    raft.applyRaftsOwn();
+    raft.applyTermStartEntry();
     assertThat(clock.millis()).isEqualTo(1000);
 
     raft.apply(raft.next());

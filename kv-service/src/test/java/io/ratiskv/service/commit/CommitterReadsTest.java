@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Reads that are answered after a leadership check, without a log entry. */
+/** Tests reads that are served after a leadership check, without a log entry. */
 class CommitterReadsTest {
   private final FakeRaft raft = new FakeRaft();
   private final FakeClient client = new FakeClient();
@@ -38,7 +38,7 @@ class CommitterReadsTest {
   }
 
   @Test
-  void readsWithoutAWriteTakeNoEntry() throws Exception {
+  void readsWithoutConcurrentWritesNeedNoLogEntry() throws Exception {
     offer(client.read(1, "k"));
 
     raft.nextLeadershipCheck().accept(0);
@@ -48,7 +48,7 @@ class CommitterReadsTest {
   }
 
   @Test
-  void aReadIsNotAnsweredByALeadershipCheckThatBeganBeforeIt() throws Exception {
+  void aReadIsNotServedByALeadershipCheckThatStartedBeforeIt() throws Exception {
     offer(client.read(1, "k"));
     LongConsumer before = raft.nextLeadershipCheck();
     offer(client.read(2, "k"));
@@ -63,7 +63,7 @@ class CommitterReadsTest {
   }
 
   @Test
-  void readsTakeAnEntryIfTheLeadershipCheckFails() throws Exception {
+  void readsGoThroughTheLogIfTheLeadershipCheckFails() throws Exception {
     offer(client.read(1, "k"));
     raft.nextLeadershipCheck().accept(LeadershipCheck.FAILED);
     FakeRaft.Submitted barrier = raft.next();
@@ -72,7 +72,7 @@ class CommitterReadsTest {
     raft.apply(barrier);
     assertThat(reads()).containsExactly(1L);
 
-    // The next read begins a leadership check again.
+    // The next read uses a leadership check again.
     offer(client.read(2, "k"));
     raft.nextLeadershipCheck().accept(raft.index());
     assertThat(reads()).containsExactly(1L, 2L);
@@ -80,7 +80,7 @@ class CommitterReadsTest {
 
   /** A write acknowledged before the read may be committed but not yet applied here. */
   @Test
-  void readsTakeAnEntryIfTheStateIsBehindTheCommitIndex() throws Exception {
+  void readsGoThroughTheLogIfTheStateIsBehindTheCommitIndex() throws Exception {
     offer(client.read(1, "k"));
     raft.nextLeadershipCheck().accept(raft.index() + 1);
     FakeRaft.Submitted barrier = raft.next();
@@ -121,13 +121,13 @@ class CommitterReadsTest {
     assertThat(reads()).as("the entry holds the read").isEmpty();
     raft.apply(entry);
 
-    List<ServerMessage> answers = client.sent().stream().filter(ServerMessage::hasRead).toList();
-    assertThat(answers).hasSize(1);
-    assertThat(answers.get(0).getRead().getResults(0).getFound()).isFalse();
+    List<ServerMessage> responses = client.sent().stream().filter(ServerMessage::hasRead).toList();
+    assertThat(responses).hasSize(1);
+    assertThat(responses.get(0).getRead().getResults(0).getFound()).isFalse();
   }
 
   @Test
-  void aLeadershipCheckThatNeverEndsIsAbandoned() throws Exception {
+  void aLeadershipCheckThatNeverCompletesTimesOut() throws Exception {
     offer(client.read(1, "k"));
     LongConsumer lost = raft.nextLeadershipCheck();
 
@@ -137,7 +137,7 @@ class CommitterReadsTest {
     lost.accept(0);
     assertThat(reads()).containsExactly(1L);
 
-    // For a second, reads take an entry at once.
+    // Checks are suspended for one second, so reads go directly through the log.
     offer(client.read(2, "k"));
     raft.apply(raft.next());
     clock.addAndGet(Duration.ofSeconds(1).toNanos());
@@ -146,9 +146,9 @@ class CommitterReadsTest {
     assertThat(reads()).containsExactly(1L, 2L, 3L);
   }
 
-  /** Another server may have led and written since that check began. */
+  /** Another leader may have committed writes since the earlier check started. */
   @Test
-  void aLeadershipCheckThatEndsLateAnswersNoReadOfALaterOne() throws Exception {
+  void aLateLeadershipCheckServesNoReadOfALaterCheck() throws Exception {
     offer(client.read(1, "k"));
     LongConsumer late = raft.nextLeadershipCheck();
     clock.addAndGet(Duration.ofMillis(100).toNanos());
@@ -169,7 +169,7 @@ class CommitterReadsTest {
     FakeClient other = new FakeClient();
     offer(client.read(1, "k"));
     LongConsumer first = raft.nextLeadershipCheck();
-    other.breaks();
+    other.startFailing();
     offer(other.read(1, "k"));
     offer(client.read(2, "k"));
     first.accept(0);
@@ -191,18 +191,18 @@ class CommitterReadsTest {
     }
     first.accept(0);
 
-    List<Integer> answered = new ArrayList<>();
+    List<Integer> served = new ArrayList<>();
     while (reads().size() <= several) {
       raft.nextLeadershipCheck().accept(0);
-      answered.add(reads().size() - 1);
+      served.add(reads().size() - 1);
     }
-    assertThat(answered)
+    assertThat(served)
         .containsExactly(
             CommitQueue.MAX_ENTRY_REQUESTS, 2 * CommitQueue.MAX_ENTRY_REQUESTS, several);
   }
 
   @Test
-  void readsTakeAnEntryIfTheLeadershipCheckCannotBegin() throws Exception {
+  void readsGoThroughTheLogIfTheLeadershipCheckCannotStart() throws Exception {
     Committer failing =
         new Committer(
             ServiceLimits.DEFAULT,
@@ -225,7 +225,7 @@ class CommitterReadsTest {
   }
 
   @Test
-  void readsInALeadershipCheckAreRefusedWhenTheCommitterIsClosed() throws Exception {
+  void readsInALeadershipCheckAreRejectedWhenTheCommitterIsClosed() throws Exception {
     offer(client.read(1, "k"));
     LongConsumer late = raft.nextLeadershipCheck();
 
@@ -237,7 +237,7 @@ class CommitterReadsTest {
   }
 
   @Test
-  void aReadThatDependsOnAMissingBatchIsRefused() throws Exception {
+  void aReadThatDependsOnAMissingBatchIsRejected() throws Exception {
     offer(client.open(1));
     raft.apply(raft.next());
     long session = client.sent().get(0).getOpened().getSession();
@@ -264,7 +264,7 @@ class CommitterReadsTest {
   private List<Long> reads() {
     return client.sent().stream()
         .filter(ServerMessage::hasRead)
-        .map(answer -> answer.getRead().getId())
+        .map(response -> response.getRead().getId())
         .toList();
   }
 }

@@ -44,7 +44,7 @@ class CommitterTest {
   }
 
   @Test
-  void aLoneWriteIsSubmittedAtOnce() throws Exception {
+  void aSingleWriteIsSubmittedImmediately() throws Exception {
     offer(client.open(1));
 
     raft.apply(raft.next());
@@ -73,7 +73,7 @@ class CommitterTest {
     assertThat(raft.submitter()).isNotSameAs(Thread.currentThread());
   }
 
-  /** Otherwise entries could enter the log in another order. */
+  /** Otherwise entries could enter the log out of order. */
   @Test
   void noEntryIsSubmittedWhileACallerSubmitsOne() throws Exception {
     CompletableFuture<Void> go = raft.blockSubmits();
@@ -110,7 +110,7 @@ class CommitterTest {
   }
 
   @Test
-  void requestsThatComeWhileAnEntryIsInFlightShareTheNext() throws Exception {
+  void requestsThatArriveWhileAnEntryIsInFlightShareTheNextEntry() throws Exception {
     FakeRaft.Submitted inFlight = submitted(client.open(1));
     for (int i = 100; i < 110; i++) {
       offer(client.open(i));
@@ -129,9 +129,9 @@ class CommitterTest {
     assertThat(raft.nothingSubmitted()).as("no fifth entry").isTrue();
   }
 
-  /** The clock stands still, so only the clients' requests can end the wait. */
+  /** The clock is frozen, so only a client's request can end the commit delay. */
   @Test
-  void anEntryWaitsForTheClientsThatWereJustAnswered() throws Exception {
+  void anEntryWaitsForTheClientsThatJustReceivedAResponse() throws Exception {
     AtomicLong clock = new AtomicLong();
     committer = raft.committer(ServiceLimits.DEFAULT, clock::get);
     committer.start(raft);
@@ -161,7 +161,7 @@ class CommitterTest {
   }
 
   @Test
-  void aReadIsNotAnsweredByAnEntryThatWasSubmittedBeforeIt() throws Exception {
+  void aReadIsNotServedByAnEntryThatWasSubmittedBeforeIt() throws Exception {
     offer(client.open(1));
     FakeRaft.Submitted before = raft.next();
     offer(client.read(7, "k"));
@@ -211,7 +211,7 @@ class CommitterTest {
   }
 
   @Test
-  void anEntryIsBoundedByItsBytes() throws Exception {
+  void theSizeOfAnEntryIsBounded() throws Exception {
     List<FakeRaft.Submitted> inFlight = fillEntriesInFlight();
     String half = "x".repeat(Limits.MAX_ENTRY_BYTES / 2 - 10_000);
     for (int i = 1; i <= 3; i++) {
@@ -226,7 +226,7 @@ class CommitterTest {
   }
 
   @Test
-  void requestsOverTheLimitsAreRefusedAtOnce() throws Exception {
+  void requestsOverTheLimitsAreRejectedImmediately() throws Exception {
     committer = committer(new ServiceLimits(2, 1_000, 10, 4, 1, 1, 1_000));
 
     assertThat(committer.offer(client.open(1))).isNull();
@@ -278,7 +278,7 @@ class CommitterTest {
   }
 
   @Test
-  void aLeaderThatTransfersItsLeadershipRefusesRequestsSayingSo() throws Exception {
+  void requestsDuringALeadershipTransferAreRejectedWithThatReason() throws Exception {
     raft.transferLeadership();
     offer(client.open(1));
 
@@ -290,7 +290,7 @@ class CommitterTest {
   }
 
   @Test
-  void aRequestIsAnsweredOnceEvenIfItsEntryIsAppliedAfterARefusal() throws Exception {
+  void aRequestGetsOneResponseEvenIfItsEntryIsAppliedAfterARejection() throws Exception {
     offer(client.open(1));
     FakeRaft.Submitted submitted = raft.next();
 
@@ -314,7 +314,7 @@ class CommitterTest {
   }
 
   @Test
-  void waitingRequestsAreRefusedWhenTheCommitterIsClosed() throws Exception {
+  void waitingRequestsAreRejectedWhenTheCommitterIsClosed() throws Exception {
     fillEntriesInFlight();
     offer(client.open(99));
 
@@ -325,9 +325,9 @@ class CommitterTest {
     assertThat(committer.offer(client.open(100))).isNotNull();
   }
 
-  /** Otherwise a client's code could wait for the committer, which waits for the client's code. */
+  /** Otherwise a response callback that waits for the committer could deadlock. */
   @Test
-  void requestsAreRefusedWithoutTheCommittersLockHeld() throws Exception {
+  void requestsAreRejectedWithoutTheCommittersLockHeld() throws Exception {
     fillEntriesInFlight();
     offer(client.open(99));
     CompletableFuture<Committer.Load> asked = new CompletableFuture<>();
@@ -343,7 +343,7 @@ class CommitterTest {
     assertThat(asked.join().waiting()).isZero();
   }
 
-  /** Without it, no request would be answered. */
+  /** Without that thread, no request would ever get a response. */
   @Test
   void theServerStopsIfTheCommittersThreadDies() throws Exception {
     raft.failWith(new OutOfMemoryError("too large"));
@@ -358,7 +358,7 @@ class CommitterTest {
     assertThat(raft.nextFatal()).startsWith("SERVICE_FAILED: cannot submit requests to Raft: ");
   }
 
-  /** Submits as many entries as may be in flight. */
+  /** Submits the maximum number of entries in flight. */
   private List<FakeRaft.Submitted> fillEntriesInFlight() throws InterruptedException {
     List<FakeRaft.Submitted> inFlight = new ArrayList<>();
     for (int i = 0; i < WINDOW; i++) {
@@ -373,7 +373,7 @@ class CommitterTest {
     return raft.next();
   }
 
-  /** Returns a write, and makes an entry due for it: the followers are distant, and time passes. */
+  /** Returns a write, and raises the round-trip time and the clock so that an entry is due. */
   private Request paced(long sequence) {
     raft.roundTripNanos = TimeUnit.MINUTES.toNanos(WINDOW);
     skippedNanos.addAndGet(TimeUnit.MINUTES.toNanos(1));

@@ -22,9 +22,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet.Field;
 import org.junit.jupiter.api.Test;
 
-/** The leader's estimate, below feature level 5. */
+/** Tests the leader's estimate of data growth, which enforces the limit below feature level 5. */
 class DataLimitTest {
-  /** As many as a replica reads; the generated parser reads one less within an operation. */
+  /** The deepest nesting that a replica decodes; the generated parser allows one level less. */
   private static final int NESTED_GROUPS = 100;
 
   private static final Operation ATTACH = of(Kind.EXPIRE, "k").setLease(7).build();
@@ -34,7 +34,7 @@ class DataLimitTest {
   private final DataLimit limit = new DataLimit(1_000, raft);
 
   @Test
-  void everyBatchThatAReplicaReadsIsJudgedWhenTheMemoryIsAlmostFull() throws Exception {
+  void theLimitAppliesToTheMostDeeplyNestedBatchThatAReplicaDecodes() throws Exception {
     UnknownFieldSet unknown = UnknownFieldSet.getDefaultInstance();
     for (int i = 0; i < NESTED_GROUPS; i++) {
       Field group = Field.newBuilder().addGroup(unknown).build();
@@ -59,7 +59,7 @@ class DataLimitTest {
   }
 
   @Test
-  void aKeyDerivedFromASelectionCountsWithTheGreatestLength() {
+  void aKeyDerivedFromASelectorCountsWithTheMaximumKeyLength() {
     Operation derived = put(0).toBuilder().setSuffix(copyFromUtf8("x")).build();
     assertThat(fits(all(of(Kind.SELECT, "k").build(), derived))).isFalse();
   }
@@ -80,7 +80,7 @@ class DataLimitTest {
   }
 
   @Test
-  void aBatchThatTheCommitterDoesNotTakeNoLongerCounts() throws Exception {
+  void aBatchThatTheCommitterRejectsReleasesItsReservation() throws Exception {
     Committer committer = raft.committer(ServiceLimits.DEFAULT.withDataBytes(1_000), () -> 0);
     committer.close(Duration.ofMillis(1));
     Request batch = client.batch(1, 1, operations(put(800)));
@@ -90,7 +90,7 @@ class DataLimitTest {
   }
 
   @Test
-  void fromLevelFiveOnTheLeaderEstimatesNothing() {
+  void theLeaderSkipsTheEstimateFromFeatureLevelFive() {
     raft.install(KvState.empty(0, FeatureLevel.ENFORCED_LIMITS));
     assertThat(limit.estimate(client.batch(1, 1, operations(put(5_000))))).isNull();
   }

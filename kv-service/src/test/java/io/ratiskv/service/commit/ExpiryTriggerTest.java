@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Something expires at 100 ms. */
+/** Tests the trigger with a key or lease that expires at a cluster time of 100 ms. */
 class ExpiryTriggerTest {
   private final FakeRaft raft = new FakeRaft();
   private final AtomicLong nanos = new AtomicLong();
@@ -21,7 +21,7 @@ class ExpiryTriggerTest {
 
   @BeforeEach
   void lead() throws InterruptedException {
-    raft.applyRaftsOwn();
+    raft.applyTermStartEntry();
     var unused = committer.submitEmpty(FeatureLevel.EXPIRY);
     raft.apply(raft.next());
     trigger.check();
@@ -30,7 +30,7 @@ class ExpiryTriggerTest {
   }
 
   @Test
-  void anEmptyEntryIsSubmittedWhenSomethingIsDue() throws Exception {
+  void anEmptyEntryIsSubmittedWhenAnExpiryIsDue() throws Exception {
     trigger.check();
     FakeRaft.Submitted entry = raft.next();
     assertThat(entry.entry().getTimeMillis()).isEqualTo(100);
@@ -38,7 +38,7 @@ class ExpiryTriggerTest {
   }
 
   @Test
-  void theTimeIsWrittenNowAndThenWhileSomethingIsGoingToExpire() throws Exception {
+  void theClusterTimeIsRecordedPeriodicallyWhileAnExpiryIsPending() throws Exception {
     next.set(TimeUnit.HOURS.toMillis(1));
     nanos.set(TimeUnit.SECONDS.toNanos(30));
     trigger.check();
@@ -56,7 +56,7 @@ class ExpiryTriggerTest {
   }
 
   @Test
-  void aLeaderThatCannotCommitSubmitsOneEntry() throws Exception {
+  void aLeaderThatCannotCommitSubmitsOnlyOneEntry() throws Exception {
     trigger.check();
     trigger.check();
     raft.next();
@@ -64,33 +64,33 @@ class ExpiryTriggerTest {
   }
 
   @Test
-  void theNextEntryFollowsAtOnceAsLongAsMoreIsDue() throws Exception {
+  void theNextEntryFollowsImmediatelyWhileExpiredKeysRemain() throws Exception {
     trigger.check();
     raft.apply(raft.next());
     raft.apply(raft.next());
     raft.next();
   }
 
-  /** Otherwise a lease that ends after very many keys would wait for the way of each entry. */
+  /** Otherwise a lease that expires after many keys would wait for many sequential commits. */
   @Test
-  void moreAndMoreEntriesAreUnderWayAsLongAsMoreIsDue() throws Exception {
+  void theEntriesInFlightDoubleWhileExpiredKeysRemain() throws Exception {
     trigger.check();
-    for (int atOnce : new int[] {1, 2, 4, 8, 16, 16}) {
+    for (int count : new int[] {1, 2, 4, 8, 16, 16}) {
       List<FakeRaft.Submitted> inFlight = new ArrayList<>();
-      while (inFlight.size() < atOnce) {
+      while (inFlight.size() < count) {
         inFlight.add(raft.next());
       }
-      assertThat(raft.nothingSubmitted()).as("after %s entries", atOnce).isTrue();
+      assertThat(raft.nothingSubmitted()).as("after %s entries", count).isTrue();
       inFlight.forEach(raft::apply);
     }
   }
 
-  /** The state's time is behind the leader's reading after an entry without the time. */
+  /** An entry without a timestamp leaves the cluster time behind the leader's clock reading. */
   @Test
-  void noEntryIsSubmittedBeforeItCouldDeleteWhatIsDue() throws Exception {
+  void noEntryIsSubmittedBeforeTheClusterTimeReachesTheExpiry() throws Exception {
     raft.beginTerm(2);
     var unused = committer.submitEmpty(1);
-    raft.applyRaftsOwn();
+    raft.applyTermStartEntry();
     assertThat(committer.clock().millis()).isEqualTo(100);
     raft.apply(raft.next());
     assertThat(committer.clock().millis()).isZero();
@@ -99,7 +99,7 @@ class ExpiryTriggerTest {
     assertThat(raft.nothingSubmitted()).isTrue();
   }
 
-  /** Ratis 3.3.0 may lose it with the leadership. */
+  /** Ratis 3.3.0 may drop an entry's reply when the leader steps down. */
   @Test
   void aLostReplyDoesNotStopTheExpiryInTheNextTerm() throws Exception {
     trigger.check();
@@ -113,7 +113,7 @@ class ExpiryTriggerTest {
   }
 
   @Test
-  void onlyTheLeaderSubmits() {
+  void onlyTheLeaderSubmitsExpiryEntries() {
     FakeRaft other = new FakeRaft();
     ExpiryTrigger ofOther =
         new ExpiryTrigger(() -> 0, other.committer(ServiceLimits.DEFAULT, nanos::get));

@@ -41,8 +41,8 @@ import org.apache.ratis.statemachine.TransactionContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Raft as the committer sees it. The test decides when a submitted entry is applied or rejected,
- * and when a leadership check ends.
+ * A fake Raft server for the committer. The test decides when a submitted entry is applied or
+ * rejected, and when a leadership check completes.
  */
 public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   private static final RaftPeerId ID = RaftPeerId.valueOf("n1");
@@ -77,22 +77,18 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   private volatile CompletableFuture<Void> mayBeSubmitted = CompletableFuture.completedFuture(null);
   private final BlockingQueue<String> fatals = new LinkedBlockingQueue<>();
 
-  /** A committer that isn't started. */
+  /** Creates a committer without starting it. */
   public Committer committer() {
     return committer(ServiceLimits.DEFAULT, System::nanoTime);
   }
 
-  /**
-   * As above.
-   *
-   * @param nanos the time
-   */
+  /** Creates a committer with the given limits and clock, without starting it. */
   Committer committer(ServiceLimits limits, LongSupplier nanos) {
     clock = nanos;
     return new Committer(limits, this, this, new PrometheusRegistry(), nanos);
   }
 
-  /** As if a snapshot of another server had been installed. */
+  /** Replaces the state, as installing a snapshot does. */
   public void install(KvState snapshot) {
     state = snapshot;
   }
@@ -125,7 +121,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     return appliedNanos;
   }
 
-  /** From now on entries are applied with this term. */
+  /** Starts a new term, in which all later entries are applied. */
   void beginTerm(long next) {
     term = next;
   }
@@ -139,7 +135,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     return true;
   }
 
-  /** From now on leadership checks end when the test says so. Before, they fail at once. */
+  /** Makes leadership checks wait for the test to complete them; by default they fail. */
   public void holdLeadershipChecks() {
     holdsChecks = true;
   }
@@ -162,12 +158,12 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     return next;
   }
 
-  /** Whether no leadership check begins within 100 ms. */
+  /** Returns true if no leadership check starts within 100 ms. */
   boolean noLeadershipCheckBegan() throws InterruptedException {
     return leadershipChecks.poll(100, TimeUnit.MILLISECONDS) == null;
   }
 
-  /** The index of the last entry applied. */
+  /** Returns the index of the last applied entry. */
   long index() {
     return index.get();
   }
@@ -180,23 +176,23 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     leader = false;
   }
 
-  /** It still leads, but rejects all entries. */
+  /** Simulates a leadership transfer: the server is still the leader but rejects all entries. */
   public void transferLeadership() {
     steppingDown = true;
   }
 
-  /** From now on {@link #submit} throws this. */
+  /** Makes {@link #submit} throw this error from now on. */
   void failWith(Error failure) {
     submitFailure = failure;
   }
 
-  /** From now on {@link #submit} blocks until the returned future is completed. */
+  /** Makes {@link #submit} block until the returned future is completed. */
   CompletableFuture<Void> blockSubmits() {
     mayBeSubmitted = new CompletableFuture<>();
     return mayBeSubmitted;
   }
 
-  /** The thread that called {@link #submit} last. */
+  /** Returns the thread that last called {@link #submit}. */
   public @Nullable Thread submitter() {
     return submitter;
   }
@@ -272,7 +268,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     submission.reply().complete(reply(submission.message(), null));
   }
 
-  /** Applies an entry without the reply that {@link #submit} promised. */
+  /** Applies an entry without completing the future that {@link #submit} returned. */
   void applyAndForget(Submitted submission) {
     appliedNanos = clock.getAsLong();
     state.apply(
@@ -283,8 +279,8 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     appliedTerm = term;
   }
 
-  /** Applies the entry with which Raft begins a term. */
-  void applyRaftsOwn() {
+  /** Simulates applying the entry that Raft appends at the start of a term. */
+  void applyTermStartEntry() {
     appliedTerm = term;
   }
 
@@ -292,7 +288,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     submission.reply().complete(notLeaderReply(submission.message()));
   }
 
-  /** What Ratis 3.3.0 does with an entry that it has appended while the server is closed. */
+  /** Cancels an appended entry, as Ratis 3.3.0 does while the server is closing. */
   void cancel(Submitted submission) throws IOException {
     machine.cancelTransaction(submission.transaction());
     submission.reply().completeExceptionally(new ResourceUnavailableException("closed"));
@@ -337,7 +333,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     return isLeader();
   }
 
-  /** The distance to the followers. */
+  /** The round-trip time to the followers. */
   public volatile long roundTripNanos;
 
   /** Supplies each reading of the round-trip time. */

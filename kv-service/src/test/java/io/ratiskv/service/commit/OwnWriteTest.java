@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What waits for a command of the service itself must not run on the thread that applies it. */
+/** Tests that callbacks on the server's own commands do not run on the apply thread. */
 class OwnWriteTest {
   private final Request.OwnWrite write =
       Request.OwnWrite.of(Command.newBuilder().setOpen(OpenSession.newBuilder()));
@@ -19,14 +19,14 @@ class OwnWriteTest {
       write.reply().handle((reply, failure) -> Thread.currentThread());
 
   @Test
-  void theReplyToAnOwnWriteIsDeliveredOnAnotherThread() throws Exception {
+  void theReplyToAnInternalWriteIsDeliveredOnAnotherThread() throws Exception {
     write.replied(new Reply.Closed(7));
     assertThat(continuation.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
     assertThat(write.reply().join()).isEqualTo(new Reply.Closed(7));
   }
 
   @Test
-  void theRefusalOfAnOwnWriteIsDeliveredOnAnotherThread() throws Exception {
+  void theRejectionOfAnInternalWriteIsDeliveredOnAnotherThread() throws Exception {
     write.refused(Refusals.of(Code.UNAVAILABLE, "the server is stopping").setUnknown(true));
     assertThat(continuation.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
     assertThatThrownBy(() -> write.reply().join())

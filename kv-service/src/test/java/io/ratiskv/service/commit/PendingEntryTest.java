@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** An entry with the requests of two clients, one of which can't be answered. */
+/** Tests an entry with requests of two clients, where responding to one of them throws. */
 class PendingEntryTest {
   private final FakeClient client = new FakeClient();
   private final FakeClient broken = new FakeClient();
@@ -20,7 +20,7 @@ class PendingEntryTest {
   private final PendingEntry entry;
 
   PendingEntryTest() {
-    broken.breaks();
+    broken.startFailing();
     PendingEntry before = Objects.requireNonNull(add(client.open(1)));
     for (Request request :
         List.of(
@@ -41,17 +41,15 @@ class PendingEntryTest {
     return queue.add(request, true);
   }
 
-  /**
-   * Otherwise the applying thread would stop the server, because the entry could not be applied.
-   */
+  /** An exception that reached the apply thread would halt the server. */
   @Test
-  void aBrokenClientDoesNotAffectTheOtherAnswersOfAnEntry() {
+  void aBrokenClientDoesNotAffectTheOtherResponsesOfAnEntry() {
     KvState.empty().apply(1, 1, entry.logEntry().setFeatureLevel(1).build().toByteArray(), entry);
 
     assertThat(client.sent()).hasSize(4);
     assertThat(client.sent().get(1).getOpened().getSession()).isEqualTo(2);
     assertThat(client.sent().get(2).getRead().getId()).isEqualTo(3);
-    assertAllAnswered();
+    assertAllCompleted();
   }
 
   @Test
@@ -59,10 +57,10 @@ class PendingEntryTest {
     entry.refuse(Refusals.of(Code.UNAVAILABLE, "the server is stopping"));
 
     assertThat(client.sent()).hasSize(4).allMatch(ServerMessage::hasRefusal);
-    assertAllAnswered();
+    assertAllCompleted();
   }
 
-  private void assertAllAnswered() {
+  private void assertAllCompleted() {
     assertThat(broken.failure()).hasMessageContaining("internal error while handling a request");
     assertThat(queue.load()).isEqualTo(new Committer.Load(0, 0, 0, 0));
   }

@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** When entries and leadership checks leave for followers that are 120 ms away. */
+/** Tests when entries and leadership checks are sent, by default with a 120 ms round trip. */
 class PipeliningTest {
   private final FakeRaft raft = new FakeRaft();
   private long nanos;
@@ -37,7 +37,7 @@ class PipeliningTest {
     }
 
     @Override
-    public void answered(KvState state) {}
+    public void serve(KvState state) {}
   }
 
   private final class Write implements Request.Write {
@@ -64,14 +64,14 @@ class PipeliningTest {
     raft.roundTripNanos = TimeUnit.MILLISECONDS.toNanos(120);
   }
 
-  /** Adds a request after a pause, and returns whether an entry left with it. */
-  private boolean leavesAfter(long millis, Request request) {
+  /** Advances the clock, adds a request, and returns whether that submitted an entry. */
+  private boolean submitsAfter(long millis, Request request) {
     nanos += TimeUnit.MILLISECONDS.toNanos(millis);
-    boolean left = queue.add(request, true) != null;
-    if (left) {
+    boolean isSubmitted = queue.add(request, true) != null;
+    if (isSubmitted) {
       queue.submitted();
     }
-    return left;
+    return isSubmitted;
   }
 
   private Request write() {
@@ -79,45 +79,45 @@ class PipeliningTest {
   }
 
   @Test
-  void entriesLeaveAtIntervalsWithoutWaitingForThoseInFlight() {
-    assertThat(leavesAfter(0, write())).isTrue();
-    assertThat(leavesAfter(3, write())).isFalse();
-    assertThat(leavesAfter(1, write())).isTrue();
-    assertThat(leavesAfter(5, new Read())).as("a read between writes").isTrue();
+  void entriesAreSubmittedAtIntervalsWithoutWaitingForThoseInFlight() {
+    assertThat(submitsAfter(0, write())).isTrue();
+    assertThat(submitsAfter(3, write())).isFalse();
+    assertThat(submitsAfter(1, write())).isTrue();
+    assertThat(submitsAfter(5, new Read())).as("a read between writes").isTrue();
   }
 
   @Test
-  void nearFollowersGetOneEntryAtATimeHoweverLongItTakes() {
+  void nearbyFollowersGetOneEntryAtATimeEvenIfCommitsAreSlow() {
     raft.roundTripNanos = TimeUnit.MICROSECONDS.toNanos(300);
 
-    assertThat(leavesAfter(0, write())).isTrue();
-    assertThat(leavesAfter(50, write())).isFalse();
+    assertThat(submitsAfter(0, write())).isTrue();
+    assertThat(submitsAfter(50, write())).isFalse();
   }
 
   @Test
   void theNumberOfEntriesInFlightIsBounded() {
     for (int i = 0; i < 60; i++) {
-      leavesAfter(5, write());
+      submitsAfter(5, write());
     }
 
     assertThat(queue.load().entries()).isEqualTo(ServiceLimits.DEFAULT.entriesInFlight());
   }
 
   @Test
-  void noFurtherEntryLeavesOnceCommitsHaveStopped() {
-    assertThat(leavesAfter(0, write())).isTrue();
-    assertThat(leavesAfter(400, write())).isFalse();
+  void noFurtherEntryIsSubmittedOnceCommitsHaveStopped() {
+    assertThat(submitsAfter(0, write())).isTrue();
+    assertThat(submitsAfter(400, write())).isFalse();
   }
 
   @Test
   void entriesOverlapBetweenAvailabilityZones() {
     raft.roundTripNanos = TimeUnit.MILLISECONDS.toNanos(2);
 
-    assertThat(leavesAfter(0, write())).isTrue();
-    assertThat(leavesAfter(4, write())).isTrue();
+    assertThat(submitsAfter(0, write())).isTrue();
+    assertThat(submitsAfter(4, write())).isTrue();
   }
 
-  /** Busy machines respond slowly, so near followers can look a few milliseconds away. */
+  /** Busy machines respond slowly, so nearby followers can show a round trip of several ms. */
   @Test
   void entriesDoNotQueueUpOnServersThatCommitSteadilyButSlowly() {
     raft.roundTripNanos = TimeUnit.MILLISECONDS.toNanos(3);
@@ -138,7 +138,7 @@ class PipeliningTest {
   }
 
   @Test
-  void overlappingChecksAnswerOnlyTheReadsThatCameBeforeThem() throws InterruptedException {
+  void overlappingChecksServeOnlyTheReadsThatArrivedBeforeThem() throws InterruptedException {
     Read first = new Read();
     Read second = new Read();
     Read third = new Read();
@@ -148,19 +148,19 @@ class PipeliningTest {
 
     assertThat(queue.takeReads(two)).containsExactly(first, second);
     assertThat(queue.takeReads(one)).isEmpty();
-    assertThat(leavesAfter(1, write())).isTrue();
+    assertThat(submitsAfter(1, write())).isTrue();
     assertThat(queue.takeReads(three)).as("its read is in the entry now").isEmpty();
   }
 
   @Test
   void aFullEntryDoesNotWaitForTheOneInFlight() {
     raft.roundTripNanos = 0;
-    assertThat(leavesAfter(0, write())).isTrue();
+    assertThat(submitsAfter(0, write())).isTrue();
     for (int i = 1; i < CommitQueue.MAX_ENTRY_REQUESTS; i++) {
-      assertThat(leavesAfter(0, write())).isFalse();
+      assertThat(submitsAfter(0, write())).isFalse();
     }
 
-    assertThat(leavesAfter(0, write())).isTrue();
+    assertThat(submitsAfter(0, write())).isTrue();
   }
 
   @Test
@@ -172,7 +172,7 @@ class PipeliningTest {
     queue.submitted();
     queue.finished(write);
 
-    assertThat(leavesAfter(10, new Read())).as("no barrier follows a barrier").isFalse();
+    assertThat(submitsAfter(10, new Read())).as("no barrier follows a barrier").isFalse();
     queue.finished(barrier);
 
     assertThat(queue.next()).isInstanceOf(ReadChecks.Check.class);
@@ -180,7 +180,7 @@ class PipeliningTest {
 
   /** The round-trip time is measured by another thread, so it can change between two readings. */
   @Test
-  void everyRequestLeavesOnceAndInOrderHoweverTheRoundTripTimeChanges() throws Exception {
+  void everyRequestCompletesOnceAndInOrderWhileTheRoundTripTimeVaries() throws Exception {
     SplittableRandom random = new SplittableRandom(TestSeed.next());
     raft.roundTrips = () -> TimeUnit.MICROSECONDS.toNanos(random.nextInt(200, 20_000));
     List<Request> added = new ArrayList<>();
@@ -215,7 +215,7 @@ class PipeliningTest {
   }
 
   private ReadChecks.Check checkFor(Read read) throws InterruptedException {
-    assertThat(leavesAfter(10, read)).isFalse();
+    assertThat(submitsAfter(10, read)).isFalse();
     return (ReadChecks.Check) queue.next();
   }
 }

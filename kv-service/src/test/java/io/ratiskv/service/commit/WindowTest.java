@@ -10,7 +10,7 @@ import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.core.Reply;
 import org.junit.jupiter.api.Test;
 
-/** When the window of entries in flight must stay mostly unused. */
+/** Tests the cases in which far fewer entries than the limit may be in flight. */
 class WindowTest {
   private final FakeRaft raft = new FakeRaft();
   private long nanos;
@@ -46,7 +46,7 @@ class WindowTest {
     assertThat(queue.load().entries()).isLessThanOrEqualTo(4);
   }
 
-  /** A client without steps waits until all entries in flight are applied. */
+  /** A client with cheap requests has to wait until all entries in flight are applied. */
   @Test
   void fewEntriesAreInFlightToDistantFollowersWhileWorkIsHeldBack() {
     raft.roundTripNanos = MILLISECONDS.toNanos(80);

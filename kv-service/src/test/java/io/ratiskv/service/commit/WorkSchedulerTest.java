@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How the committer fills entries with requests that can take much work. */
+/** Tests how the committer fills entries with requests that are expensive to apply. */
 class WorkSchedulerTest {
   private static final int SHARE = WorkScheduler.SHARE;
 
@@ -67,7 +67,7 @@ class WorkSchedulerTest {
   }
 
   @Test
-  void closingRefusesTheRequestsThatAreHeldBack() throws Exception {
+  void closingRejectsTheRequestsThatAreHeldBack() throws Exception {
     write("a1", 2 * SHARE);
     assertThat(committer.load().waiting()).isEqualTo(1);
     committer.close(Duration.ofMillis(1));
@@ -92,7 +92,7 @@ class WorkSchedulerTest {
     assertThat(committer.offer(new Writing(name, steps, ended))).isNull();
   }
 
-  /** A request whose name starts with the letter of its client. */
+  /** A request whose name starts with a letter that identifies its client. */
   private interface Named extends Request {
     String name();
 
@@ -132,7 +132,7 @@ class WorkSchedulerTest {
 
   private record Reading(String name, List<String> ended) implements Named, Request.ReadOnly {
     @Override
-    public void answered(KvState state) {
+    public void serve(KvState state) {
       ended.add(name);
     }
   }

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.junit.jupiter.api.Test;
 
-/** Which methods each role may call. */
+/** Tests which gRPC methods each role may call. */
 class AuthenticationTest {
   private static List<String> calls(Role role) {
     return Stream.of(

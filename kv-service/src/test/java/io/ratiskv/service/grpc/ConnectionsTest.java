@@ -21,10 +21,10 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.junit.jupiter.api.Test;
 
-/** The limit of connections counts open ones only, and closes those beyond it. */
+/** Tests that the connection limit counts only open connections, and closes excess ones. */
 class ConnectionsTest {
   @Test
-  void theEndOfAConnectionThatWasNeverReadyDoesNotChangeTheCount() {
+  void closingAConnectionThatWasNeverReadyDoesNotChangeTheCount() {
     ClientPort.Connections connections = new ClientPort.Connections(2);
     for (int i = 0; i < 10; i++) {
       connections.transportTerminated(null);
@@ -45,7 +45,7 @@ class ConnectionsTest {
   }
 
   @Test
-  void aConnectionBeyondTheLimitIsClosedAtOnce() throws Exception {
+  void aConnectionOverTheLimitIsClosedImmediately() throws Exception {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     SecurityConfig two = new SecurityConfig(null, null, null, false, new ClientLimits(2, 1, 0));
     List<ManagedChannel> channels = new ArrayList<>();
@@ -66,7 +66,7 @@ class ConnectionsTest {
     }
   }
 
-  /** Whether the server closes the connection. If not, it says that it has no such service. */
+  /** Returns whether the server closes the connection; an accepted call gets UNIMPLEMENTED. */
   private static boolean isRefused(ManagedChannel channel) {
     try {
       channel.resetConnectBackoff();

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Server n1 asks server n2 for its term, over a real connection. */
+/** Tests term queries from server n1 to server n2 over a real connection. */
 class PeerStreamTest {
   private static final RaftGroupId GROUP = RaftGroupId.randomId();
 
@@ -71,7 +71,7 @@ class PeerStreamTest {
   }
 
   @Test
-  void anAnswerShowsTheTermAfterItsQuestion() {
+  void eachResponseReportsThePeersCurrentTerm() {
     ask("n2");
     await().until(() -> terms.size() == 1);
     term = 8;
@@ -82,7 +82,7 @@ class PeerStreamTest {
   }
 
   @Test
-  void aServerIsAskedAgainAfterARestart() throws Exception {
+  void aPeerIsQueriedAgainAfterItRestarts() throws Exception {
     ask("n2");
     await().until(() -> terms.size() == 1);
     server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
@@ -98,7 +98,7 @@ class PeerStreamTest {
   }
 
   @Test
-  void aServerThatDoesNotAnswerGetsNoMoreQuestions() throws Exception {
+  void thePendingQueriesToAnUnresponsivePeerAreBounded() throws Exception {
     Silent silent = new Silent();
     server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
     server = listen(port, silent);
@@ -115,7 +115,7 @@ class PeerStreamTest {
   }
 
   @Test
-  void aQuestionForAnotherServerOrGroupIsNotAnswered() {
+  void aQueryForAnotherServerOrGroupIsRejected() {
     assertThat(refusal("n3", GROUP, "n1"))
         .contains("this is server n2, but the request was for n3 in this or another cluster");
     assertThat(refusal("n2", RaftGroupId.randomId(), "n1"))
@@ -123,24 +123,24 @@ class PeerStreamTest {
   }
 
   @Test
-  void serversThatAreCutOffExchangeNoAnswers() {
+  void partitionedServersExchangeNoTerms() {
     assertThat(refusal("n2", GROUP, "n4")).contains("partitioned");
 
-    List<String> cutOff = new CopyOnWriteArrayList<>();
+    List<String> partitioned = new CopyOnWriteArrayList<>();
     try (ReadIndex some =
-        new ReadIndex(raft("n1", GROUP), null, new PeerGate(id -> !cutOff.add(id)))) {
+        new ReadIndex(raft("n1", GROUP), null, new PeerGate(id -> !partitioned.add(id)))) {
       some.ask(List.of(voter("n2")), terms::add);
-      await().until(() -> cutOff.contains("n2"));
+      await().until(() -> partitioned.contains("n2"));
     }
     assertThat(terms).isEmpty();
   }
 
-  /** Why a server doesn't answer a question. */
+  /** Sends a term query, and returns the error with which the server rejects it. */
   private String refusal(String to, RaftGroupId group, String from) {
     ManagedChannel channel =
         NettyChannelBuilder.forTarget("127.0.0.1:" + port).usePlaintext().build();
     CompletableFuture<String> refusal = new CompletableFuture<>();
-    StreamObserver<TermAnswer> answers =
+    StreamObserver<TermAnswer> responses =
         new StreamObserver<>() {
           @Override
           public void onNext(TermAnswer answer) {
@@ -156,7 +156,7 @@ class PeerStreamTest {
           public void onCompleted() {}
         };
     PeerGrpc.newStub(channel)
-        .askTerm(answers)
+        .askTerm(responses)
         .onNext(
             TermQuestion.newBuilder()
                 .setServer(to)
@@ -175,9 +175,9 @@ class PeerStreamTest {
     await().until(() -> terms.size() == 1);
   }
 
-  /** That answer may be older than the reads of the next question. */
+  /** That response may predate the reads that the next query covers. */
   @Test
-  void theAnswerToAQuestionThatSeemedToBeLostIsNotTakenForTheNextOne() throws Exception {
+  void theResponseToAQueryWhoseSendFailedIsNotCreditedToTheNextQuery() throws Exception {
     Silent silent = new Silent();
     server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
     server = listen(port, silent);
@@ -212,9 +212,9 @@ class PeerStreamTest {
         .raft();
   }
 
-  /** Answers a question only when the test says so. */
+  /** A peer that responds to a query only when the test tells it to. */
   private static final class Silent extends PeerGrpc.PeerImplBase {
-    /** Where the answer to each question goes. */
+    /** The response stream of each received query. */
     private final List<StreamObserver<TermAnswer>> questions = new CopyOnWriteArrayList<>();
 
     void awaitQuestions(int count) {
@@ -227,7 +227,7 @@ class PeerStreamTest {
 
     @Override
     public StreamObserver<TermQuestion> askTerm(StreamObserver<TermAnswer> out) {
-      // Otherwise an answer on a cancelled stream would throw.
+      // Without a cancel handler, responding on a cancelled stream would throw.
       ((ServerCallStreamObserver<TermAnswer>) out).setOnCancelHandler(() -> {});
       return new StreamObserver<>() {
         @Override
@@ -244,7 +244,7 @@ class PeerStreamTest {
     }
   }
 
-  /** Sends the first message, and then throws. */
+  /** An interceptor that throws after sending the first message. */
   private record FirstFails(AtomicBoolean failed) implements ClientInterceptor {
     @Override
     public <Q, A> ClientCall<Q, A> interceptCall(

@@ -13,76 +13,76 @@ import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The leader is in term 7, and its commit index is 42. */
+/** Tests the quorum rule for a leader in term 7 whose commit index is 42. */
 class ReadIndexTest {
   private static final long TERM = 7;
   private static final long COMMITTED = 42;
 
-  private final List<Long> told = new ArrayList<>();
-  private LongConsumer answers = answer -> {};
+  private final List<Long> results = new ArrayList<>();
+  private LongConsumer terms = term -> {};
 
   @Test
   void theLeadershipCheckSucceedsIfAMajorityIsInNoLaterTerm() {
     check(3);
-    assertThat(told).isEmpty();
+    assertThat(results).isEmpty();
 
-    answers.accept(TERM);
-    assertThat(told).containsExactly(COMMITTED);
+    terms.accept(TERM);
+    assertThat(results).containsExactly(COMMITTED);
 
-    // Later answers don't matter.
-    answers.accept(TERM + 1);
-    assertThat(told).hasSize(1);
+    // Later responses are ignored.
+    terms.accept(TERM + 1);
+    assertThat(results).hasSize(1);
   }
 
   @Test
   void aServerInAnEarlierTermCountsForTheMajority() {
     check(3);
-    answers.accept(TERM - 2);
-    assertThat(told).containsExactly(COMMITTED);
+    terms.accept(TERM - 2);
+    assertThat(results).containsExactly(COMMITTED);
   }
 
-  /** It may have voted for another leader. */
+  /** A server in a later term may have voted for another leader. */
   @Test
   void aServerInALaterTermDoesNotCount() {
     check(5);
-    answers.accept(TERM);
-    answers.accept(TERM + 1);
-    answers.accept(TERM + 1);
-    assertThat(told).isEmpty();
-    answers.accept(TERM);
-    assertThat(told).containsExactly(COMMITTED);
+    terms.accept(TERM);
+    terms.accept(TERM + 1);
+    terms.accept(TERM + 1);
+    assertThat(results).isEmpty();
+    terms.accept(TERM);
+    assertThat(results).containsExactly(COMMITTED);
   }
 
   @Test
-  void moreThanHalfOfTwoOrFourServersMustAnswer() {
+  void moreThanHalfOfTwoOrFourServersMustRespond() {
     check(2);
-    assertThat(told).isEmpty();
-    answers.accept(TERM);
-    assertThat(told).containsExactly(COMMITTED);
+    assertThat(results).isEmpty();
+    terms.accept(TERM);
+    assertThat(results).containsExactly(COMMITTED);
 
-    told.clear();
+    results.clear();
     check(4);
-    answers.accept(TERM);
-    assertThat(told).isEmpty();
-    answers.accept(TERM);
-    assertThat(told).containsExactly(COMMITTED);
+    terms.accept(TERM);
+    assertThat(results).isEmpty();
+    terms.accept(TERM);
+    assertThat(results).containsExactly(COMMITTED);
   }
 
   @Test
-  void aSingleServerNeedsNobody() {
+  void aSingleServerConfirmsItsLeadershipWithoutQueries() {
     check(1);
-    assertThat(told).containsExactly(COMMITTED);
+    assertThat(results).containsExactly(COMMITTED);
   }
 
   @Test
-  void theLeadershipCheckFailsIfTheServerDoesNotBelieveThatItLeads() {
+  void theLeadershipCheckFailsOnAFollower() {
     StubbedRaft follower =
         new StubbedRaft("n1")
             .answer("getCurrentTerm", TERM)
             .answer("isLeaderReady", false)
             .answer("getLastCommittedIndex", COMMITTED);
-    new ReadIndex(follower.raft(), null, new PeerGate()).begin(told::add);
-    assertThat(told).containsExactly(LeadershipCheck.FAILED);
+    new ReadIndex(follower.raft(), null, new PeerGate()).begin(results::add);
+    assertThat(results).containsExactly(LeadershipCheck.FAILED);
   }
 
   private void check(int members) {
@@ -90,6 +90,6 @@ class ReadIndexTest {
         IntStream.rangeClosed(2, members)
             .mapToObj(i -> new Voter("n" + i, "n" + i + ":7001"))
             .toList();
-    answers = ReadIndex.proof(new RatisRaft.Lead(TERM, COMMITTED, others), told::add);
+    terms = ReadIndex.quorumCounter(new RatisRaft.Lead(TERM, COMMITTED, others), results::add);
   }
 }

@@ -27,7 +27,7 @@ class RelayedCallTest {
     relay = RelayedCall.start(client, leader, new Metadata(), Leader.getDefaultInstance());
   }
 
-  /** Sends as many requests as the relay asks for, up to a hundred. */
+  /** Sends as many requests as the relay demands, up to 100. */
   private void sendRequests() {
     for (int i = 0; i < 100 && client.demand > 0; i++) {
       client.demand--;
@@ -62,7 +62,7 @@ class RelayedCallTest {
   }
 
   @Test
-  void aSingleRequestAndResponsePassWithoutReadiness() {
+  void aUnaryCallIsRelayedWithoutWaitingForReadiness() {
     start(MethodType.UNARY);
     relay.onMessage(ScanRequest.getDefaultInstance());
     relay.onHalfClose();
@@ -74,7 +74,7 @@ class RelayedCallTest {
   }
 
   @Test
-  void aStreamIsReadOnlyAsFastAsTheOtherSideTakesIt() {
+  void aRelayedStreamAppliesBackpressureInBothDirections() {
     start(MethodType.BIDI_STREAMING);
     assertThat(client.demand + leader.demand).isZero();
     leader.capacity = 3;
