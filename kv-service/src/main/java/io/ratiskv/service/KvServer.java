@@ -30,7 +30,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One server of a cluster: its data folder, its Ratis server, and the service for clients. */
+/** One server of a cluster: its data directory, its Ratis server, and the client service. */
 public final class KvServer implements AutoCloseable {
   private final Surroundings around;
   private final DataDirectory folder;
@@ -55,36 +55,40 @@ public final class KvServer implements AutoCloseable {
   }
 
   /**
-   * Starts a server. Returns when its ports are open; it may not be connected to the others yet. At
-   * its first start it waits for all servers of the new cluster or, if it joins one, for its
-   * leader; if it rejoins by itself, until it has all data. Interrupting the thread ends that.
+   * Starts a server. Returns when its ports are open; it may not be connected to its peers yet. On
+   * its first start it waits for all servers of the new cluster or, if it joins a cluster, for the
+   * leader. If it rejoins automatically, it waits until it has caught up. Interrupting the thread
+   * aborts the wait.
    *
-   * @param fatal told when the server must end because of a failure
-   * @throws MemberDataLostException if the data folder is empty, but the server was a member
-   *     before, and can't rejoin by itself
-   * @throws IOException if the folder can't be used, a port is taken, and so on: the message says
-   *     what is wrong and what to do
+   * @param fatal notified when the server must stop because of a failure
+   * @throws MemberDataLostException if the data directory is empty, but the server was a member
+   *     before and cannot rejoin automatically
+   * @throws IOException if startup fails, for example because the data directory is unusable or a
+   *     port is in use; the message gives the cause and the remedy
    */
   public static KvServer start(ServerConfig config, Fatal fatal) throws IOException {
     return start(config, fatal, other -> true);
   }
 
   /**
-   * As above, for tests that disconnect servers.
+   * Starts a server like {@link #start(ServerConfig, Fatal)}, for tests that simulate partitions.
    *
-   * @param hears whether this server accepts requests from another one, by its id. Called for each
-   *     request, by any thread
+   * @param hears whether this server accepts requests from the peer with the given id. Called for
+   *     each request, on any thread
    */
   public static KvServer start(ServerConfig config, Fatal fatal, Predicate<String> hears)
       throws IOException {
     return start(config, fatal, hears, words -> {});
   }
 
-  /** As above. {@code status} is told, for people, what the server waits for until it runs. */
+  /**
+   * Starts a server like {@link #start(ServerConfig, Fatal, Predicate)}, and passes human-readable
+   * startup progress to {@code status}.
+   */
   public static KvServer start(
       ServerConfig config, Fatal fatal, Predicate<String> hears, Consumer<String> status)
       throws IOException {
-    // Before anything is written.
+    // Validate before anything is written to disk.
     check(config);
     Surroundings around = Surroundings.open(config, fatal, TestHooks.of(hears), status);
     KvServer server = null;
@@ -92,7 +96,7 @@ public final class KvServer implements AutoCloseable {
       Rejoin rejoin = Rejoin.byItself(config, around.security(), around.status());
       server = rejoin.open(() -> open(config, around, rejoin));
       String id = server.folder.incarnation().server().server();
-      // A leader that fails may take back the change after it has listed the new member.
+      // A leader failure can roll back the membership change even after the new member was listed.
       while (!id.equals(config.id()) && !server.folder.wasMember()) {
         rejoin.join(config.as(id).self(), server.gate::isClosed);
       }
@@ -105,9 +109,9 @@ public final class KvServer implements AutoCloseable {
   }
 
   /**
-   * Checks what {@link #start} needs beside the data folder.
+   * Checks the preconditions of {@link #start}, except for the data directory.
    *
-   * @throws IOException if a port is taken, or a certificate can't be used
+   * @throws IOException if a port is in use, or a certificate is unusable
    */
   public static void check(ServerConfig config) throws IOException {
     Stream<Member.Endpoint> ports =
@@ -137,7 +141,7 @@ public final class KvServer implements AutoCloseable {
     }
   }
 
-  /** What a server has before its data folder is opened, and after it is closed. */
+  /** The resources that are opened before the data directory and closed after it. */
   private record Surroundings(
       Security security,
       @Nullable HttpServer http,
@@ -218,8 +222,8 @@ public final class KvServer implements AutoCloseable {
   }
 
   /**
-   * Transfers leadership to another server, if this one leads. Before a stop, this saves clients
-   * the wait for an election timeout. Waits a few seconds at most.
+   * Transfers leadership to another server, if this server is the leader. Before a shutdown, this
+   * saves clients from waiting for an election timeout. Blocks for a few seconds at most.
    *
    * @return the new leader's id; empty if there was no transfer
    */
@@ -232,12 +236,12 @@ public final class KvServer implements AutoCloseable {
     return service.status();
   }
 
-  /** What {@code /metrics} shows, for others in this process to add theirs. */
+  /** Returns the registry behind {@code /metrics}, to which the process may add metrics. */
   public PrometheusRegistry metrics() {
     return service.status().metrics();
   }
 
-  /** Lets this answer the requests for the data at the HTTP port, if there is one. */
+  /** Sets the handler for {@code /kv/} requests. Does nothing if there is no HTTP port. */
   public void serve(HttpData answers) {
     if (around.http() != null) {
       around.http().serve(answers);
@@ -245,7 +249,7 @@ public final class KvServer implements AutoCloseable {
   }
 
   /**
-   * Stops without answering pending requests, similar to a crash: after a failure, and in tests.
+   * Stops without replying to pending requests, like a crash. Used after a failure and in tests.
    */
   public void kill() throws IOException {
     endAll(
@@ -258,7 +262,7 @@ public final class KvServer implements AutoCloseable {
         around.security()::close);
   }
 
-  /** Gives pending requests a few seconds, then stops. */
+  /** Waits a few seconds for pending requests to complete, then stops. */
   @Override
   public void close() throws IOException {
     endAll(

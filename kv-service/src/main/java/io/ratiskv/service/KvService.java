@@ -54,17 +54,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The service in front of one Ratis server in this process: it submits the clients' requests to
- * Raft in shared log entries, and answers them. This class only connects the parts, and runs their
- * checks. It neither starts nor stops the Ratis server.
+ * The service in front of one Ratis server in this process: it batches client requests into Raft
+ * log entries, and replies to them. This class only wires the components together and runs their
+ * periodic checks. It neither starts nor stops the Ratis server.
  */
 public final class KvService implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KvService.class);
 
-  /** For the requests in progress when the service is closed. */
+  /** How long {@link #close} waits for requests in progress. */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** Between two runs of the checks. */
+  /** The delay between two runs of the periodic checks. */
   private static final Duration PERIOD = Duration.ofMillis(500);
 
   private final Committer committer;
@@ -79,25 +79,25 @@ public final class KvService implements AutoCloseable {
   private final RatisRaft raft;
   private final Fatal fatal;
 
-  /** Run one after the other, on a thread of their own. None may block. */
+  /** The periodic checks. They run sequentially on a dedicated thread, and must not block. */
   private final List<Runnable> checks;
 
   private final ScheduledExecutorService checking =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-checks"));
 
-  /** Not of a server that still waits to be added. Used only by the thread of the checks. */
+  /** Whether this server has been a member since it started. Confined to the checks' thread. */
   private boolean wasMember;
 
   /**
-   * Creates a service that waits for {@link #start}.
+   * Creates a service that accepts no requests until {@link #start}.
    *
-   * @param raft of a started server
-   * @param self what this server answers about the bootstrap of its cluster. Says the names of
-   *     both, and the highest feature level that the server knows
-   * @param address to listen on; port 0 means any free port
-   * @param security of the port; null for plain text
-   * @param fatal told when the server can't go on
-   * @param check run twice a second; must not block
+   * @param raft the adapter of a running Ratis server
+   * @param self the bootstrap state that this server reports to peers, including the cluster name,
+   *     the server id and the highest supported feature level
+   * @param address the address to listen on; port 0 means any free port
+   * @param security the TLS and access settings of the port; null for plaintext
+   * @param fatal notified when the server cannot continue
+   * @param check an additional check, run twice per second; must not block
    */
   public KvService(
       RatisRaft raft,
@@ -176,7 +176,8 @@ public final class KvService implements AutoCloseable {
     Relay relay = new Relay(raft, asking, gate, metrics);
     server =
         ClientPort.open(address, security)
-            // Event loops only check, queue and submit requests. Another thread would cost more.
+            // Handlers only validate, queue and submit requests, which is cheaper than a thread
+            // handoff.
             .directExecutor()
             .addTransportFilter(relay)
             .intercept(new EpochCheck(() -> raft.state().clusterEpoch()))
@@ -187,9 +188,9 @@ public final class KvService implements AutoCloseable {
   }
 
   /**
-   * Begins to serve clients.
+   * Starts serving clients.
    *
-   * @throws IOException if it can't listen on the address; the message says which and why
+   * @throws IOException if the address cannot be bound; the message gives the address and the cause
    */
   public void start() throws IOException {
     try {
@@ -214,7 +215,7 @@ public final class KvService implements AutoCloseable {
       wasMember |= raft.isMember();
       checks.forEach(Runnable::run);
     } catch (RuntimeException e) {
-      // After an exception an executor would not run the checks again. If Ratis has closed its log
+      // An uncaught exception would cancel the periodic task. If Ratis has closed its log
       // meanwhile, the next run reports that.
       if (raft.terminalState().isEmpty()) {
         LOG.error("a periodic check of the server failed", e);
@@ -223,12 +224,13 @@ public final class KvService implements AutoCloseable {
   }
 
   /**
-   * Ratis closes its division after some faults, or some seconds after the server was removed from
-   * its cluster, and tells nobody. The process would go on without serving anyone.
+   * Reports a fatal error because Ratis has closed its division. Ratis does so without notification
+   * after some faults, or a few seconds after the server was removed from its cluster. The process
+   * would otherwise keep running without serving any client.
    */
   private void reportEnd(Exception cause) {
     checking.shutdown();
-    // A removed follower often learns only of the beginning of the change, where it still counts.
+    // A removed follower often sees only the joint configuration, which still includes it.
     if (wasMember && !raft.isMember()) {
       fatal.halt(Fatal.Reason.REMOVED, "it is no longer a member of its cluster", cause);
     } else {
@@ -242,19 +244,19 @@ public final class KvService implements AutoCloseable {
     }
   }
 
-  /** For monitoring. */
+  /** Returns the source of this server's status, readiness and metrics. */
   StatusReport status() {
     return status;
   }
 
   /**
-   * If this server leads and another can, transfers the leadership and waits for it, for some
-   * seconds.
+   * Transfers leadership if this server is the leader and another is eligible. Blocks for a few
+   * seconds at most.
    *
    * @return the new leader; empty if the leadership was not transferred
    */
   Optional<String> transferLeadership() {
-    // The next leader may have been started since the last entry, which has the cluster's time.
+    // Log the current cluster time first: the next leader may have restarted since the last entry.
     submitEmpty();
     return leadershipTransfer.beforeStop();
   }
@@ -264,7 +266,7 @@ public final class KvService implements AutoCloseable {
   }
 
   /**
-   * Takes no more requests, gives those in progress a few seconds, and closes the clients' streams.
+   * Stops accepting requests, waits a few seconds for those in progress, and closes client streams.
    */
   @Override
   public void close() {
@@ -280,7 +282,7 @@ public final class KvService implements AutoCloseable {
     closeParts();
   }
 
-  /** Breaks the clients' connections without answering their requests. */
+  /** Closes client connections without replying to pending requests. */
   void abort() {
     checking.shutdownNow();
     server.shutdownNow();

@@ -1,4 +1,4 @@
-/** The gRPC service that clients speak to, around one Ratis server. */
+/** The client-facing gRPC service around one Ratis server. */
 @NullMarked
 package io.ratiskv.service;
 

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a server does with its data folder before it starts Raft. */
+/** Tests how a server prepares and checks its data directory before it starts Raft. */
 class KvServerTest {
   @TempDir Path folder;
 
@@ -66,7 +66,7 @@ class KvServerTest {
     }
     Path raft = folder.resolve("n1").resolve("raft");
     assertThat(raft).isNotEmptyDirectory();
-    // It waits for the leader of the cluster, which doesn't exist.
+    // The start blocks, because it waits for the leader of a cluster that does not exist.
     CompletableFuture<Throwable> end = new CompletableFuture<>();
     Thread server = new Thread(() -> end.complete(catchThrowable(() -> start(true))));
     server.start();
@@ -92,13 +92,13 @@ class KvServerTest {
         .hasMessageContaining("found neither");
   }
 
-  /** At a first start, minutes can pass between the check of the ports and their use. */
+  /** On a first start, minutes can pass between checking the ports and binding them. */
   @Slow
   @Test
   void aRaftPortThatWasTakenMeanwhileIsAnErrorAndNotTheEndOfTheProcess() {
     ServerConfig config =
         ServerConfig.builder("c", "n1", List.of(self), folder.resolve("n1"))
-            // It is open before the Raft port.
+            // The HTTP port is bound first, so it occupies the Raft port.
             .http(self.raft())
             .build();
     assertThatThrownBy(() -> KvServer.start(config, KvServerTest::fail))
@@ -108,7 +108,7 @@ class KvServerTest {
     assertThatCode(() -> start(false)).doesNotThrowAnyException();
   }
 
-  /** In an application, Ratis goes on for a while after a failure. */
+  /** In an embedded server, Ratis keeps running after a failure and may corrupt its vote file. */
   @Slow
   @Test
   void aVoteThatIsSpoiledAfterAFailureIsThereAgainAtTheNextStart() throws IOException {

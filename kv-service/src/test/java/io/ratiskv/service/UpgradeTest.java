@@ -40,7 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Servers that are restarted with other versions, most of them alone in their cluster. */
+/** Restarts servers at different feature levels, mostly in single-server clusters. */
 @Slow
 class UpgradeTest {
   @TempDir Path folder;
@@ -137,7 +137,7 @@ class UpgradeTest {
     assertThat(fatals).isEmpty();
   }
 
-  /** The servers of a new cluster wait for each other. */
+  /** Starts the servers concurrently, because those of a new cluster wait for each other. */
   private void startTogether(List<Member> members) throws Exception {
     CompletableFuture<?>[] starts =
         members.stream()
@@ -187,7 +187,7 @@ class UpgradeTest {
         .build();
   }
 
-  /** Asks the leader until it says this level: one that has just begun to lead says the newest. */
+  /** Reconnects until the leader announces this level: a new leader first announces its newest. */
   private BlockingQueue<ServerMessage> greetedAtLevel(int level) {
     List<BlockingQueue<ServerMessage>> told = new ArrayList<>();
     await()
@@ -206,7 +206,7 @@ class UpgradeTest {
     return answers;
   }
 
-  /** Opens a client's stream, and says hello. */
+  /** Opens a client stream and sends the Hello message. */
   private static StreamObserver<ClientMessage> connect(
       ManagedChannel to, BlockingQueue<ServerMessage> answers) {
     StreamObserver<ServerMessage> in =

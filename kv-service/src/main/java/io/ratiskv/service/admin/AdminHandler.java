@@ -36,7 +36,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
-/** The service for operators. */
+/** Implements the Admin gRPC service, which operators use. */
 public final class AdminHandler extends AdminGrpc.AdminImplBase {
   private final StatusReport status;
   private final ReplicatedParameters parameters;
@@ -84,7 +84,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
             snapshot().thenApply(index -> TakeSnapshotReply.newBuilder().setIndex(index).build()));
   }
 
-  /** A snapshot for compaction needs real state, however old. */
+  /** Takes a snapshot for log compaction. The state may be stale, but must have been loaded. */
   private CompletableFuture<Long> snapshot() {
     if (status.raft().lifecycle() == Lifecycle.EMPTY) {
       throw AdminFailures.notNow(Lifecycle.EMPTY.reason());
@@ -92,7 +92,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
     return snapshots.take();
   }
 
-  /** A backup leaves the server, so it needs state that the server may serve. */
+  /** Takes a snapshot for a backup. That exports the state, so the server must be fit to serve. */
   private CompletableFuture<Long> snapshotForBackup() {
     Refusal.Builder refusal = parameters.committer().notServing();
     if (refusal != null) {
@@ -126,7 +126,8 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
 
   @Override
   public void backup(BackupRequest request, StreamObserver<BackupPart> out) {
-    // The first step takes a log entry. So every write that was answered before is in the snapshot.
+    // Unless a stale backup is requested, commit a log entry first, so that the snapshot includes
+    // every write that was acknowledged before.
     backups.send(
         () ->
             (request.getStale() ? CompletableFuture.completedFuture(request) : parameters.current())
@@ -170,7 +171,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
 
   private static <A> void answer(StreamObserver<A> out, Supplier<CompletableFuture<A>> question) {
     var unused =
-        // In a step, so that what it throws is a failure like the others.
+        // Call the supplier inside a stage, so that a thrown exception fails the future too.
         CompletableFuture.completedFuture(out)
             .thenCompose(begun -> question.get())
             .whenComplete(

@@ -24,22 +24,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams snapshot files to operators, one at a time. Each has its own thread, which waits while
- * the receiver is slow.
+ * Streams snapshot files to operators, one backup at a time. Each backup has a dedicated thread,
+ * which blocks while the receiver is slow.
  */
 final class Backups {
   private static final Logger LOG = LoggerFactory.getLogger(Backups.class);
   private static final int PART_BYTES = 128 << 10;
 
-  /** For taking the snapshot, and for each wait until the receiver reads on. */
+  /** The timeout for taking the snapshot, and for each wait for a slow receiver. */
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final AtomicBoolean busy = new AtomicBoolean();
 
   /**
-   * Starts sending and returns. gRPC allows that only while its call starts.
+   * Starts sending a backup asynchronously. Must be called from the gRPC handler method, because
+   * gRPC allows setting the stream's callbacks only there.
    *
-   * @param source begins to take a snapshot, without waiting
+   * @param source starts taking a snapshot, without blocking
    */
   void send(Supplier<CompletableFuture<Path>> source, ServerCallStreamObserver<BackupPart> out) {
     if (!busy.compareAndSet(false, true)) {
@@ -97,7 +98,7 @@ final class Backups {
     }
   }
 
-  /** Waits until the receiver takes more. */
+  /** Blocks until flow control allows sending the next part. */
   private static void awaitReady(ServerCallStreamObserver<BackupPart> out, Semaphore changes)
       throws InterruptedException, TimeoutException {
     while (!out.isReady()) {

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the cluster's feature level once all members know a higher one, while this server leads.
- * Stops the server if the cluster's level is above what it knows.
+ * Raises the cluster's feature level once all members support a higher one, if this server is the
+ * leader. Stops the server if it does not support the cluster's level.
  */
 public final class FeatureLevelRaise {
   private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelRaise.class);
@@ -21,11 +21,11 @@ public final class FeatureLevelRaise {
   private volatile boolean isAsking;
 
   /**
-   * For one server.
+   * Creates an instance for one server.
    *
-   * @param newest the highest level that this server knows
-   * @param common the highest level that all members know, or 0 if one of them doesn't answer; may
-   *     take seconds
+   * @param newest the highest level that this server supports
+   * @param common returns the highest level that all members support, or 0 if a member does not
+   *     respond; may block for seconds
    */
   public FeatureLevelRaise(int newest, IntSupplier common, Committer committer, Fatal fatal) {
     this.newest = newest;
@@ -34,7 +34,7 @@ public final class FeatureLevelRaise {
     this.fatal = fatal;
   }
 
-  /** To be called a few times a second, by one thread. */
+  /** Checks the cluster's level. Must be called a few times per second, from one thread. */
   public void check() {
     int level = committer.raft().state().featureLevel();
     if (level > newest) {

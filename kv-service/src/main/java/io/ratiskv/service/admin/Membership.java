@@ -26,18 +26,18 @@ import java.util.stream.Collectors;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Lists, adds and removes the members of the cluster, one at a time, at the leader. Raft's
- * configuration has the members; the replicated parameters have the ids of former members. Failures
- * are as {@link AdminFailures} describes them.
+ * Lists, adds and removes cluster members on the leader, one change at a time. The Raft
+ * configuration holds the members; the replicated parameters hold the ids of former members.
+ * Failures are reported as described in {@link AdminFailures}.
  */
 public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
-  /** How long a majority has to answer the leader; members answer a few times a second. */
+  /** How long to wait for members to respond; they normally do several times per second. */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
 
-  /** The members as they were after the call. */
+  /** Returns the current members. The read is linearizable. */
   CompletableFuture<MemberList> list() {
     return parameters.current().thenApply(this::list);
   }
@@ -58,10 +58,10 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
   }
 
   /**
-   * Adds a member; completes when it has caught up and votes.
+   * Adds a member; completes when it has caught up and is a voter.
    *
-   * @param replaced the id of a member that is gone, whose place it takes in the same change;
-   *     empty: none. Also done if that one has left before
+   * @param replaced the id of a failed member to remove in the same change; empty for none. It is
+   *     not an error if that member was already removed
    */
   CompletableFuture<MemberList> add(ClusterMember member, String replaced) {
     Peer added = checked(member);
@@ -97,7 +97,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
     }
   }
 
-  /** Refuses an id that a member has, and an endpoint that one has that stays. */
+  /** Rejects an id that any member has, and an address that a remaining member has. */
   private static void refuseKnown(Peer added, List<Peer> members, List<Peer> staying) {
     for (Peer member : members) {
       if (member.id().equals(added.id())) {
@@ -112,7 +112,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
     }
   }
 
-  /** Removes a member; completes when the others are the cluster. */
+  /** Removes a member; completes when the configuration without it has taken effect. */
   CompletableFuture<MemberList> remove(String id) {
     return parameters
         .current()
@@ -138,8 +138,8 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
   }
 
   /**
-   * Changes the members to some without the given one. Retires its id first, so that it isn't used
-   * again, whatever happens afterwards.
+   * Applies a configuration that excludes the given member. Retires its id first, so that the id is
+   * never reused even if the change fails.
    */
   private CompletableFuture<MemberList> retire(
       String id, List<Peer> members, List<Peer> changed, Reply.Configured configured) {
@@ -155,7 +155,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
                     .thenApply(done -> list(now))
                     .exceptionally(
                         failure -> {
-                          // A part of the removal is done.
+                          // The id is already retired, so the removal is partly applied.
                           throw unknown(
                               String.format(
                                   "%s is retired, but may still be a member. Repeat the command"
@@ -165,8 +165,8 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
   }
 
   /**
-   * The retired id that stands for this one. Of a server that loses its data again and again only
-   * the first is remembered: the later ones are random, so nobody takes one again.
+   * Returns the retired id that covers this id. If a server loses its data repeatedly, only its
+   * first id is recorded: the later ids are random, so they will not be reused.
    */
   private static Optional<String> retired(String id, Reply.Configured configured) {
     return configured.parameters().retiredServers().stream()
@@ -174,7 +174,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
         .findAny();
   }
 
-  /** Completes when a member has not answered this leader since the call, for long enough. */
+  /** Completes after {@link #TIMEOUT}, and fails if the member has responded during that time. */
   private CompletableFuture<Void> awaitSilence(String id) {
     return CompletableFuture.runAsync(
         () -> {
@@ -185,7 +185,10 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
         CompletableFuture.delayedExecutor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
   }
 
-  /** Completes when a majority of {@code rest} has answered this leader after {@code start}. */
+  /**
+   * Completes when a majority of {@code rest} has responded to this leader since {@code start}.
+   * Without this check the new configuration could have no quorum, and nothing could revert it.
+   */
   private CompletableFuture<Void> awaitQuorum(String id, List<Peer> rest, long start) {
     if (rest.isEmpty()) {
       throw refused(id + " is the only member");

@@ -11,21 +11,21 @@ import io.ratiskv.statemachine.core.Reply;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The parameters that all servers of the cluster have in common, read and changed through the log.
- * Only the leader can do either. Failures are as {@link AdminFailures} describes them. Thread-safe.
+ * Reads and changes the cluster-wide parameters through the Raft log. Only the leader can do
+ * either. Failures are reported as described in {@link AdminFailures}. Thread-safe.
  */
 public record ReplicatedParameters(Committer committer) {
-  /** As they were after the call. */
+  /** Returns the current parameters. Commits a log entry, so the read is linearizable. */
   CompletableFuture<Reply.Configured> current() {
     return change(SetParameters.getDefaultInstance())
         .exceptionally(
             failure -> {
-              // Nothing would have been changed.
+              // The entry changes nothing, so even an unknown outcome is safe to retry.
               throw AdminFailures.notNow(AdminFailures.why(failure));
             });
   }
 
-  /** Changes the parameters that are set in {@code set}; returns all. */
+  /** Changes the parameters that are present in {@code set}, and returns all parameters. */
   CompletableFuture<Reply.Configured> change(SetParameters set) {
     Request.OwnWrite write = Request.OwnWrite.of(Command.newBuilder().setSetParameters(set));
     Refusal.Builder refusal = committer.offer(write);

@@ -1,4 +1,4 @@
-/** What an operator asks for: members, snapshots, backups, leadership transfer. */
+/** Administrative operations: membership changes, snapshots, backups, leadership transfer. */
 @NullMarked
 package io.ratiskv.service.admin;
 

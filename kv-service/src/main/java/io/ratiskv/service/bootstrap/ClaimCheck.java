@@ -26,13 +26,13 @@ final class ClaimCheck {
   private final PeerAdminClient peers;
   private String lastWarning = "";
 
-  /** Creates a check for the server with these settings, which have its configured id. */
+  /** Creates a check for one server. {@code config} has its configured id, not a rejoin id. */
   ClaimCheck(ServerConfig config, PeerAdminClient peers) {
     this.config = config;
     this.peers = peers;
   }
 
-  /** Asks the sender. Takes a few seconds if it does not respond. */
+  /** Verifies the claim with its sender. Blocks for a few seconds if there is no response. */
   Verdict verify(FormerCluster claim) {
     Peer sender =
         claim.members().stream()

@@ -41,15 +41,15 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
 /**
- * Makes a server with an empty data folder a member of its cluster, unless it is a member that lost
- * its data. That one must not start: it may have voted, or acknowledged entries that it doesn't
- * have any more.
+ * Makes a server with an empty data directory a member of its cluster, unless it is a member that
+ * lost its data. Such a member must not start: it may have voted, or acknowledged entries that it
+ * no longer has.
  *
- * <p>The server asks all others until it knows. It is one of a new cluster if all others are new
- * too, or if one that has become a member lists this server's incarnation among the first members:
- * that one has heard all of them. If a member lists another incarnation, or none, this server has
- * lost its data. A server that doesn't answer might be such a member, so a new cluster can't start
- * without it.
+ * <p>The server polls its peers until it knows which case applies. It belongs to a new cluster if
+ * all peers are new too, or if a peer that has already bootstrapped lists this server's incarnation
+ * (the random id of its data directory) among the initial members. If a member lists another
+ * incarnation, or none, this server has lost its data. An unreachable peer might be such a member,
+ * so a new cluster cannot start without it.
  */
 public final class FirstStart {
   private static final Duration PAUSE = Duration.ofMillis(100);
@@ -59,7 +59,9 @@ public final class FirstStart {
   private final Incarnation incarnation;
   private final Function<String, BootstrapState> question;
 
-  /** With a question for the server at an endpoint, as {@link PeerAdminClient} asks it. */
+  /**
+   * Creates an instance that calls {@code question} to get the state of the peer at an endpoint.
+   */
   FirstStart(
       ServerConfig config, Incarnation incarnation, Function<String, BootstrapState> question) {
     this.config = config;
@@ -68,13 +70,14 @@ public final class FirstStart {
   }
 
   /**
-   * Returns when the server is a member, or is ready to be added as one; at once if it was started
-   * before. Waits for all servers of a new cluster or, if the server joins one, for its leader.
-   * Interrupting the thread ends that.
+   * Blocks until the server is a member, or is ready to be added as one. Returns immediately if the
+   * server was started before. Waits for all servers of a new cluster or, if the server joins a
+   * cluster, for the leader. Interrupting the thread aborts the wait.
    *
-   * @param status told what the server waits for, as often as it has asked the others
-   * @throws MemberDataLostException if the folder is empty, but the cluster knows the server
-   * @throws IOException if the servers are configured differently, a port is taken, or the file
+   * @param status receives what the server is waiting for, after each round of polling
+   * @throws MemberDataLostException if the data directory is empty, but the cluster knows the
+   *     server
+   * @throws IOException if the servers are configured differently, a port is in use, or the file
    *     system fails
    */
   public static void run(
@@ -109,9 +112,9 @@ public final class FirstStart {
   }
 
   /**
-   * What a server tells others about its first start.
+   * Returns the bootstrap state that a server reports to its peers.
    *
-   * @param featureLevel the highest that it knows
+   * @param featureLevel the highest level that the server supports
    */
   public static BootstrapState state(Incarnation incarnation, int featureLevel) {
     return BootstrapState.newBuilder()
@@ -124,7 +127,7 @@ public final class FirstStart {
         .build();
   }
 
-  /** The others would count on entries and votes of the former server, which this one lacks. */
+  /** Rejects a current or retired id: peers would rely on votes and entries that are lost. */
   private static void refuseUsedId(ServerConfig config, MemberList list)
       throws MemberDataLostException {
     if (list.getMembersList().stream()
@@ -142,9 +145,9 @@ public final class FirstStart {
   }
 
   /**
-   * Waits until the cluster can start. Answers the other servers meanwhile.
+   * Waits until the cluster can start, and serves this server's bootstrap state meanwhile.
    *
-   * @return the incarnations of all first members, by their ids
+   * @return the incarnations of all initial members, by id
    */
   private Map<String, String> await(Security security, Consumer<String> status) throws IOException {
     Server server = listen(security);
@@ -171,7 +174,7 @@ public final class FirstStart {
     }
   }
 
-  /** The port is needed again. */
+  /** Stops the temporary gRPC server and waits, because the real service needs its port. */
   private static void end(Server server) {
     try {
       server.shutdownNow().awaitTermination();
@@ -181,8 +184,8 @@ public final class FirstStart {
   }
 
   /**
-   * Adds the incarnations of the servers that answer. Returns the ids of those still missing, and
-   * why they don't answer.
+   * Polls the peers once, and adds their incarnations to the map. Returns the ids of the peers that
+   * did not respond, each with the reason.
    */
   Map<String, String> ask(Map<String, String> incarnations) throws IOException {
     Map<String, String> missing = new TreeMap<>();
@@ -209,7 +212,7 @@ public final class FirstStart {
 
   private void check(Member peer, BootstrapState answer) throws IOException {
     boolean sameCluster = answer.getCluster().equals(config.cluster());
-    // First, because the other checks fail too if servers have rejoined since under other ids.
+    // Check this first: the other checks also fail if servers have since rejoined under new ids.
     if (sameCluster
         && answer.getMember()
         && !incarnation.number().equals(answer.getInitialMembersMap().get(config.id()))) {
@@ -227,7 +230,7 @@ public final class FirstStart {
               "%s is server %s of cluster %s, but the settings expect server %s of cluster %s. Check the settings 'servers' and 'cluster'",
               peer.client(), answer.getServer(), answer.getCluster(), peer.id(), config.cluster()));
     }
-    // With different lists of members, two majorities could have no server in common.
+    // With different member lists, two majorities might not overlap.
     Set<String> ids = config.members().stream().map(Member::id).collect(Collectors.toSet());
     Set<String> initialMembers = answer.getInitialMembersMap().keySet();
     if (initialMembers.contains(config.id()) && !initialMembers.equals(ids)) {
@@ -281,7 +284,7 @@ public final class FirstStart {
     return server;
   }
 
-  /** Answers all other calls with UNAVAILABLE, which clients retry. */
+  /** Fails all calls except GetBootstrapState with UNAVAILABLE, which clients retry. */
   private static final class OnlyBootstrap implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(

@@ -5,9 +5,9 @@ import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.ratis.storage.Incarnation;
 
 /**
- * A server without data was started under the id of a member. It must not run: it could vote twice
- * in one term, or help to elect a leader without entries that it acknowledged. It can rejoin under
- * another id.
+ * Thrown when a server without data is started under the id of a member. It must not run: it could
+ * vote twice in one term, or help elect a leader that lacks entries it acknowledged. It can rejoin
+ * under a new id.
  */
 public final class MemberDataLostException extends DataDirectoryException {
   private static final long serialVersionUID = 1L;

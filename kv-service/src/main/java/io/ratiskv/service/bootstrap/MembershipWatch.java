@@ -26,18 +26,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks, on a dedicated thread, that a running server still belongs where it serves. It halts a
- * server that was replaced or removed while it was down, or that a {@link FormerCluster} confirms
- * as a member, and warns if the {@code servers} setting is stale.
+ * Checks, on a dedicated thread, that a running server is still a valid member of its cluster. It
+ * halts a server that was replaced or removed while it was down, or that a {@link FormerCluster}
+ * confirms as a member, and warns if the {@code servers} setting is stale.
  */
 public final class MembershipWatch implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipWatch.class);
   private static final Duration PERIOD = Duration.ofMillis(250);
 
-  /** How many checks without a leader pass between two requests to the other servers. */
+  /** The number of consecutive checks without a leader after which the peers are queried. */
   private static final int LEADERLESS_CHECKS = 12;
 
-  /** How many checks pass before another claim of a former cluster is verified. */
+  /** The number of checks to skip after verifying a former cluster's claim to this server. */
   private static final int CLAIM_CHECKS = 4;
 
   private final ServerConfig config;
@@ -47,19 +47,19 @@ public final class MembershipWatch implements Closeable {
   private final PeerAdminClient peers;
   private final ClaimCheck claims;
 
-  /** A restore replaces the former cluster on purpose, and so does a server that joins another. */
+  /** False after a restore or a join: both leave any former cluster on purpose. */
   private final boolean isBootstrapped;
 
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-membership"));
 
-  // Used only by the thread.
+  // Confined to the watch's thread.
   private int leaderlessChecks;
   private int checksUntilClaim;
   private List<Peer> lastMembers = List.of();
 
   /**
-   * Creates a watch that waits for {@link #start}.
+   * Creates a watch that is idle until {@link #start}.
    *
    * @param config the settings, with the configured server id
    */
@@ -166,7 +166,10 @@ public final class MembershipWatch implements Closeable {
                     || member.client().equals(each.client().toString()));
   }
 
-  /** Ratis tells a former member only if it reaches the leader under an id that it knows. */
+  /**
+   * Halts this server if the leader no longer lists it. Ratis notifies a former member only if that
+   * member contacts the leader under an id that the leader knows.
+   */
   private void checkStillMember() throws IOException {
     MemberList list =
         peers

@@ -31,23 +31,23 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks other servers through their ports for clients, before or besides Raft. Opens a connection
- * for each question, and waits two seconds at most for what a server knows. Thread-safe.
+ * Calls the Admin service of other servers on their client ports, independently of Raft. Opens a
+ * connection for each call. Queries time out after two seconds. Thread-safe.
  */
 public final class PeerAdminClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** Between two searches for a leader. */
+  /** The delay between two attempts to find the leader. */
   private static final Duration PAUSE = Duration.ofMillis(200);
 
   private final @Nullable SslContext tls;
 
-  /** With the certificates for connecting to other servers; null: in plain text. */
+  /** Creates a client that connects with these credentials, or in plaintext if they are null. */
   public PeerAdminClient(@Nullable Credentials credentials) {
     tls = credentials == null ? null : credentials.asking();
   }
 
-  /** What a server says of its first start; fails as {@link #status}. */
+  /** Returns a server's bootstrap state. Throws like {@link #status}. */
   BootstrapState bootstrapState(String endpoint) {
     return call(
         endpoint,
@@ -56,10 +56,10 @@ public final class PeerAdminClient {
   }
 
   /**
-   * The highest feature level that all members know; 0 if one of them doesn't answer, or another
-   * server in its place.
+   * Returns the highest feature level that all members support; 0 if a member does not respond, or
+   * a different server responds at its address.
    *
-   * @param endpoints of the members, by id
+   * @param endpoints the members' client endpoints, by id
    */
   public int commonFeatureLevel(String cluster, Map<String, String> endpoints) {
     int common = FeatureLevel.NEWEST;
@@ -77,39 +77,39 @@ public final class PeerAdminClient {
     }
   }
 
-  /** The highest feature level that a server knows. The first version doesn't say it. */
+  /** Returns the highest feature level that a server supports. The oldest servers report none. */
   public static int featureLevel(BootstrapState answer) {
     return Math.max(FeatureLevel.BASIC, answer.getFeatureLevel());
   }
 
   /**
-   * A server's own status.
+   * Returns the status of the server at an endpoint.
    *
-   * @throws StatusRuntimeException if it doesn't answer in time
+   * @throws StatusRuntimeException if the call fails or times out
    */
   public ServerStatus status(String endpoint) {
     return call(endpoint, TIMEOUT, stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()));
   }
 
-  /** The members, from a leader with a quorum; fails as {@link #status}. */
+  /** Returns the members, as listed by a leader with a quorum. Throws like {@link #status}. */
   MemberList members(String endpoint) {
     return call(
         endpoint, TIMEOUT, stub -> stub.listMembers(ListMembersRequest.getDefaultInstance()));
   }
 
   /**
-   * What the leader of a cluster says of it.
+   * A cluster's leader, and the members that it lists.
    *
-   * @param endpoint its port for clients
+   * @param endpoint the leader's client endpoint
    */
   record Leader(String endpoint, MemberList members) {}
 
   /**
-   * Asks until the cluster's leader answers. Ignores servers of clusters with other names.
+   * Polls until the cluster's leader responds. Ignores servers of clusters with other names.
    *
-   * @param config of the server that asks; names some members at least
-   * @param status told what it waits for
-   * @return empty if time is up
+   * @param config this server's configuration, which lists at least some of the members
+   * @param status receives progress messages during the wait
+   * @return the leader; empty on timeout
    */
   Optional<Leader> awaitLeader(ServerConfig config, Duration timeout, Consumer<String> status)
       throws InterruptedIOException {
@@ -127,7 +127,7 @@ public final class PeerAdminClient {
     }
   }
 
-  /** Null if there is no leader, or it doesn't answer within a second. */
+  /** Returns the leader, or null if none responds within a second. */
   @Nullable Leader presentLeader(ServerConfig config) {
     return CompletableFuture.supplyAsync(() -> leader(config, new LinkedHashMap<>()))
         .completeOnTimeout(null, 1, TimeUnit.SECONDS)
@@ -143,10 +143,10 @@ public final class PeerAdminClient {
     }
   }
 
-  /** Null if no server answers as the leader; adds why, by endpoint. */
+  /** Returns the leader, or null. Adds the reason for each failed endpoint to {@code failures}. */
   private @Nullable Leader leader(ServerConfig config, Map<String, String> failures) {
-    // With the epoch that the server there must have; 0 for any. An address that a server names may
-    // lead to another cluster from here.
+    // Maps each candidate to the cluster epoch that it must have; 0 for any. A leader address that
+    // a peer reports may belong to a different cluster when it is resolved on this host.
     Map<String, Long> endpoints = new LinkedHashMap<>();
     config.members().stream()
         .filter(member -> !member.id().equals(config.id()))
@@ -156,10 +156,10 @@ public final class PeerAdminClient {
         ServerStatus status = status(endpoint);
         endpoints.putIfAbsent(status.getLeaderEndpoint(), status.getEpoch());
       } catch (StatusRuntimeException e) {
-        // It is asked once more, for the members.
+        // The loop below calls this endpoint again, and records the failure.
       }
     }
-    // Of a server that knows no leader.
+    // A server that knows no leader reports an empty endpoint.
     endpoints.remove("");
     for (Map.Entry<String, Long> candidate : endpoints.entrySet()) {
       String endpoint = candidate.getKey();
@@ -183,7 +183,7 @@ public final class PeerAdminClient {
     return null;
   }
 
-  /** Asks the leader to add a member, and waits until that votes. */
+  /** Asks the leader to add a member, and waits until the member is a voter. */
   void add(String leader, AddMemberRequest request, Duration timeout) {
     var unused = call(leader, timeout, stub -> stub.addMember(request));
   }

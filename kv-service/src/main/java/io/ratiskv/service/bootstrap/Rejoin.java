@@ -27,30 +27,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings back a server that lost its data: as a new member, in the place of the one that it was.
+ * Returns a server that lost its data to the cluster, as a new member that replaces its old one.
  *
- * <p>The former member stays until the new one has all data; then one change of the members
- * replaces it. So the cluster never has fewer members than before, and bears as many failures. The
- * leader does it only if a majority agrees, and the former member has not answered for a while.
+ * <p>The old member stays in the configuration until the new one has caught up; then a single
+ * membership change swaps them. So the cluster never shrinks, and tolerates as many failures as
+ * before. The leader makes the change only if it has a quorum, and the old member has not responded
+ * for a while.
  *
- * <p>Each step finds out whether it was done before, so all can be repeated after any end.
+ * <p>Each step is idempotent, so the procedure can be repeated after a crash at any point.
  */
 public final class Rejoin {
   private static final Logger LOG = LoggerFactory.getLogger(Rejoin.class);
 
-  /** How long a server tries by itself. */
+  /** How long an automatic rejoin keeps trying. */
   private static final Duration MAX_TIME = Duration.ofHours(1);
 
-  /** How long it looks for a leader before it looks again whether there still is a cluster. */
+  /** How long to look for a leader before checking again whether the cluster still exists. */
   private static final Duration ROUND = Duration.ofSeconds(10);
 
-  /** Their number, and not the time: a start may have waited for the other servers before. */
+  /** Retries are counted, not timed, because a start may first wait long for its peers. */
   private static final long MAX_ROUNDS = MAX_TIME.dividedBy(ROUND);
 
-  /** How long one call waits; the leader goes on after it. */
+  /** The timeout of one AddMember call. The leader continues the change after it expires. */
   private static final Duration ANSWER = Duration.ofSeconds(30);
 
-  /** A refusal may come from a leader that has just begun. */
+  /** Rejections are retried, because a newly elected leader may reject a valid request. */
   private static final int MAX_REFUSALS = 3;
 
   private final ServerConfig config;
@@ -73,32 +74,34 @@ public final class Rejoin {
   }
 
   /**
-   * For a server that nobody watches. It does nothing where a person would have to decide.
+   * Creates an automatic rejoin, which does nothing in cases that need an operator's decision.
    *
-   * @param config with the id that the server had when it was new
-   * @param status told what the server waits for
+   * @param config the configuration, with the server's original id
+   * @param status receives what the server is waiting for
    */
   public static Rejoin byItself(ServerConfig config, Security security, Consumer<String> status) {
     return new Rejoin(config, true, security, MAX_TIME, status);
   }
 
   /**
-   * For a person who says that the server's data is lost.
+   * Creates a manual rejoin, for an operator who has declared the server's data lost.
    *
-   * @param config with the id that the server had
-   * @param timeout for each step of the cluster
+   * @param config the configuration, with the server's previous id
+   * @param timeout the timeout for each step that waits for the cluster
    */
   public static Rejoin asked(ServerConfig config, Security security, Duration timeout) {
     return new Rejoin(config, false, security, timeout, words -> {});
   }
 
-  /** Whether a server failed because its data is lost. */
+  /** Returns whether the failure means that the server's data is lost. */
   public static boolean isDataLost(@Nullable Throwable failure) {
     return failure instanceof DamagedSnapshotsException
         || (failure instanceof DataDirectoryException folder && folder.isDataLost());
   }
 
-  /** Whether a server failed because its data is lost, and there are others that have it. */
+  /**
+   * Returns whether a rejoin can fix the failure: the data is lost, and there are other members.
+   */
   public static boolean helps(ServerConfig config, @Nullable Throwable failure) {
     return isDataLost(failure) && config.members().size() > 1;
   }
@@ -108,10 +111,10 @@ public final class Rejoin {
   }
 
   /**
-   * Opens a server. If that fails because its data is lost, and the server may rejoin by itself,
-   * makes room for the new member and opens that.
+   * Opens a server. If that fails because its data is lost and auto-rejoin is enabled, prepares the
+   * data directory for a new member and retries.
    *
-   * @throws DataDirectoryException if the server can't come back by itself
+   * @throws DataDirectoryException if the server cannot rejoin automatically
    */
   public <S> S open(Opening<S> opening) throws IOException {
     for (int round = 0; true; round++) {
@@ -130,11 +133,11 @@ public final class Rejoin {
   }
 
   /**
-   * Refuses data that a disk brings back after the server has come back without it, and that of a
-   * server that was removed. Asks only a leader that answers at once, because the cluster may need
-   * this server.
+   * Rejects the data of a removed server, and old data that reappears after a rejoin, for example
+   * on a remounted disk. Skips the check unless a leader responds promptly, because the cluster may
+   * need this server for a quorum.
    *
-   * @param folder with data that is whole
+   * @param folder a data directory that is intact
    */
   public void check(DataDirectory folder) throws IOException {
     String self = folder.incarnation().server().server();
@@ -173,12 +176,12 @@ public final class Rejoin {
   }
 
   /**
-   * Moves the server's data aside, and gives its folder to the new member. Before anything is
-   * changed, makes sure that the cluster has a place for it.
+   * Moves the server's data aside, and assigns its data directory to the new member. First verifies
+   * that the cluster can accept the new member.
    *
-   * @param id of the new member
-   * @return where the old data is; empty if there was none
-   * @throws MemberDataLostException if the cluster has no place for it
+   * @param id the id of the new member
+   * @return the new location of the old data; empty if there was none
+   * @throws MemberDataLostException if the cluster has no member that this server can replace
    * @throws IllegalArgumentException if the id was used before
    */
   public Optional<Path> makeRoom(String id) throws IOException {
@@ -201,11 +204,11 @@ public final class Rejoin {
   }
 
   /**
-   * Adds the new member, and returns when it has all data and votes.
+   * Adds the new member, and returns when it has caught up and is a voter.
    *
-   * @param self the new member, which runs
-   * @param failed whether it has failed meanwhile, which ends the attempt
-   * @throws MemberDataLostException if the cluster refuses, or doesn't do it in time
+   * @param self the new member, which must be running
+   * @param failed returns whether the new member has failed, which aborts the attempt
+   * @throws MemberDataLostException if the cluster rejects the change, or it times out
    */
   public void join(Member self, BooleanSupplier failed) throws IOException {
     long start = System.nanoTime();
@@ -247,7 +250,7 @@ public final class Rejoin {
         .orElseThrow(() -> cannot("for " + timeout.toSeconds() + " s there was no leader"));
   }
 
-  /** The member that this server was; empty if a person has removed it before. */
+  /** Returns the id of the member to replace; empty if an operator has already removed it. */
   private String replaced(MemberList members, String self) throws MemberDataLostException {
     String addresses = config.self().client() + "/" + config.self().raft();
     for (ClusterMember member : members.getMembersList()) {
@@ -268,7 +271,7 @@ public final class Rejoin {
             + members.getMembersList().stream().map(Rejoin::text).collect(Collectors.joining(",")));
   }
 
-  /** As {@link Member#toString} has it. */
+  /** Formats a member like {@link Member#toString}. */
   private static String text(ClusterMember member) {
     return member.getServer() + "=" + member.getEndpoint() + "/" + member.getRaftEndpoint();
   }

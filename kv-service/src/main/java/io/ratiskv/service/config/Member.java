@@ -5,8 +5,9 @@ import java.util.regex.Pattern;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
- * One server of a cluster. As text: {@code ID=HOST:PORT/HOST:PORT}, the port for clients first. The
- * second one can be left out if it is on the same host, with a number that is greater by 100.
+ * One server of a cluster. Its text form is {@code ID=HOST:PORT/HOST:PORT}: the client address,
+ * then the peer address. If the peer address is omitted, it is the client port plus 100 on the same
+ * host.
  *
  * @param id its name in the cluster: 1 to 64 letters, digits, dots, hyphens and underscores
  * @param client where clients connect
@@ -15,7 +16,7 @@ import org.apache.ratis.protocol.RaftPeer;
 public record Member(String id, Endpoint client, Endpoint raft) {
   private static final Pattern ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
-  /** From the port for clients to the one for the other servers, if that isn't named. */
+  /** The default peer port is the client port plus this offset. */
   private static final int RAFT_OFFSET = 100;
 
   public Member {
@@ -27,9 +28,10 @@ public record Member(String id, Endpoint client, Endpoint raft) {
   }
 
   /**
-   * Reads the text of a server, with or without its second port.
+   * Parses a member's text form, with or without the peer address.
    *
-   * @throws IllegalArgumentException naming the text and what is wrong in it
+   * @throws IllegalArgumentException if the text is invalid; the message quotes it and gives the
+   *     reason
    */
   public static Member parse(String text) {
     int equals = text.indexOf('=');
@@ -51,7 +53,7 @@ public record Member(String id, Endpoint client, Endpoint raft) {
     }
   }
 
-  /** With its endpoints as {@code HOST:PORT}. */
+  /** Creates a member from endpoints in the form {@code HOST:PORT}. */
   public static Member of(String id, String client, String raft) {
     return new Member(id, Endpoint.parse(client), Endpoint.parse(raft));
   }
@@ -82,7 +84,7 @@ public record Member(String id, Endpoint client, Endpoint raft) {
       }
     }
 
-    /** Reads {@code host:port}; an IPv6 address stands in brackets. */
+    /** Parses {@code host:port}. An IPv6 address must be in brackets. */
     public static Endpoint parse(String text) {
       int colon = text.lastIndexOf(':');
       try {

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that ports which accept anyone listen on the loopback address only. These are ports
- * without TLS, and ports for clients that need no certificate. {@code --insecure-plain-text} allows
- * them on any address.
+ * Checks that unauthenticated ports listen on a loopback address only. These are ports without TLS,
+ * and ports that require no client certificate. {@code --insecure-plain-text} allows them on any
+ * address.
  */
 public final class PlainText {
   private static final Logger LOG = LoggerFactory.getLogger(PlainText.class);
@@ -19,9 +19,9 @@ public final class PlainText {
   private PlainText() {}
 
   /**
-   * Checks all ports. The HTTP port has the same TLS as the port for clients.
+   * Checks all ports. The HTTP port shares the TLS settings of the client port.
    *
-   * @throws IllegalArgumentException naming the ports and what to do
+   * @throws IllegalArgumentException if a port is exposed; the message names it and the remedy
    */
   public static void check(ServerConfig config) {
     SecurityConfig security = config.security();
@@ -56,7 +56,7 @@ public final class PlainText {
               + " --peer-tls-key and --peer-tls-ca for peers)",
           "plaintext at " + open);
     } else if (!clients.isEmpty() && !security.knowsClients()) {
-      // That encrypts, but lets everyone in.
+      // TLS without client certificates encrypts the traffic, but admits any client.
       refuseOrWarn(
           security,
           "without --tls-ca, clients need no certificate at "

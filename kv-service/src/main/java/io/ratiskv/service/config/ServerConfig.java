@@ -14,24 +14,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * The configuration of one server.
  *
- * @param cluster the cluster's name; servers and folders of other clusters are refused
+ * @param cluster the cluster's name; servers and data directories of other clusters are rejected
  * @param id this server's id among the members
  * @param members all servers of the cluster, including this one
- * @param joins whether the server joins an existing cluster; only used if the data folder is empty
- * @param autoRejoin whether a member that lost its data comes back by itself, under an id that it
- *     finds in its data folder from then on; {@code id} stays what it is
- * @param data the data folder
+ * @param joins whether the server joins an existing cluster; only used if the data directory is
+ *     empty
+ * @param autoRejoin whether a member that lost its data rejoins automatically. Its new id is stored
+ *     in the data directory; {@code id} does not change
+ * @param data the data directory
  * @param snapshots when snapshots are taken
  * @param http the port for metrics, health and status; null: none
  * @param ratisAdmin the port for Ratis's own tools; null: none
- * @param redis the port for clients of Redis, which the process opens beside the server; null: none
- * @param featureLevel the highest that the server knows. Tests set a lower one, so that it behaves
- *     like an older version
+ * @param redis the Redis port, which the process opens alongside the server; null: none
+ * @param featureLevel the highest feature level that the server supports. Tests set a lower one to
+ *     simulate an older version
  * @param electionTimeout how long a follower waits for the leader before it starts an election,
  *     from 200 ms to 30 s. The other timeouts derive from it
  * @param listenClient where the client port listens; null: at this member's advertised address
  * @param listenPeer where the peer port listens; null: at this member's advertised address
- * @param httpHosts further host names under which the HTTP port accepts requests without TLS
+ * @param httpHosts additional host names under which the HTTP port accepts requests without TLS
  */
 public record ServerConfig(
     String cluster,
@@ -51,7 +52,7 @@ public record ServerConfig(
     Member.@Nullable Endpoint listenClient,
     Member.@Nullable Endpoint listenPeer,
     List<String> httpHosts) {
-  /** Survives a pause of the leader of up to 0.9 s. */
+  /** The default election timeout, which tolerates leader pauses of up to 0.9 s. */
   public static final Duration DEFAULT_ELECTION_TIMEOUT = RaftConfig.DEFAULT_ELECTION_TIMEOUT;
 
   private static final Duration MIN_ELECTION_TIMEOUT = Duration.ofMillis(200);
@@ -62,7 +63,7 @@ public record ServerConfig(
   private static final long MIN_SEGMENT_BYTES = 64L << 10;
   private static final long MAX_SEGMENT_BYTES = 32L << 20;
 
-  /** Leaves room for what a server appends to its id when it has lost its data. */
+  /** The longest id that leaves space for the suffix that an automatic rejoin appends. */
   private static final int MAX_REJOINING_ID = 55;
 
   public ServerConfig {
@@ -82,7 +83,7 @@ public record ServerConfig(
       check(ids.add(member.id()), "duplicate server ID " + member.id());
       for (Member.Endpoint endpoint : List.of(member.client(), member.raft())) {
         check(endpoints.add(endpoint), "duplicate address " + endpoint);
-        // Java accepts no certificate for such a name.
+        // Java's TLS host name verification rejects names with underscores.
         check(
             !hasTls || !endpoint.host().contains("_"),
             "with TLS, host names must not contain underscores, but server %s has: %s"
@@ -168,15 +169,15 @@ public record ServerConfig(
   }
 
   /**
-   * For a server of a new cluster, with default limits, and without HTTP, TLS and Redis.
+   * Returns a builder whose defaults are a new cluster, default limits, and no HTTP, TLS or Redis.
    *
-   * @param id one of the members'
+   * @param id this server's id, which must be one of {@code members}
    */
   public static Builder builder(String cluster, String id, List<Member> members, Path data) {
     return new Builder(cluster, id, members, data);
   }
 
-  /** This server. */
+  /** Returns the member that represents this server. */
   public Member self() {
     return members.stream().filter(member -> member.id().equals(id)).findAny().orElseThrow();
   }
@@ -191,7 +192,7 @@ public record ServerConfig(
     return listenPeer == null ? self().raft() : listenPeer;
   }
 
-  /** The same server under another id, with everything else as it is. */
+  /** Returns a copy of this configuration in which this server has another id. */
   public ServerConfig as(String otherId) {
     Member self = self();
     List<Member> renamed =
@@ -218,7 +219,10 @@ public record ServerConfig(
         httpHosts);
   }
 
-  /** A quarter of the log between two snapshots, because the log is purged by whole segments. */
+  /**
+   * Returns the size of a log segment: a quarter of the log between two snapshots, within 64 KiB to
+   * 32 MiB, because the log is purged in whole segments.
+   */
   public long segmentBytes() {
     long logBytes = snapshots.logBytes();
     return logBytes == SnapshotPolicy.NEVER
@@ -226,7 +230,7 @@ public record ServerConfig(
         : Math.max(MIN_SEGMENT_BYTES, Math.min(MAX_SEGMENT_BYTES, logBytes / 4));
   }
 
-  /** Each method sets what {@link ServerConfig} has under the same name. */
+  /** Builds a {@link ServerConfig}. Each setter sets the record component of the same name. */
   public static final class Builder {
     private final String cluster;
     private final String id;
@@ -319,9 +323,9 @@ public record ServerConfig(
     }
 
     /**
-     * Checks all of it.
+     * Validates and returns the configuration.
      *
-     * @throws IllegalArgumentException if it can't be; the message names the value
+     * @throws IllegalArgumentException if a value is invalid; the message names it
      */
     public ServerConfig build() {
       check(

@@ -1,17 +1,19 @@
 package io.ratiskv.service.config;
 
 /**
- * The limits of one server. They decide which requests wait or are refused, never what a request
+ * The limits of one server. They decide which requests wait or are rejected, never what a request
  * does.
  *
- * @param pendingRequests the most unanswered requests of all clients; further ones are refused
- * @param pendingBytes the most bytes in them
- * @param streamRequests the most unanswered requests of one client; further ones aren't read
- * @param entriesInFlight the most log entries that are submitted and not yet applied
- * @param scans the most scans of all clients at a time; further ones are refused
- * @param watches the most watches of all clients at a time; further ones are refused
- * @param dataBytes the most bytes of data, as {@link
- *     io.ratiskv.statemachine.core.KvState#dataBytes} counts; what would make it larger is refused
+ * @param pendingRequests the maximum number of pending requests of all clients; more are rejected
+ * @param pendingBytes the maximum total size of the pending requests
+ * @param streamRequests the maximum number of pending requests of one client; at this limit the
+ *     server stops reading from its stream
+ * @param entriesInFlight the maximum number of log entries that are submitted and not yet applied
+ * @param scans the maximum number of concurrent scans of all clients; more are rejected
+ * @param watches the maximum number of open watches of all clients; more are rejected
+ * @param dataBytes the maximum data size, as counted by
+ *     {@link io.ratiskv.statemachine.core.KvState#dataBytes}; writes that would exceed it are
+ *     rejected
  */
 public record ServiceLimits(
     int pendingRequests,
@@ -23,10 +25,10 @@ public record ServiceLimits(
     long dataBytes) {
   private static final long PENDING_BYTES = 64L << 20;
 
-  /** In a smaller heap no server runs. */
+  /** The floor of the computed data limit, for very small heaps. */
   private static final long MIN_DATA_BYTES = 1L << 20;
 
-  /** For the only server in this JVM. */
+  /** The limits for a server that has this JVM's heap to itself. */
   public static final ServiceLimits DEFAULT = forEachOf(1);
 
   /**

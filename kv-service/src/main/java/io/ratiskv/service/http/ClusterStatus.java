@@ -15,31 +15,32 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /**
- * The status of all members, for the page. The answers are kept for a second, so the load on the
- * other servers doesn't grow with the number of viewers. Any thread may ask.
+ * Collects the status of all members for the status page. The server polls the members because the
+ * browser may not be able to reach them. The result is cached for a second, so the load on them
+ * does not grow with the number of viewers. Thread-safe.
  */
 final class ClusterStatus {
   private static final Duration FRESH = Duration.ofSeconds(1);
 
-  /** A server that has not answered by then counts as silent. */
+  /** A server that does not respond within this time is reported as unresponsive. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final Function<String, ServerStatus> others;
   private final Executor threads;
 
-  /** Whether a caller asks the other servers; no other caller waits for it. */
+  /** Whether a caller is polling the members. Other callers do not wait for it. */
   private final AtomicBoolean asking = new AtomicBoolean();
 
-  /** As JSON; empty before the first answer. */
+  /** The latest result as JSON; empty until the first poll completes. */
   private volatile String last = "";
 
   private volatile long freshUntilNanos = System.nanoTime();
 
   /**
-   * Creates an object that has asked no server yet.
+   * Creates an instance with an empty cache.
    *
-   * @param others returns the status of the server at an endpoint, or throws what tells why it
-   *     doesn't answer
+   * @param others returns the status of the server at an endpoint, or throws an exception with the
+   *     reason for the failure
    * @param threads runs a call of {@code others} for each server
    */
   ClusterStatus(Function<String, ServerStatus> others, Executor threads) {
@@ -48,8 +49,8 @@ final class ClusterStatus {
   }
 
   /**
-   * Returns the status of all members as JSON. One caller waits until all servers have answered or
-   * timed out. Meanwhile other callers get the previous answer, or an empty list if there is none.
+   * Returns the status of all members as JSON. One caller waits until all servers have responded or
+   * timed out. Meanwhile other callers get the previous result, or an empty list if there is none.
    */
   String ask(ServerStatus own, Map<String, String> members) {
     if (System.nanoTime() - freshUntilNanos > 0 && asking.compareAndSet(false, true)) {

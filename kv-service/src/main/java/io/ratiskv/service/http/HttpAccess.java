@@ -13,14 +13,16 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may see what at an HTTP port. It has the certificates of the port for clients. Some pages are
- * open to all, because a probe has no certificate. Any thread may call.
+ * Access control for the HTTP port, which uses the certificates of the client port. The health
+ * endpoints require no certificate, because probes have none. Thread-safe.
  *
- * <p>Refuses what a page of another web site asks with the rights of the person who looks at it:
- * with his certificate, or from his machine to a port on its loopback address.
+ * <p>Also rejects cross-site requests and DNS rebinding, by which another web site could use a
+ * visitor's client certificate, or reach a port on the visitor's loopback address.
  */
 final class HttpAccess {
-  /** An address, or a name without a dot. Any site could let another name point to this server. */
+  /**
+   * Matches IP addresses and names without a dot, which a web site cannot use for DNS rebinding.
+   */
   private static final Pattern SAFE_HOST =
       Pattern.compile("(?:[^.:\\[\\]]+|[0-9.]+|\\[[0-9a-fA-F:.]+])(?::[0-9]+)?");
 
@@ -32,9 +34,11 @@ final class HttpAccess {
   private final Quotas quotas;
 
   /**
-   * @param isLocal whether only this machine reaches the port
+   * Creates the access control for one port.
+   *
+   * @param isLocal whether the port listens on a loopback address
    * @param forAll the paths that need no certificate
-   * @param hosts further host names that may be used without TLS
+   * @param hosts additional host names that are accepted without TLS
    */
   HttpAccess(Security security, boolean isLocal, Set<String> forAll, List<String> hosts) {
     this.hosts = hosts;
@@ -46,7 +50,7 @@ final class HttpAccess {
     this.quotas = new Quotas(security.config().limits(), System::nanoTime);
   }
 
-  /** TLS for a connection; null: plain text. A client without a certificate still connects. */
+  /** Returns a connection's TLS engine, or null for plaintext. Client certificates are optional. */
   @Nullable SSLEngine tls() {
     if (tls == null) {
       return null;
@@ -57,7 +61,10 @@ final class HttpAccess {
     return engine;
   }
 
-  /** Counts a request. Returns null if it may be answered, or else the answer that says why not. */
+  /**
+   * Returns the error response for a request, or null if it is allowed. Counts data requests
+   * against the caller's rate limit.
+   */
   @Nullable Answer refusal(NettyCall call) {
     if (security.config().knowsClients()
         && call.caller().equals(Principal.NOBODY)
@@ -95,11 +102,11 @@ final class HttpAccess {
             .anyMatch(each -> each.equalsIgnoreCase(name) || each.equalsIgnoreCase(host));
   }
 
-  /** Browsers send these headers themselves; pages can't change them. */
+  /** Returns whether a request is cross-site, judging by headers that a web page cannot forge. */
   private boolean isFromElsewhere(NettyCall call, @Nullable String host) {
     String site = call.header("Sec-Fetch-Site");
     String origin = call.header("Origin");
-    // An old browser sends only the origin. Behind a proxy that differs from what we see.
+    // Origin is only a fallback for old browsers: behind a proxy it may not match the Host header.
     return site == null
         ? origin != null && !origin.equals((tls == null ? "http://" : "https://") + host)
         : !List.of("same-origin", "none").contains(site);

@@ -31,21 +31,21 @@ import org.apache.ratis.thirdparty.io.netty.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the requests of one connection, one after the other, and sends the answers. The fields
- * belong to the thread of the connection.
+ * Reads the requests of one connection sequentially, and sends the responses. The mutable fields
+ * are confined to the connection's event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A write that fails closes the connection.
 final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
-  /** For a whole request. */
+  /** The timeout for receiving a whole request. */
   private static final int REQUEST_SECONDS = 300;
 
-  /** A client that still sends loses the answer if the port closes before it has read it. */
+  /** Delays the close after an error: a client that is still sending would lose the response. */
   private static final int LINGER_SECONDS = 2;
 
   private enum State {
     READS,
     ANSWERS,
-    /** What still comes is of no interest. */
+    /** The last response is being sent; further input is discarded. */
     ENDS
   }
 
@@ -54,7 +54,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private ByteArrayOutputStream body = new ByteArrayOutputStream(0);
   private State state = State.READS;
 
-  /** Null before its headers are read. */
+  /** The current request; null until its headers are read. */
   private @Nullable HttpRequest request;
 
   private @Nullable Future<?> deadline;
@@ -73,7 +73,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private void expectRequest() {
     state = State.READS;
     request = null;
-    // Not reset: an idle connection would keep the memory of its largest value.
+    // Allocate a new buffer: after reset(), an idle connection would retain its largest body.
     body = new ByteArrayOutputStream(0);
     deadline = channel.eventLoop().schedule(this::late, REQUEST_SECONDS, SECONDS);
     channel.config().setAutoRead(true);
@@ -88,17 +88,17 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (refusal != null) {
       refuse(refusal);
     } else if (part instanceof LastHttpContent && request != null) {
-      // Before the state changes: if this throws, closing the connection returns the place.
+      // Do this before the state changes: if it throws, closing the connection releases the permit.
       NettyCall call = new NettyCall(this, request, body.toByteArray());
       state = State.ANSWERS;
       stopClock();
-      // The next request has to wait.
+      // Stop reading until the response is sent.
       channel.config().setAutoRead(false);
       server.handle(call);
     }
   }
 
-  /** Returns null, or why the request can't be answered. */
+  /** Consumes part of a request. Returns an error response if it is rejected, otherwise null. */
   private @Nullable Answer read(HttpObject part) {
     Throwable failure = part.decoderResult().cause();
     if (failure instanceof TooLongHttpLineException) {
@@ -182,7 +182,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (state == State.READS && event instanceof IdleStateEvent idle && idle.state() == ALL_IDLE) {
       late();
     } else if (event.equals(IdleStateEvent.WRITER_IDLE_STATE_EVENT) && hasUnsent()) {
-      // Not yet at the first event: what is unsent may have been written just before it.
+      // The client has stopped reading. The first idle event is ignored, because the pending output
+      // may have been written just before it.
       channel.close();
     }
   }
@@ -202,7 +203,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    // The client went away, or speaks no TLS.
+    // The client disconnected, or the TLS handshake failed.
     channel.close();
   }
 
@@ -214,7 +215,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
   }
 
-  /** Answers a request before its end. */
+  /** Sends an error response before the request is fully read, then closes the connection. */
   private void refuse(Answer answer) {
     state = State.ENDS;
     stopClock();
@@ -274,7 +275,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     setHeaders(response, beginning, false);
     HttpUtil.setTransferEncodingChunked(response, request != null && isVersion11(request));
     channel.writeAndFlush(response);
-    // Only who reads hears that the client is gone.
+    // A disconnect is only detected while reading.
     channel.config().setAutoRead(true);
   }
 }

@@ -9,15 +9,15 @@ import org.apache.ratis.thirdparty.io.netty.util.concurrent.EventExecutor;
 
 /**
  * Limits the connections of the HTTP port. At the limit, a new connection evicts the least recently
- * used one, so idle and stalled clients cannot lock out a probe. Only the port's event loop may
- * call, except for {@link #close}.
+ * used one, so idle and stalled clients cannot lock out a probe. Confined to the port's event loop,
+ * except for {@link #close}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Nothing follows from a failed close.
 final class HttpConnections {
   private final ChannelGroup open;
   private final int limit;
 
-  /** The least recently used comes first. */
+  /** The connections that may be evicted, least recently used first. */
   private final Set<Channel> evictable = new LinkedHashSet<>();
 
   HttpConnections(EventExecutor loop, int limit) {
@@ -42,7 +42,7 @@ final class HttpConnections {
     return true;
   }
 
-  /** Makes a connection the last to be evicted, and ends its pinning. */
+  /** Marks a connection as the most recently used, and unpins it. */
   void used(Channel channel) {
     evictable.remove(channel);
     if (channel.isOpen()) {
@@ -55,7 +55,7 @@ final class HttpConnections {
     evictable.remove(channel);
   }
 
-  /** Closes all connections and waits for that. */
+  /** Closes all connections and waits until they are closed. */
   void close() {
     open.close().awaitUninterruptibly();
   }

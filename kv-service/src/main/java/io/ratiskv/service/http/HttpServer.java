@@ -45,8 +45,11 @@ import org.slf4j.LoggerFactory;
  * The HTTP server, for metrics, health, status and the data API. It starts before the server joins
  * its cluster: until then the server is alive and not ready.
  *
- * <p>The connections and the requests for the data at a time are limited, so monitoring can't slow
- * down the server.
+ * <p>Connections and concurrent data requests are limited, so HTTP clients cannot overload the
+ * server.
+ *
+ * <p>It uses Netty's HTTP codec, which comes with gRPC. The JDK's server rejects many unencoded
+ * characters in URLs, drops a request after 20 s, and needs a thread per slow client.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Nothing follows from a failed close.
 public final class HttpServer implements AutoCloseable {
@@ -60,19 +63,21 @@ public final class HttpServer implements AutoCloseable {
   private static final List<String> PAGES =
       List.of("/", "/cluster", ALIVE, "/metrics", READY, "/status");
 
-  /** More than all requests for the data and all streams, so that a probe always finds a place. */
+  /** Exceeds the limits for data requests and streams together, so a probe can always connect. */
   private static final int MAX_CONNECTIONS = 256;
 
-  /** Requests for the data that are read, answered or sent at a time. */
+  /** The maximum number of data requests in progress, from their headers to their response. */
   private static final int MAX_CALLS = 64;
 
-  /** Some are left for probes whatever the data does. */
+  /** Includes spare threads, so that probes are served even when data requests are at the limit. */
   private static final int THREADS = MAX_CALLS + 8;
 
-  /** Room for an address with two long keys, and for a browser's cookies of other servers. */
+  /**
+   * Large enough for a URL with two long keys, and for cookies that other applications have set.
+   */
   private static final int MAX_HEAD_BYTES = 64 << 10;
 
-  /** The limit of servers that are asked at once. */
+  /** The maximum number of threads that poll members for their status. */
   private static final int MAX_ASKED = 16;
 
   private final NioEventLoopGroup loop =
@@ -80,7 +85,10 @@ public final class HttpServer implements AutoCloseable {
   final HttpConnections connections = new HttpConnections(loop.next(), MAX_CONNECTIONS);
   final Semaphore places = new Semaphore(MAX_CALLS);
 
-  /** A connection has one request at a time, but the requests of those that have gone wait, too. */
+  /**
+   * Runs the handlers. A connection has one request at a time, but requests of closed connections
+   * stay queued, so the queue needs its own bound.
+   */
   private final ThreadPoolExecutor threads =
       new ThreadPoolExecutor(
           THREADS,
@@ -110,8 +118,10 @@ public final class HttpServer implements AutoCloseable {
   private volatile @Nullable HttpData data;
 
   /**
-   * @param silence how long a client may send nothing when it is its turn, and half of how long it
-   *     may read nothing
+   * Creates a server and starts listening.
+   *
+   * @param silence the idle timeout while a request is expected. A client that stops reading is
+   *     disconnected after twice this time
    */
   HttpServer(InetSocketAddress address, Security security, List<String> hosts, Duration silence)
       throws IOException {
@@ -145,9 +155,9 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Starts to listen.
+   * Creates a server and starts listening.
    *
-   * @throws IOException if the address can't be used; the message names it
+   * @throws IOException if the address cannot be bound; the message names it
    */
   public static HttpServer open(InetSocketAddress address, Security security, List<String> hosts)
       throws IOException {
@@ -174,27 +184,27 @@ public final class HttpServer implements AutoCloseable {
                 new HttpDecoderConfig()
                     .setMaxInitialLineLength(MAX_HEAD_BYTES)
                     .setMaxHeaderSize(MAX_HEAD_BYTES)),
-            // Keeps what comes behind a request until that is answered.
+            // Holds back pipelined requests until the current one has its response.
             new FlowControlHandler(),
             new HttpConnection(this, channel));
   }
 
-  /** Says from now on why there is no service yet. */
+  /** Sets the startup progress message, which is reported until the service is running. */
   public void starting(String why) {
     start = why;
   }
 
-  /** Shows this service from now on. */
+  /** Sets the source of status, readiness and metrics, which ends the startup phase. */
   public void show(StatusReport service) {
     view = service;
   }
 
-  /** Lets this answer the requests for the data from now on. */
+  /** Sets the handler for {@code /kv/} requests. */
   public void serve(HttpData answers) {
     data = answers;
   }
 
-  /** Answers a request later. */
+  /** Queues a request for a handler thread, or responds with 503 if the queue is full. */
   void handle(NettyCall call) {
     try {
       threads.execute(() -> answer(call));
@@ -223,7 +233,7 @@ public final class HttpServer implements AutoCloseable {
       LOG.error("failed to handle an HTTP request", e);
       call.answer(internalError());
     } catch (Error e) {
-      // Only a response returns the request's place.
+      // Respond even now, because only a response releases the request's permit.
       call.answer(internalError());
       throw e;
     }
@@ -243,8 +253,8 @@ public final class HttpServer implements AutoCloseable {
     StatusReport service = view;
     return switch (call.path()) {
       case "/" -> HTML;
-      // This must not depend on other servers: if a majority is gone, restarting this one makes it
-      // worse.
+      // Liveness must not depend on other servers: without a quorum, restarting this server would
+      // only make things worse.
       case ALIVE -> Answer.text(200, "alive");
       default ->
           service == null

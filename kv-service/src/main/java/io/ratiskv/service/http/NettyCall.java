@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A request on an {@link HttpConnection}. Thread-safe. */
 final class NettyCall extends HttpCall {
-  /** The paths of the data begin with it. */
+  /** The path prefix of the data API. */
   private static final String DATA = "/kv/";
 
   private final HttpConnection connection;
@@ -25,7 +25,7 @@ final class NettyCall extends HttpCall {
   private final byte[] body;
   private final Principal caller;
 
-  /** To be made on the thread of the connection. */
+  /** Creates a call. Must run on the connection's event loop. */
   NettyCall(HttpConnection connection, HttpRequest request, byte[] body) {
     this.connection = connection;
     this.request = request;
@@ -38,7 +38,7 @@ final class NettyCall extends HttpCall {
   }
 
   private static String target(HttpRequest request) {
-    // A client may put the address of the server before it.
+    // A client may send an absolute URL; strip its scheme and host.
     return request.uri().replaceFirst("^(?i:https?)://[^/?]*(?=/)", "");
   }
 
@@ -90,7 +90,7 @@ final class NettyCall extends HttpCall {
   @Override
   public void answer(Answer answer) {
     String accepted = header("Accept");
-    // A browser that follows events gives up for ever after an error, and comes again after an end.
+    // A browser's EventSource gives up after an error status, but reconnects after an empty stream.
     boolean comesAgain =
         answer.status() == 503 && accepted != null && accepted.contains(Answer.EVENTS);
     connection.answer(comesAgain ? new Answer(200, Answer.EVENTS, new byte[0]) : answer);

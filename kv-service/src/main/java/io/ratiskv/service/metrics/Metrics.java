@@ -12,12 +12,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** What the metrics of all servers have in common. */
+/** Creates Prometheus registries, counters and histograms, and renders them as text. */
 public final class Metrics {
   /** The media type of {@link #text}. */
   public static final String TEXT_TYPE = PrometheusTextFormatWriter.CONTENT_TYPE;
 
-  /** One for all servers of this JVM, made when they are first read. */
+  /**
+   * Holds the JVM metrics, which all servers in this JVM share. Initialized on the first scrape.
+   */
   private static final class Jvm {
     static final PrometheusRegistry REGISTRY = new PrometheusRegistry();
 
@@ -28,7 +30,7 @@ public final class Metrics {
 
   private Metrics() {}
 
-  /** A registry for one server, with the metrics of the JVM. */
+  /** Creates the registry for one server, including the JVM metrics. */
   public static PrometheusRegistry registry() {
     PrometheusRegistry registry = new PrometheusRegistry();
     MultiCollector jvm = () -> Jvm.REGISTRY.scrape();
@@ -45,7 +47,7 @@ public final class Metrics {
         .register(registry);
   }
 
-  /** A histogram of times in seconds. */
+  /** Creates and registers a histogram of durations in seconds. */
   public static Histogram seconds(
       PrometheusRegistry registry, String name, String help, String... labels) {
     return Histogram.builder(RatisRegistries.PROPERTIES)
@@ -55,7 +57,7 @@ public final class Metrics {
         .register(registry);
   }
 
-  /** All metrics of a registry, in Prometheus's text format. */
+  /** Returns all metrics of a registry in the Prometheus text format. */
   public static String text(PrometheusRegistry registry) {
     ByteArrayOutputStream text = new ByteArrayOutputStream(1 << 15);
     try {

@@ -1,4 +1,4 @@
-/** The registry of each server's metrics, and their text for Prometheus. */
+/** Each server's metrics registry, and its export in the Prometheus text format. */
 @NullMarked
 package io.ratiskv.service.metrics;
 

@@ -8,14 +8,14 @@ import org.apache.ratis.thirdparty.com.google.common.hash.Hashing;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http.DefaultHttpHeaders;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http.HttpHeaders;
 
-/** The answer to a request by HTTP. Not thread-safe. */
+/** An HTTP response. Not thread-safe. */
 public final class Answer {
   /** The media type of server-sent events. */
   public static final String EVENTS = "text/event-stream";
 
   private static final String POLICY = "Content-Security-Policy";
 
-  /** No browser runs anything of what is sent, unless a page allows it. */
+  /** The default content security policy, which forbids a browser to load or run anything. */
   private static final String NOTHING =
       "default-src 'none'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
 
@@ -24,10 +24,10 @@ public final class Answer {
   private final HttpHeaders headers = new DefaultHttpHeaders();
 
   /**
-   * Creates an answer.
+   * Creates a response.
    *
    * @param type the media type of the body
-   * @param body isn't copied
+   * @param body the body, which is not copied
    */
   public Answer(int status, String type, byte[] body) {
     this.status = status;
@@ -43,7 +43,7 @@ public final class Answer {
     }
   }
 
-  /** A line for a person or a probe. */
+  /** Creates a plain-text response of one line. */
   public static Answer text(int status, String line) {
     return new Answer(status, "text/plain; charset=utf-8", (line + "\n").getBytes(UTF_8));
   }
@@ -52,7 +52,10 @@ public final class Answer {
     return new Answer(200, "application/json", (body + "\n").getBytes(UTF_8));
   }
 
-  /** An HTML page with one style and one script, which may call this server only. */
+  /**
+   * Creates an HTML response. Its content security policy allows the page's one inline style and
+   * one inline script, and requests to this server only.
+   */
   public static Answer html(String page) {
     return new Answer(200, "text/html; charset=utf-8", page.getBytes(UTF_8))
         .with(
@@ -73,7 +76,7 @@ public final class Answer {
 
   /** Sets a header. */
   public Answer with(String header, String value) {
-    // A script may look for a header by its spelling: it stays "Etag" and "Content-type".
+    // Scripts may match header names case-sensitively, so keep the spelling "Etag", "Content-type".
     headers.set(header.charAt(0) + header.substring(1).toLowerCase(Locale.ROOT), value);
     return this;
   }

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The space that a server's data takes on its disk. A thread measures it every second. Others get
- * the last result, so they never wait for a disk that hangs.
+ * The disk usage of a server's data. A background thread measures it every second. Callers get the
+ * latest result, so they never block on a hung disk.
  */
 public final class DiskUse implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskUse.class);
@@ -25,7 +25,7 @@ public final class DiskUse implements AutoCloseable {
   private volatile Sizes sizes;
 
   /**
-   * In bytes.
+   * One measurement, in bytes.
    *
    * @param log the Raft log, preallocated space included
    * @param free the free space of the disk
@@ -50,7 +50,7 @@ public final class DiskUse implements AutoCloseable {
     this(() -> Sizes.of(raft), PERIOD);
   }
 
-  /** Measures once before it returns, then in each period. */
+  /** Measures once synchronously, then periodically in the background. */
   DiskUse(Supplier<Sizes> measure, Duration period) {
     this.measure = measure;
     this.sizes = measure.get();
@@ -67,7 +67,7 @@ public final class DiskUse implements AutoCloseable {
     try {
       sizes = measure.get();
     } catch (RuntimeException e) {
-      // An exception would end the schedule.
+      // An uncaught exception would cancel the periodic task.
       LOG.warn("cannot measure the disk usage; the metrics keep their previous values", e);
     }
   }

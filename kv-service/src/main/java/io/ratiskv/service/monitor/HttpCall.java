@@ -6,47 +6,47 @@ import org.jspecify.annotations.Nullable;
 
 /** A fully read HTTP request, and the means to respond to it. Thread-safe. */
 public abstract class HttpCall {
-  /** For the HTTP server. */
+  /** Creates a call. Only the HTTP server is meant to subclass this class. */
   protected HttpCall() {}
 
   public abstract String method();
 
-  /** Path and query as they were sent, with a character for each byte. */
+  /** Returns the path and query as sent, undecoded, with one character per byte. */
   public abstract String target();
 
-  /** The part of the target before the query. */
+  /** Returns the part of the target before the query. */
   public abstract String path();
 
-  /** All lines of a header in one, separated by commas; null if there is none. */
+  /** Returns all values of a header, joined by commas; null if the header is absent. */
   public abstract @Nullable String header(String name);
 
   public abstract byte[] body();
 
-  /** Who has the certificate of the connection; {@link Principal#NOBODY} if there is none. */
+  /** Returns the principal of the client certificate; {@link Principal#NOBODY} if there is none. */
   public abstract Principal caller();
 
   /**
-   * Whether the present access rules allow this to the caller.
+   * Returns whether the current access rules allow the caller to perform the action.
    *
-   * @param key a key, or the beginning of all the keys that it is about
+   * @param key a key, or the common prefix of all affected keys
    */
   public abstract boolean may(Action action, byte[] key);
 
-  /** Answers the request. Nothing happens if the client is gone. */
+  /** Sends the response. Does nothing if the client has disconnected. */
   public abstract void answer(Answer answer);
 
   /**
-   * Begins an answer, in place of {@link #answer}. {@link #send} goes on with it, {@link #end} ends
-   * it.
+   * Starts a streaming response, as an alternative to {@link #answer}. Continue it with
+   * {@link #send}, and finish it with {@link #end}.
    *
-   * @param gone called when the client is gone, or the answer has ended
+   * @param gone called when the client disconnects or the response is finished
    */
   public abstract void begin(Answer beginning, Runnable gone);
 
   /**
-   * Sends a part of the answer, and waits until it is on its way.
+   * Sends a part of a streaming response, and blocks until it is written to the socket.
    *
-   * @return false if the client is gone, or has read nothing for a minute
+   * @return false if the client has disconnected, or has read nothing for a minute
    */
   public abstract boolean send(byte[] part);
 

@@ -1,8 +1,8 @@
 package io.ratiskv.service.monitor;
 
-/** Answers the requests for the data, below {@code /kv/}. */
+/** Handles the requests of the data API, under {@code /kv/}. */
 @FunctionalInterface
 public interface HttpData {
-  /** Answers a request, before this returns or later. Several threads call at a time. */
+  /** Handles a request, and responds synchronously or later. Called concurrently. */
   void handle(HttpCall call);
 }

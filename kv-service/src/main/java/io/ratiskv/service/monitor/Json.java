@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Writes a JSON object. Readers that keep numbers as doubles are exact up to 2^53. */
+/** Builds a JSON object. Parsers that store numbers as doubles are exact only up to 2^53. */
 public final class Json {
   private final StringBuilder text = new StringBuilder("{");
 
@@ -20,7 +20,7 @@ public final class Json {
     return add(name, Long.toString(value));
   }
 
-  /** As text, or in Base64 and as {@code nameBase64} if the bytes are not UTF-8. */
+  /** Adds bytes as a string or, if they are not UTF-8, in Base64 with the name suffix "Base64". */
   public Json put(String name, byte[] value) {
     String text = new String(value, UTF_8);
     return Arrays.equals(text.getBytes(UTF_8), value)
@@ -28,7 +28,7 @@ public final class Json {
         : put(name + "Base64", Base64.getEncoder().encodeToString(value));
   }
 
-  /** Rounded to three decimals. */
+  /** Adds a number, rounded to three decimals. */
   public Json put(String name, double value) {
     return add(name, String.format(Locale.ROOT, "%.3f", value));
   }
@@ -41,7 +41,7 @@ public final class Json {
     return add(name, value.toString());
   }
 
-  /** Each of the values is a {@link Json} or a number. */
+  /** Adds an array. Each element must be a {@link Json} or a number. */
   public Json put(String name, List<?> values) {
     return add(
         name, values.stream().map(String::valueOf).collect(Collectors.joining(",", "[", "]")));
@@ -59,7 +59,7 @@ public final class Json {
       if (c == '"' || c == '\\') {
         quoted.append('\\').append(c);
       } else if (c < ' ' || c == '<' || c == '\u2028' || c == '\u2029') {
-        // '<' and the line separators could end a script that the JSON stands in.
+        // '<' and the line separators could break a script in which the JSON is embedded.
         quoted.append(String.format("\\u%04x", (int) c));
       } else {
         quoted.append(c);

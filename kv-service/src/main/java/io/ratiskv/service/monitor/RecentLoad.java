@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** The load of the last five minutes, for those who look only now. Thread-safe. */
+/** The write load of the last five minutes, for the status page's charts. Thread-safe. */
 public final class RecentLoad {
   private static final long PERIOD_NANOS = Duration.ofSeconds(2).toNanos();
   private static final int PERIODS = 150;
@@ -16,7 +16,7 @@ public final class RecentLoad {
   private final Supplier<RequestMetrics.Times> writes;
   private final LongSupplier nanoTime;
 
-  /** Oldest first. Guarded by this, as all below. */
+  /** The completed periods, oldest first. This field and the following are guarded by this. */
   private final ArrayDeque<Period> periods = new ArrayDeque<>();
 
   private long beganNanos;
@@ -24,16 +24,18 @@ public final class RecentLoad {
   private RequestMetrics.Times writesBefore;
 
   /**
-   * Two seconds.
+   * The load during one sampling period of two seconds.
    *
-   * @param writes writing operations a second
-   * @param micros the mean time in which a batch of writes was answered; 0: none was
+   * @param writes write operations per second
+   * @param micros the mean latency of write batches; 0 if none completed
    */
   record Period(long writes, long micros) {}
 
   /**
-   * @param operations how many writing operations were executed so far
-   * @param writes the times of all batches so far
+   * Creates an empty history.
+   *
+   * @param operations returns the total number of write operations executed
+   * @param writes returns the count and total latency of all write batches
    */
   public RecentLoad(
       LongSupplier operations, Supplier<RequestMetrics.Times> writes, LongSupplier nanoTime) {
@@ -45,7 +47,7 @@ public final class RecentLoad {
     this.writesBefore = writes.get();
   }
 
-  /** Ends a period if it is over. To be called more often than that. */
+  /** Records the current period if it has elapsed. Must be called more than once per period. */
   public synchronized void measure() {
     long now = nanoTime.getAsLong();
     long nanos = now - beganNanos;
@@ -58,7 +60,7 @@ public final class RecentLoad {
     double seconds = times.seconds() - writesBefore.seconds();
     periods.add(
         new Period(
-            // A snapshot of another server begins the count anew.
+            // Installing a snapshot resets the counter, so the difference can be negative.
             Math.round(Math.max(0, executed - operationsBefore) * 1e9 / nanos),
             answered == 0 ? 0 : Math.round(seconds * 1e6 / answered)));
     if (periods.size() > PERIODS) {

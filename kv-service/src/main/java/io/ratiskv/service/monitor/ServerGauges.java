@@ -33,10 +33,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metrics that cost nothing until Prometheus reads them: then the server is asked for all
- * values.
+ * Collects the metrics that are computed on demand, when Prometheus scrapes the server.
  *
- * @param security null: plain text
+ * @param security the server's certificates; null for plaintext
  */
 public record ServerGauges(
     StatusReport server,
@@ -240,13 +239,13 @@ public record ServerGauges(
       add(name, help, Map.of(Labels.EMPTY, value));
     }
 
-    /** A gauge, and another one for its limit. */
+    /** Adds a gauge, and a second gauge for its limit. */
     void addLimited(String name, String help, Number value, Number limit) {
       add(name, help, value);
       add(name + "_limit", "The limit of " + name + ".", limit);
     }
 
-    /** A counter if the name says so, otherwise a gauge. */
+    /** Adds a counter if the name ends with "_total", otherwise a gauge. */
     void add(String name, String help, Map<Labels, ? extends Number> values) {
       if (name.endsWith(TOTAL)) {
         List<CounterDataPointSnapshot> points = new ArrayList<>();

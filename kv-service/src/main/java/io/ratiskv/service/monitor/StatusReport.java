@@ -13,10 +13,7 @@ import io.ratiskv.service.commit.Committer;
 import io.ratiskv.statemachine.core.KvState;
 import java.lang.management.ManagementFactory;
 
-/**
- * What others may see of this server: its status and its metrics. Any thread may call; no call
- * blocks.
- */
+/** Provides this server's status and metrics. Thread-safe and non-blocking. */
 public record StatusReport(
     ServerIdentity identity,
     PrometheusRegistry metrics,
@@ -76,19 +73,19 @@ public record StatusReport(
   }
 
   /**
-   * A server is ready if it is the leader and commits entries, or a follower that keeps up. Then
-   * the next server may be stopped.
+   * Whether a server is ready: it is the leader and commits entries, or a follower that keeps up. A
+   * rolling restart may then stop the next server.
    *
-   * @param words the reason, in a line for a person
+   * @param words the reason, as one human-readable line
    */
   record Readiness(boolean isReady, String words) {
     /** Under load a follower is always a few entries behind. */
     private static final long MAX_LAG_ENTRIES = 1_000;
 
     /**
-     * Whether a server is ready.
+     * Determines whether a server is ready.
      *
-     * @param silent the servers that don't answer while there is no leader; empty if all do
+     * @param silent the unreachable peers, reported if there is no leader; empty if there are none
      */
     static Readiness of(RaftStatus raft, RaftHealth.Progress progress, String silent) {
       if (!raft.terminalState().isEmpty()) {

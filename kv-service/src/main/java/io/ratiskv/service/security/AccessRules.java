@@ -53,7 +53,7 @@ public final class AccessRules {
       return from.startsWith(prefix) && !isBeyond(end);
     }
 
-    /** Whether there are keys without the prefix between those with it and {@code end}. */
+    /** Returns whether a range that ends at {@code end} extends past the keys with the prefix. */
     private boolean isBeyond(ByteString end) {
       int last = prefix.size() - 1;
       while (last >= 0 && prefix.byteAt(last) == (byte) 0xff) {
@@ -73,7 +73,7 @@ public final class AccessRules {
     this.rules = List.copyOf(rules);
   }
 
-  /** Reads a file. The exception names it and the wrong line. */
+  /** Reads the rules from a file. An exception names the file and the invalid line. */
   static AccessRules read(Path file) throws IOException {
     String text;
     try {
@@ -83,7 +83,7 @@ public final class AccessRules {
     }
     try {
       if (!text.isEmpty() && !text.endsWith("\n")) {
-        // Half of a prefix would allow more keys than the whole prefix.
+        // A truncated prefix would match more keys than the full prefix.
         throw new IllegalArgumentException(
             "the last line does not end with a newline, so the file may be truncated");
       }
@@ -93,7 +93,7 @@ public final class AccessRules {
     }
   }
 
-  /** Reads lines. The {@link IllegalArgumentException} names the wrong one. */
+  /** Parses rules. An {@link IllegalArgumentException} names the invalid line. */
   public static AccessRules parse(List<String> lines) {
     List<Rule> rules = new ArrayList<>();
     for (int i = 0; i < lines.size(); i++) {
@@ -154,7 +154,7 @@ public final class AccessRules {
   }
 
   private static ByteString prefix(String text) {
-    // A character for each byte, and no plus, which would become a blank.
+    // Use one character per byte, and escape '+', which URLDecoder would turn into a space.
     String encoded = new String(text.getBytes(UTF_8), ISO_8859_1).replace("+", "%2B");
     try {
       return ByteString.copyFrom(URLDecoder.decode(encoded, ISO_8859_1).getBytes(ISO_8859_1));
@@ -175,27 +175,27 @@ public final class AccessRules {
     return false;
   }
 
-  /** Whether the action is allowed for at least one key. */
+  /** Returns whether the action is allowed for at least one key. */
   public boolean allowsAny(Principal principal, Action action) {
     return isAllowed(principal, action, rule -> true);
   }
 
-  /** Whether the action is allowed for every key. */
+  /** Returns whether the action is allowed for every key. */
   public boolean allowsAll(Principal principal, Action action) {
     return isAllowed(principal, action, rule -> rule.prefix().isEmpty());
   }
 
-  /** Whether the action is allowed for this key. */
+  /** Returns whether the action is allowed for this key. */
   public boolean allows(Principal principal, Action action, ByteString key) {
     return isAllowed(principal, action, rule -> key.startsWith(rule.prefix()));
   }
 
   /**
-   * Whether the action is allowed for every key of a range. One rule must cover the whole range;
-   * rules that cover parts of it don't add up.
+   * Returns whether the action is allowed for every key of a range. One rule must cover the whole
+   * range; rules that cover parts of it are not combined.
    *
-   * @param from the first key; empty: the first of all
-   * @param end exclusive; empty: there is no end
+   * @param from the start key, inclusive; empty for no lower bound
+   * @param end the end key, exclusive; empty for no upper bound
    */
   public boolean allowsRange(Principal principal, Action action, ByteString from, ByteString end) {
     return isAllowed(principal, action, rule -> rule.covers(from, end));

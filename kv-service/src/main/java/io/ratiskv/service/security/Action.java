@@ -1,6 +1,6 @@
 package io.ratiskv.service.security;
 
-/** What a client does with a key. */
+/** The kind of access to a key. */
 public enum Action {
   READ,
   WRITE

@@ -1,17 +1,18 @@
 package io.ratiskv.service.security;
 
 /**
- * The limits for clients of one server.
+ * The limits that one server imposes on its clients.
  *
- * @param connections the most connections; further ones are refused at their first call
- * @param streams the most streams of one principal; each client has one. Anonymous clients have no
- *     limit
- * @param requestsPerSecond the most requests of one principal in a second; 0: no limit. A batch of
- *     writes is one request, and so is a read of several keys
+ * @param connections the maximum number of connections; more are rejected at their first call
+ * @param streams the maximum number of streams per principal; each client has one. Anonymous
+ *     clients have no limit
+ * @param requestsPerSecond the rate limit per principal; 0: no limit. A write batch counts as one
+ *     request, and so does a read of several keys
  */
 public record ClientLimits(int connections, int streams, int requestsPerSecond) {
   /**
-   * Much less than a server can handle. Without knowledge of the clients, the rate has no limit.
+   * The defaults, well below a server's capacity. There is no rate limit, because a suitable value
+   * depends on the clients.
    */
   public static final ClientLimits DEFAULT = new ClientLimits(10_000, 1_000, 0);
 

@@ -35,11 +35,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificates for one side of TLS: its own, and those of the authorities that it trusts. When
- * the files change, the next handshake uses the new ones. Existing connections stay open.
+ * The key, certificate and trusted CAs of one TLS endpoint. When the files change, the next
+ * handshake uses the new contents. Existing connections stay open.
  */
 public final class Credentials implements PortTls {
-  /** How long a TLS session can be resumed, without a new check of the certificate. */
+  /** How long a TLS session can be resumed without verifying the certificate again. */
   private static final int SESSION_SECONDS = 1;
 
   private static final Logger LOG = LoggerFactory.getLogger(Credentials.class);
@@ -47,9 +47,9 @@ public final class Credentials implements PortTls {
   private static final String TICKETS = "jdk.tls.server.enableSessionTicketExtension";
 
   static {
-    // A session ticket would be accepted for days, even if its authority isn't trusted any more.
-    // gRPC's Netty issues tickets with TLS 1.3 by default, and reads only this property, once. The
-    // property is Java's own, so a program around this server gets it back.
+    // Disable session tickets, which would be accepted for days even if their CA is no longer
+    // trusted. gRPC's Netty issues them with TLS 1.3 by default, and reads this property once. The
+    // JDK reads it too, so restore it for an application that embeds this server.
     String before = System.getProperty(TICKETS);
     System.setProperty(TICKETS, "false");
     try {
@@ -71,12 +71,12 @@ public final class Credentials implements PortTls {
   private final FileWatch<X509Certificate> own;
 
   /**
-   * Reads the files.
+   * Loads the certificates and the key.
    *
-   * @param alsoTrusted further files with authorities; if there are none at all, the other side
-   *     needs no certificate
+   * @param alsoTrusted additional CA files; if there is no CA at all, the remote side needs no
+   *     certificate
    * @param peersAlone whether only certificates with the role {@link Role#PEER} are accepted
-   * @throws IOException naming the wrong file
+   * @throws IOException if a file is unusable; the message names it
    */
   Credentials(TlsFiles files, List<Path> alsoTrusted, boolean peersAlone) throws IOException {
     List<Path> authorities = new ArrayList<>(alsoTrusted);
@@ -84,8 +84,8 @@ public final class Credentials implements PortTls {
       authorities.add(0, files.trusted());
     }
     trust = authorities.isEmpty() ? null : trust(peersAlone);
-    // Before the authorities are read. A port would go on naming those to its clients that are
-    // there now, and a client with a certificate of a newer one would not send it.
+    // Build the context before loading the CAs. Otherwise the port would keep advertising the
+    // initial CAs, and a client with a certificate from a newer CA would not present it.
     listening = listening(keys, trust);
     List<Path> all = new ArrayList<>(authorities);
     all.add(files.certificate());
@@ -103,7 +103,7 @@ public final class Credentials implements PortTls {
     }
   }
 
-  /** Checks a certificate of an authority that is trusted. */
+  /** Checks the role in a certificate whose chain has already been verified. */
   private record RoleCheck(boolean peersAlone)
       implements AdvancedTlsX509TrustManager.SslSocketAndEnginePeerVerifier {
     @Override
@@ -122,7 +122,7 @@ public final class Credentials implements PortTls {
     }
   }
 
-  /** No session is resumed: the certificate is checked in each handshake. */
+  /** Builds the server context. Resumption is disabled, so each handshake verifies certificates. */
   private static SslContext listening(KeyManager keys, @Nullable TrustManager trust)
       throws SSLException {
     SslContextBuilder builder =
@@ -138,7 +138,7 @@ public final class Credentials implements PortTls {
     return context;
   }
 
-  /** Reads the files, and uses them from the next handshake on. Returns this side's certificate. */
+  /** Loads the files for all future handshakes, and returns this endpoint's certificate. */
   private X509Certificate read(TlsFiles files, List<Path> authorities) throws IOException {
     Pem.Identity identity = identity(files);
     if (trust != null) {
@@ -163,7 +163,10 @@ public final class Credentials implements PortTls {
     return certificate;
   }
 
-  /** The key's group may read it: some hosts give keys to a group. */
+  /**
+   * Loads the key and certificate. Rejects a world-readable key, but accepts a group-readable one,
+   * because some hosts grant access to keys through a group.
+   */
   private static Pem.Identity identity(TlsFiles files) throws IOException {
     Path key = files.key();
     if (Files.isRegularFile(key)
@@ -174,12 +177,12 @@ public final class Credentials implements PortTls {
     return Pem.identity(files.certificate(), key);
   }
 
-  /** Takes up changed files. */
+  /** Reloads the files if they have changed. */
   void reload() {
     own.look();
   }
 
-  /** When this side's own certificate expires. */
+  /** Returns when this endpoint's certificate expires. */
   public Instant validUntil() {
     return own.content().getNotAfter().toInstant();
   }
@@ -204,7 +207,7 @@ public final class Credentials implements PortTls {
     return Principal.ofSession(session).filter(caller -> caller.role() == Role.ADMIN).isPresent();
   }
 
-  /** For gRPC's connections to other servers. */
+  /** Creates a TLS context for outgoing gRPC connections to other servers. */
   public SslContext asking() {
     try {
       return GrpcSslContexts.configure(SslContextBuilder.forClient())
@@ -217,8 +220,8 @@ public final class Credentials implements PortTls {
   }
 
   /**
-   * For Java's own TLS, which issues no tickets from now on. The caller sets whether the other side
-   * needs a certificate.
+   * Creates a context for the JDK's TLS implementation, and disables its session tickets for the
+   * whole JVM. The caller decides whether a client certificate is required.
    */
   public SSLContext javaContext() {
     System.setProperty(TICKETS, "false");

@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What was read from some files. They are read again when they have changed, by their time, length
- * or inode. If they can't be used, perhaps because only one has been replaced yet, what was read
- * before stays in use, and the next look tries again.
+ * Holds a value loaded from files, and reloads it when their modification time, size or inode
+ * changes. If the reload fails, for example because only one file has been replaced so far, the
+ * previous value stays in use, and the next poll retries.
  */
 final class FileWatch<T> {
   private static final Logger LOG = LoggerFactory.getLogger(FileWatch.class);
@@ -23,13 +23,13 @@ final class FileWatch<T> {
   private final Reader<T> reader;
   private volatile T content;
 
-  /** Used by one thread, as the next one. */
+  /** This field and the next are confined to the polling thread. */
   private List<State> states;
 
   private boolean failed;
 
   interface Reader<T> {
-    /** Reads the files. The message of the exception names the wrong one. */
+    /** Reads the files. An exception's message names the unusable file. */
     T read() throws IOException;
   }
 
@@ -40,17 +40,17 @@ final class FileWatch<T> {
     this.name = name;
     this.files = files;
     this.reader = reader;
-    // Before reading, so that changes meanwhile aren't missed.
+    // Record the attributes before reading, so that a concurrent change is not missed.
     this.states = states();
     this.content = reader.read();
   }
 
-  /** Any thread may ask. */
+  /** Returns the latest value that loaded successfully. Thread-safe. */
   T content() {
     return content;
   }
 
-  /** To be called by one thread. */
+  /** Reloads the value if a file has changed or the last reload failed. Not thread-safe. */
   void look() {
     List<State> before = states;
     states = states();

@@ -12,14 +12,18 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The owner of a certificate. The certificate has exactly one URI {@code ratiskv:ROLE/NAME} among
- * its subject alternative names, for example {@code ratiskv:client/billing}. It may also begin with
- * {@code ratiskv://}; then some authorities take the role for a host, and refuse to sign it.
+ * The identity in a certificate. The certificate has exactly one URI {@code ratiskv:ROLE/NAME}
+ * among its subject alternative names, for example {@code ratiskv:client/billing}. The form
+ * {@code ratiskv://} is accepted too, but some CAs then treat the role as a host name and refuse to
+ * sign.
+ *
+ * <p>The role is in a URI because CAs put departments in the subject's OU, and some let the
+ * applicant choose it.
  *
  * @param name 1 to 64 letters, digits, dots, hyphens and underscores; empty for {@link #NOBODY}
  */
 public record Principal(Role role, String name) {
-  /** A client without a certificate, at a port that needs none. */
+  /** The anonymous principal: a client without a certificate, on a port that requires none. */
   public static final Principal NOBODY = new Principal(Role.ANONYMOUS, "");
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
@@ -29,7 +33,7 @@ public record Principal(Role role, String name) {
   /** The type of a subject alternative name that is a URI; RFC 5280, GeneralName. */
   private static final int URI_NAME = 6;
 
-  /** Reads a certificate; empty if it has no such URI, several, or one with an unknown role. */
+  /** Returns a certificate's principal; empty unless it has exactly one valid ratiskv URI. */
   public static Optional<Principal> of(X509Certificate certificate) {
     Collection<List<?>> names;
     try {
@@ -49,7 +53,7 @@ public record Principal(Role role, String name) {
     return uris.size() == 1 ? parse(uris.get(0)) : Optional.empty();
   }
 
-  /** Identifies the other side of a connection; empty if it has no certificate with a role. */
+  /** Returns the remote principal of a TLS session; empty without a certificate that has a role. */
   public static Optional<Principal> ofSession(@Nullable SSLSession session) {
     if (session == null) {
       return Optional.empty();
@@ -74,12 +78,12 @@ public record Principal(Role role, String name) {
     return Role.parse(matcher.group(1)).map(role -> new Principal(role, matcher.group(2)));
   }
 
-  /** Whether the text is a valid name. */
+  /** Returns whether the text is a valid principal name. */
   public static boolean isName(String text) {
     return NAME.matcher(text).matches();
   }
 
-  /** For sessions: {@code client/billing}; empty for {@link #NOBODY}. */
+  /** Returns the id that sessions record, such as {@code client/billing}; empty if anonymous. */
   public String id() {
     return role == Role.ANONYMOUS ? "" : role + "/" + name;
   }

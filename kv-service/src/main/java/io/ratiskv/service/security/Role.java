@@ -7,33 +7,33 @@ import java.util.Optional;
 /** The role of a certificate's owner. */
 public enum Role {
   /**
-   * A server of the cluster. Raft's ports accept no other role. Uses all keys, for the callers of
-   * its HTTP port, whose rights it checks itself.
+   * A server of the cluster. The peer port accepts no other role. It may access all keys, because
+   * it acts for its HTTP clients, whose permissions it checks itself.
    */
   PEER,
-  /** An operator, who may do everything at the port for clients. */
+  /** An operator, who may perform any operation on the client port. */
   ADMIN,
-  /** Reads and writes, as the access rules allow. */
+  /** A client that may read and write, subject to the access rules. */
   CLIENT,
-  /** Reads, as the access rules allow. */
+  /** A client that may only read, subject to the access rules. */
   READ_ONLY,
-  /** A client of a port that needs no certificate. May do the same as ADMIN. */
+  /** A client of a port that requires no certificate. Has the same permissions as ADMIN. */
   ANONYMOUS;
 
-  /** As in certificates and rules: {@code read-only}. */
+  /** Returns the name used in certificates and access rules, such as {@code read-only}. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  /** Reads what {@link #toString} returns; empty for ANONYMOUS, which no certificate has. */
+  /** Parses the result of {@link #toString}; empty for ANONYMOUS, which no certificate has. */
   public static Optional<Role> parse(String text) {
     return Arrays.stream(values())
         .filter(role -> role != ANONYMOUS && role.toString().equals(text))
         .findAny();
   }
 
-  /** Whether the role may use all keys. */
+  /** Returns whether the role may access all keys, regardless of the access rules. */
   public boolean isUnlimited() {
     return this == ADMIN || this == ANONYMOUS || this == PEER;
   }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The certificates and access rules of one server. Changed files are used within a second. */
+/** The certificates and access rules of one server. Changed files are reloaded within a second. */
 public final class Security implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Security.class);
   private static final Duration PERIOD = Duration.ofSeconds(1);
@@ -32,7 +32,7 @@ public final class Security implements AutoCloseable {
     this.config = config;
     TlsFiles ofClients = config.clients();
     TlsFiles ofPeers = config.peers();
-    // Other servers connect there too, with the certificates that they use between each other.
+    // Servers also connect to the client port, with their peer certificates, so trust the peer CA.
     clients =
         ofClients == null
             ? null
@@ -48,7 +48,7 @@ public final class Security implements AutoCloseable {
             () -> file == null ? AccessRules.OPEN : AccessRules.read(file));
   }
 
-  /** Reads all files, and starts watching them. The exception names the wrong one, and why. */
+  /** Loads all files and starts watching them. An exception names the unusable file and why. */
   public static Security open(SecurityConfig config) throws IOException {
     Security security = new Security(config);
     if (config.clients() != null && !config.knowsClients()) {
@@ -62,13 +62,13 @@ public final class Security implements AutoCloseable {
     return security;
   }
 
-  /** For connecting to other servers at their ports for clients. */
+  /** Loads the credentials for connecting to the client ports of other servers. */
   private static Credentials asking(TlsFiles ofClients, @Nullable TlsFiles ofPeers)
       throws IOException {
     List<Path> authorities = new ArrayList<>(authorities(ofClients));
     authorities.addAll(authorities(ofPeers));
     if (authorities.isEmpty()) {
-      // No authority is configured: trust only this server's own certificate.
+      // No CA is configured: trust only this server's own certificate.
       authorities.add(ofClients.certificate());
     }
     TlsFiles own = ofPeers == null ? ofClients : ofPeers;
@@ -88,22 +88,22 @@ public final class Security implements AutoCloseable {
     return config;
   }
 
-  /** For the port for clients and the HTTP port; null: plain text. */
+  /** Returns the credentials of the client port and the HTTP port; null for plaintext. */
   public @Nullable Credentials clients() {
     return clients;
   }
 
-  /** For Raft's port; null: plain text. */
+  /** Returns the credentials of the peer port; null for plaintext. */
   public @Nullable Credentials peers() {
     return peers;
   }
 
-  /** For connecting to other servers at their ports for clients; null: plain text. */
+  /** Returns the credentials for connecting to other servers' client ports; null for plaintext. */
   public @Nullable Credentials asking() {
     return asking;
   }
 
-  /** The current access rules. */
+  /** Returns the current access rules. */
   public AccessRules rules() {
     return rules.content();
   }

@@ -6,12 +6,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The security settings of a server.
  *
- * @param clients for the port for clients; null: plain text. With authorities, clients need a
- *     certificate
- * @param peers for connections between servers, which always need certificates; null: plain text
+ * @param clients the TLS files of the client port; null for plaintext. If they include a CA,
+ *     clients need a certificate
+ * @param peers the TLS files for peer connections, which always use mutual TLS; null for plaintext
  * @param rules the file with the access rules; null: every client may use all keys
- * @param plainTextAllowed whether ports without certificates may listen on other addresses than
- *     loopback
+ * @param plainTextAllowed whether unauthenticated ports may listen on non-loopback addresses
  */
 public record SecurityConfig(
     @Nullable TlsFiles clients,
@@ -19,7 +18,7 @@ public record SecurityConfig(
     @Nullable Path rules,
     boolean plainTextAllowed,
     ClientLimits limits) {
-  /** Plain text on the loopback address. */
+  /** No TLS and no access rules, which is allowed on loopback addresses only. */
   public static final SecurityConfig NONE =
       new SecurityConfig(null, null, null, false, ClientLimits.DEFAULT);
 
@@ -34,7 +33,7 @@ public record SecurityConfig(
     }
   }
 
-  /** Whether clients need certificates. */
+  /** Returns whether clients must present a certificate. */
   public boolean knowsClients() {
     return clients != null && clients.trusted() != null;
   }

@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Reads text that people write with any editor: settings and access rules. */
+/** Reads hand-edited UTF-8 files, such as settings and access rules. */
 public final class TextFile {
   private static final String BYTE_ORDER_MARK = "\uFEFF";
 
@@ -34,7 +34,7 @@ public final class TextFile {
     CharBuffer decoded = CharBuffer.allocate(bytes.length);
     boolean fails = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), decoded, true).isError();
     String text = decoded.flip().toString();
-    // Each second byte of a Latin letter in UTF-16 is a zero.
+    // UTF-16 encodes each ASCII character with a zero byte.
     if (new String(bytes, ISO_8859_1).indexOf('\0') >= 0) {
       throw new IOException(file + " appears to be UTF-16: save it as UTF-8");
     }

@@ -4,11 +4,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files for one side of TLS, in PEM. Changed files are read again.
+ * The PEM files of one TLS endpoint. They are reloaded when they change.
  *
- * @param certificate the certificate, and any intermediate ones
- * @param key its private key, not encrypted; may be the same file
- * @param trusted the certificates of the trusted authorities; null: the other side needs no
- *     certificate
+ * @param certificate the certificate, followed by any intermediate certificates
+ * @param key the unencrypted private key; may be the same file
+ * @param trusted the trusted CA certificates; null if the remote side needs no certificate
  */
 public record TlsFiles(Path certificate, Path key, @Nullable Path trusted) {}

@@ -10,7 +10,7 @@ const bytesOf = entry => entry.key !== undefined ? new TextEncoder().encode(entr
 const address = key => "kv/" + hex(key).map(h => "%" + h).join("");
 const note = (text, isBad) => { say("note", text); place("note").className = isBad ? "bad" : ""; };
 
-// Null if the bytes aren't a text that comes back unchanged from a text field.
+// Decodes UTF-8. Returns null if a text field would not preserve the bytes.
 function textOf(bytes) {
   try {
     const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -36,7 +36,7 @@ function showKey(entry) {
   place("found").appendChild(button);
 }
 
-// Lists keys that begin with a text, or looks through some thousand for those that have it somewhere.
+// Lists keys by prefix, or scans a limited number of pages for keys that contain the text.
 async function search(from) {
   const number = ++searches, text = place("wanted").value, anywhere = place("anywhere").checked;
   let next = from || "kv/?" + new URLSearchParams({ prefix: anywhere ? "" : text, limit: anywhere ? 1000 : LISTED });
@@ -76,7 +76,7 @@ async function open(key) {
   }
   const value = answer ? new Uint8Array(await answer.arrayBuffer()) : new Uint8Array(), text = textOf(value);
   const mayWrite = !answer || (answer.headers.get("Allow") || "").includes("PUT");
-  // A proxy that compresses makes it a weak one, which is no good for a write.
+  // A compressing proxy makes the ETag weak, and If-Match requires a strong one.
   opened = { key, etag: answer && answer.headers.get("ETag").replace("W/", "") };
   place("key").value = key ? label(key) : place("wanted").value;
   place("key").readOnly = !!key;
@@ -94,7 +94,7 @@ async function open(key) {
   if (!key) place("key").focus();
 }
 
-// An answer may get lost: with the same Idempotency-Key the write takes effect once.
+// Retries are safe: with the same Idempotency-Key, the write is applied at most once.
 async function write(method, key, condition, body) {
   const headers = { ...condition, "Idempotency-Key": hex(crypto.getRandomValues(new Uint8Array(16))).join("") };
   let said = "";

@@ -11,7 +11,7 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.junit.jupiter.api.Test;
 
 class BackupsTest {
-  /** Never completes. */
+  /** A snapshot that never completes. */
   private final CompletableFuture<Path> snapshot = new CompletableFuture<>();
 
   private final Backups backups = new Backups();

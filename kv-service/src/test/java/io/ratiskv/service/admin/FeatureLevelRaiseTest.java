@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** A server that knows the levels up to 3, in a cluster of level 1. */
+/** Tests a server that supports feature levels up to 3. */
 class FeatureLevelRaiseTest {
   private final FakeRaft raft = new FakeRaft();
   private final Committer committer = raft.committer();
@@ -47,7 +47,7 @@ class FeatureLevelRaiseTest {
     awaitQuestion(1);
     common = 0;
     awaitQuestion(2);
-    // The third is asked after the answer to the second was dealt with.
+    // The third poll starts only after the result of the second was processed.
     awaitQuestion(3);
     assertThat(raft.nothingSubmitted()).isTrue();
   }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The status of a failed change of members says whether it was made. */
+/** Tests that the status of a failed membership change shows whether it may have been applied. */
 class MembershipTest {
   private static final List<RaftPeer> PEERS = List.of(peer(1), peer(2), peer(3));
 
@@ -128,7 +128,7 @@ class MembershipTest {
     assertThat(raft.nothingSubmitted()).isTrue();
   }
 
-  /** Otherwise it would soon use up the ids that a cluster can remember. */
+  /** Otherwise such a server would soon exhaust the cluster's limit of retired ids. */
   @Slow
   @Test
   void ofAServerThatLosesItsDataAtEachStartOnlyTheFirstIdIsRetired() throws Exception {
@@ -138,7 +138,7 @@ class MembershipTest {
       CompletableFuture<MemberList> replacement = membership().add(member(4), replaced);
       raft.apply(raft.next());
       raft.apply(raft.next());
-      // Ratis fails to do the rest.
+      // The id is retired, but the stubbed Ratis fails the configuration change.
       assertThat(code(replacement)).isEqualTo(Status.Code.UNAVAILABLE);
     }
     assertThat(raft.state().parameters().retiredServers()).containsExactly("n3");

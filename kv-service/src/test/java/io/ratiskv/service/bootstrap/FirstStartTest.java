@@ -17,7 +17,7 @@ import java.util.Map;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.Test;
 
-/** Whether a server with an empty data folder may start in a new cluster. */
+/** Tests when a server with an empty data directory may bootstrap a new cluster. */
 class FirstStartTest {
   private static final String MINE = "0".repeat(32);
   private static final String LOST = "f".repeat(32);
@@ -48,7 +48,7 @@ class FirstStartTest {
     assertThat(ask()).isEmpty();
   }
 
-  /** The other two started first, and one of them died before this server had asked it. */
+  /** The other two servers bootstrapped first, and one crashed before this server polled it. */
   @Test
   void oneMemberThatListsItsIncarnationIsEnoughForAServerToStart() throws IOException {
     answer("n3", "3", true, Map.of("n1", MINE, "n2", "2", "n3", "3"));
@@ -56,7 +56,7 @@ class FirstStartTest {
     assertThat(incarnations).isEqualTo(Map.of("n1", MINE, "n2", "2", "n3", "3"));
   }
 
-  /** Servers that rejoined have other ids and are in other lists. */
+  /** Rejoined servers have new ids, so the member lists can differ as well. */
   @Test
   void aServerThatLostItsDataIsToldSoWhateverItsListOfServersIs() {
     answer("n2", "2", true, Map.of("n1", LOST, "n2", "2", "n4", "4"));
@@ -113,7 +113,7 @@ class FirstStartTest {
         .hasMessageContaining("n3=h:3/h:103] and n2 has [n1=h:1/h:101, n2=h:2/h:102, n4=h:4");
   }
 
-  /** The first version says no level. */
+  /** The oldest servers report no feature level. */
   @Test
   void aServerDoesNotStartANewClusterWithAnOlderOne() {
     answer("n2", "2", false, Map.of());

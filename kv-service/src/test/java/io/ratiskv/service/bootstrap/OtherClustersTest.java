@@ -40,7 +40,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the server n2 of the cluster "prod" believes of a leader n1, which the test plays. */
+/** Tests when server n2 of cluster "prod" trusts a leader n1, which is a stub. */
 class OtherClustersTest {
   private static final long EPOCH = 7;
 

@@ -52,7 +52,7 @@ class PeerAdminClientTest {
     server.shutdownNow();
   }
 
-  /** A member that is down may know less, and would have to stop. */
+  /** The real member may be down and support a lower level; raising the level would stop it. */
   @Test
   void anotherServerAtAMembersAddressDoesNotSayWhatTheMemberKnows() throws IOException {
     Server server = server(Status.OK);
@@ -63,7 +63,7 @@ class PeerAdminClientTest {
     server.shutdownNow();
   }
 
-  /** Of this JVM, for web pages. */
+  /** The JVM's default proxy is meant for web traffic, not for connections between servers. */
   @Test
   void serversDoNotUseAProxy() throws IOException {
     Server server = server(Status.OK);

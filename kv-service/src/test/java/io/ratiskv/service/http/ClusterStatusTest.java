@@ -15,7 +15,7 @@ class ClusterStatusTest {
       ServerStatus.newBuilder().setCluster("c").setServer("n1").build();
   private static final Map<String, String> MEMBERS = Map.of("n1", "h:1", "n2", "h:2");
 
-  /** Otherwise a silent server could block all HTTP threads, and with them /livez. */
+  /** Otherwise an unresponsive member could block all HTTP threads, and thus /livez. */
   @Test
   void onlyOneCallerWaitsForASilentServer() throws Exception {
     CountDownLatch asked = new CountDownLatch(1);

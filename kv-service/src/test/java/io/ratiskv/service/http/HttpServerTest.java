@@ -62,7 +62,7 @@ class HttpServerTest {
         call.begin(new Answer(200, Answer.EVENTS, new byte[0]), () -> {});
         byte[] part = new byte[1 << 20];
         while (call.send(part)) {
-          // The next one.
+          // Keep sending until the connection is closed.
         }
         streamEnded.countDown();
       }
@@ -118,7 +118,7 @@ class HttpServerTest {
     assertThat(ask("GET /kv/bad HTTP/1.1")).startsWith("HTTP/1.1 500 ").doesNotContain("secret");
   }
 
-  /** After an error, an EventSource doesn't connect again. */
+  /** A browser's EventSource does not reconnect after an error status. */
   @Test
   void aBrowserThatFollowsEventsIsNotSentAwayForEver() throws IOException {
     assertThat(ask("GET /readyz HTTP/1.1"))
@@ -166,7 +166,7 @@ class HttpServerTest {
       write(socket, "PUT /kv/1 HTTP/1.1\r\nHost: here\r\nContent-Length: 8\r\n\r\n");
       long begin = System.nanoTime();
       for (int i = 0; i < 8; i++) {
-        // As slow as a client may be.
+        // Send slowly, but stay within the idle timeout.
         Thread.sleep(SILENCE.toMillis() / 4);
         write(socket, "x");
       }
@@ -177,7 +177,7 @@ class HttpServerTest {
     }
   }
 
-  /** What it sends shows that it is there, but a thread waits until it reads. */
+  /** Its input keeps the connection from being idle, but its unread output blocks a thread. */
   @Test
   void aClientThatSendsButNeverReadsLosesItsStream() throws IOException {
     try (Socket socket = connect()) {
@@ -205,7 +205,7 @@ class HttpServerTest {
         .startsWith("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK");
   }
 
-  /** A site could let its name point to this machine, and read what is here with its own page. */
+  /** With DNS rebinding, a web site could point its name at this machine and read the responses. */
   @Test
   void aPortForThisMachineAloneAnswersOnlyToItsOwnNames() throws IOException {
     List<String> own = List.of("localhost:7201", "127.0.0.1", "[::1]:7201", "kv1");

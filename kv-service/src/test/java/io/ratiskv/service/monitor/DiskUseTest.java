@@ -14,7 +14,7 @@ class DiskUseTest {
   private final CountDownLatch hangs = new CountDownLatch(1);
   private final CountDownLatch goesOn = new CountDownLatch(1);
 
-  /** The second call fails, the fourth hangs. */
+  /** Simulates a measurement: the second call fails, and the fourth hangs. */
   private DiskUse.Sizes measure() {
     int time = measured.incrementAndGet();
     if (time == 2) {

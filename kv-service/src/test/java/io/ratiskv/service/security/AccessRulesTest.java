@@ -54,7 +54,7 @@ class AccessRulesTest {
     assertThat(rules.allowsAny(OTHER, Action.WRITE)).isFalse();
   }
 
-  /** The end of the range of a prefix is the next key that doesn't begin with it. */
+  /** The range of a prefix ends at the first key without that prefix: "a0" for "a/". */
   @Test
   void aRangeIsAllowedIfOneRuleCoversItWhole() {
     AccessRules rules =
@@ -93,7 +93,7 @@ class AccessRulesTest {
     assertThat(may(rules, OTHER, Action.READ, "a b")).isFalse();
   }
 
-  /** Pasted from a web page. */
+  /** Rules that are pasted from a web page often contain invisible characters. */
   @Test
   void aBlankThatNobodySeesIsNoPartOfARuleAndRefusedWithinIt() {
     AccessRules rules = AccessRules.parse(List.of("\u200Bclient/* read a\u00A0"));

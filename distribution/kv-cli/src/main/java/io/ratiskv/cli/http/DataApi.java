@@ -40,10 +40,10 @@ public final class DataApi implements HttpData, AutoCloseable {
 
   private static final int MAX_LISTED = 1000;
 
-  /** A listing ends with the entry that passes it. */
+  /** A page of a listing ends with the entry that exceeds this size. */
   private static final long LISTING_BYTES = 1 << 20;
 
-  /** Write to the streams. */
+  /** Runs the client's callbacks, which write to the event streams and may block. */
   private final ThreadPoolExecutor writers =
       new ThreadPoolExecutor(
           MAX_STREAMS,
@@ -58,19 +58,21 @@ public final class DataApi implements HttpData, AutoCloseable {
   private final KvClient kv;
 
   /**
-   * @param cluster for a client that may use all keys
+   * Creates the handler and its client.
+   *
+   * @param cluster the builder of a client that may access all keys
    */
   public DataApi(KvClientBuilder cluster) {
     writers.allowCoreThreadTimeOut(true);
     kv = cluster.callbackExecutor(writers).build();
   }
 
-  /** Requests so far. */
+  /** Returns the number of requests received so far. */
   public long requests() {
     return count.get();
   }
 
-  /** Open streams of changes. */
+  /** Returns the number of open change streams. */
   public int streams() {
     return MAX_STREAMS - streams.availablePermits();
   }
@@ -119,7 +121,7 @@ public final class DataApi implements HttpData, AutoCloseable {
   }
 
   private Answer get(DataRequest request) {
-    // The response is the value anyway; clients of release 0.1.0 may send this.
+    // The parameter has no effect here, but clients of release 0.1.0 may send it.
     request.allow("values");
     request.require(Action.READ, request.key);
     GetResult found = kv.get(request.key);
@@ -150,7 +152,7 @@ public final class DataApi implements HttpData, AutoCloseable {
     byte[] after = request.bytes("after");
     request.require(Action.READ, prefix);
     long limit = request.has("limit") ? request.number("limit", 1, MAX_LISTED) : 100;
-    // The last one says whether there are more.
+    // One extra entry shows whether there is another page.
     Scan scan = Scan.of(range(prefix)).after(after).limit(limit + 1);
     List<Json> entries = new ArrayList<>();
     long bytes = 0;
@@ -176,7 +178,7 @@ public final class DataApi implements HttpData, AutoCloseable {
     return Answer.json(answer.toString());
   }
 
-  /** The address of the listing's next part. */
+  /** Returns the URL of the listing's next page. */
   private static String next(DataRequest request, byte[] prefix, byte[] last, long limit) {
     return DataRequest.PATH
         + "?prefix="
@@ -214,23 +216,23 @@ public final class DataApi implements HttpData, AutoCloseable {
     return prefix.length == 0 ? KeyRange.all() : KeyRange.prefix(prefix);
   }
 
-  /** The headers of a stream. */
+  /** Returns the status and headers that start an event stream. */
   private static Answer beginning() {
     return new Answer(200, Answer.EVENTS, new byte[0])
-        // nginx would keep the events until it has some kilobytes.
+        // Otherwise nginx would buffer the events until it has several kilobytes.
         .with("X-Accel-Buffering", "no");
   }
 
   /**
-   * Sends changes as server-sent events. An event has the changes that took effect together, a line
-   * for each. Its id says from where on a new stream has all that follows.
+   * Sends changes as server-sent events. An event holds the changes that took effect atomically,
+   * one per line. Its id is the position from which a new stream can resume without a gap.
    */
   private final class ChangeStream implements WatchListener {
     private final HttpCall call;
     private final byte[] prefix;
     private final CompletableFuture<Watch> watch = new CompletableFuture<>();
 
-    /** Used by one thread at a time, as all below. */
+    /** This field and the next are accessed by one thread at a time. */
     private final StringBuilder lines = new StringBuilder();
 
     private boolean isOpen;
@@ -256,7 +258,7 @@ public final class DataApi implements HttpData, AutoCloseable {
       }
     }
 
-    /** Also called every 15 seconds if nothing changes, which shows the client that it works. */
+    /** Sends the buffered changes. Also called every 15 seconds when idle, as a heartbeat. */
     @Override
     public void reached(long version) {
       Watch watching = watch.join();

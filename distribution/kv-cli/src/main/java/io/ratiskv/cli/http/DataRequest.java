@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A request for the data. What it says is checked when it is asked for. */
+/** A request to the data API. Parameters and headers are validated when they are accessed. */
 final class DataRequest {
   static final String PATH = "/kv/";
   static final String READS = "GET, HEAD";
@@ -25,16 +25,16 @@ final class DataRequest {
 
   final HttpCall call;
 
-  /** Empty for a request about several keys. */
+  /** The key in the path; empty for a listing or a watch. */
   final byte[] key;
 
   final byte[] body;
   private final Map<String, byte[]> parameters = new HashMap<>();
 
   /**
-   * Reads a request.
+   * Parses the path and query of a request.
    *
-   * @throws HttpError if its address is wrong
+   * @throws HttpError if the URL is malformed
    */
   DataRequest(HttpCall call) {
     this.call = call;
@@ -52,7 +52,7 @@ final class DataRequest {
     }
   }
 
-  /** Each character stands for a byte. */
+  /** Percent-decodes text in which each character represents one byte. */
   private static byte[] decode(String text) {
     try {
       return URLDecoder.decode(text, ISO_8859_1).getBytes(ISO_8859_1);
@@ -61,7 +61,7 @@ final class DataRequest {
     }
   }
 
-  /** For an address: the bytes with everything encoded that could mean something else. */
+  /** Percent-encodes bytes for a query string, leaving slashes readable. */
   static String encode(byte[] bytes) {
     return URLEncoder.encode(new String(bytes, ISO_8859_1), ISO_8859_1).replace("%2F", "/");
   }
@@ -71,9 +71,9 @@ final class DataRequest {
   }
 
   /**
-   * Checks the rights of the caller.
+   * Throws a 403 error unless the caller is permitted to perform the action.
    *
-   * @param prefix a key, or the beginning of several
+   * @param prefix a key or a key prefix
    */
   void require(Action action, byte[] prefix) {
     if (!call.may(action, prefix)) {
@@ -86,13 +86,13 @@ final class DataRequest {
     }
   }
 
-  /** With the methods that the caller may use for this key. */
+  /** Adds an Allow header with the methods that the caller may use on this key. */
   Answer withMethods(Answer answer) {
     boolean writes = key.length > 0 && call.may(Action.WRITE, key);
     return answer.with("Allow", writes ? READS + ", PUT, POST, DELETE" : READS);
   }
 
-  /** Checks that there are no other parameters than these. */
+  /** Throws a 400 error if the request has any query parameter other than these. */
   void allow(String... names) {
     if (!List.of(names).containsAll(parameters.keySet())) {
       throw new HttpError(
@@ -108,12 +108,12 @@ final class DataRequest {
     return parameters.containsKey(parameter);
   }
 
-  /** Empty if it isn't there. */
+  /** Returns the value of a query parameter; empty if it is absent. */
   byte[] bytes(String parameter) {
     return parameters.getOrDefault(parameter, new byte[0]);
   }
 
-  /** A whole number that has to be there. */
+  /** Returns a required integer parameter, or throws a 400 error if it is invalid. */
   long number(String parameter, long least, long most) {
     try {
       long number = Long.parseLong(new String(bytes(parameter), UTF_8));
@@ -121,15 +121,15 @@ final class DataRequest {
         return number;
       }
     } catch (NumberFormatException e) {
-      // Refused below.
+      // Rejected below.
     }
     throw new HttpError(400, parameter + " must be an integer from " + least + " to " + most);
   }
 
   /**
-   * What If-Match or If-None-Match names: ETags in quotes, or {@code *} for whatever the key has. A
-   * weak one, {@code W/"17"}, comes from a proxy that has changed the form of the answer; it is
-   * good for reading, not for writing. Empty if there is no such header.
+   * Parses an If-Match or If-None-Match header into quoted ETags, or {@code *} for any version.
+   * Returns an empty list if the header is absent. A weak ETag, such as {@code W/"17"}, comes from
+   * a proxy that re-encoded the response; it never satisfies If-Match.
    */
   List<String> etags(String header) {
     List<String> etags = new ArrayList<>();

@@ -2,7 +2,7 @@ package io.ratiskv.cli.http;
 
 import io.ratiskv.service.monitor.Answer;
 
-/** Ends the handling of a request with an answer. */
+/** Aborts the handling of a request with an error response. */
 final class HttpError extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -14,7 +14,9 @@ final class HttpError extends RuntimeException {
   }
 
   /**
-   * @param sentence for the caller
+   * Creates an error with a plain-text response.
+   *
+   * @param sentence the message for the client
    */
   HttpError(int status, String sentence) {
     this(Answer.text(status, sentence));

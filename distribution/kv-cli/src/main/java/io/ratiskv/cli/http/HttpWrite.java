@@ -19,11 +19,11 @@ import java.util.regex.Pattern;
 import org.apache.ratis.thirdparty.com.google.common.hash.Hashing;
 
 /**
- * A write, which becomes a transaction. One with an Idempotency-Key leaves a record in the store,
- * in the same transaction. So any server recognizes it when it comes again.
+ * Executes an HTTP write as a transaction. A write with an Idempotency-Key stores an idempotency
+ * record in the same transaction, so that any server can recognize a retry.
  */
 final class HttpWrite {
-  /** The keys of the records begin with it. */
+  /** The key prefix of the idempotency records. */
   private static final String RECORDS = "~idempotency/";
 
   private static final String CREATED = "/created";
@@ -33,7 +33,7 @@ final class HttpWrite {
 
   private static final Pattern VERSION = Pattern.compile("\"([1-9]\\d{0,17})\"");
 
-  /** No key ever has it. */
+  /** A version that no key ever has. */
   private static final long NO_VERSION = Long.MAX_VALUE;
 
   private final KvClient kv;
@@ -42,7 +42,7 @@ final class HttpWrite {
   private final byte[] key;
   private final boolean isConditional;
 
-  /** What the answer says. */
+  /** The verb for the response body, such as "stored". */
   private String done = "";
 
   HttpWrite(KvClient kv, DataRequest request) {
@@ -58,10 +58,10 @@ final class HttpWrite {
   }
 
   /**
-   * Executes it, unless that was done before.
+   * Executes the write, or repeats the original response if the request is a retry.
    *
-   * @throws HttpError if the request is wrong, a condition doesn't hold, or the Idempotency-Key is
-   *     another request's
+   * @throws HttpError if the request is invalid, a precondition fails, or the Idempotency-Key was
+   *     used for a different request
    */
   Answer execute() {
     Transaction write = prepare();
@@ -72,8 +72,9 @@ final class HttpWrite {
     }
     String id = call.header("Idempotency-Key");
     boolean isPut = call.method().equals("PUT");
-    // The status says whether the key was created. The result of an append cannot tell, and that of
-    // a put comes too late for the record. These writes predict it, and retry if they were wrong.
+    // The status (201 or 200) reports whether the key was created. An append's result does not show
+    // that, and a put's result comes too late for the idempotency record. So these writes guess,
+    // make the guess a condition, and retry if it was wrong.
     boolean predicts = request.has("append") || (isPut && id != null);
     boolean creates =
         predicts && ("*".equals(call.header("If-None-Match")) || (isPut && !isConditional));
@@ -92,7 +93,7 @@ final class HttpWrite {
       if (id != null && result.value(0).found()) {
         return repeat(result.value(0), result.value(1).found());
       }
-      // Without a condition, the caller may have no permission to read.
+      // An unconditional write does not require read permission, so it must not read the key.
       long version = isConditional ? kv.get(key).version() : 0;
       if (!predicts || (isConditional && creates == (version == 0))) {
         throw conditionFailed(version);
@@ -104,7 +105,10 @@ final class HttpWrite {
         503, "not applied: other clients keep creating and deleting this key; retry");
   }
 
-  /** The second key marks a creation. It is separate because older servers compare the first. */
+  /**
+   * Adds the idempotency record to the transaction. A second key marks that the write created its
+   * key, because older servers compare the whole value of the record with the request's hash.
+   */
   private void addRecord(Transaction write, String record, boolean creates) {
     write.when(record, If.absent()).put(record, content(), KEPT);
     if (creates) {
@@ -130,7 +134,9 @@ final class HttpWrite {
       case "PUT" -> {
         request.allow("ttl");
         done = "stored";
-        // Says whether the key exists, and otherwise does what the put does anyway.
+        // Reports whether the key existed (200 or 201) in the same log entry; a prior read would
+        // cost a round trip and could be stale. It has no other effect, as the put replaces the
+        // expiry.
         write.expire(key, Expiry.never());
 
         if (request.has("ttl")) {
@@ -171,7 +177,7 @@ final class HttpWrite {
     return request.number(parameter, Long.MIN_VALUE, Long.MAX_VALUE);
   }
 
-  /** The body has to be what a reader gets: values have no headers of their own. */
+  /** Rejects partial and encoded bodies, because values are stored without their headers. */
   private void checkWhole() {
     if (call.header("Content-Range") != null) {
       throw new HttpError(400, "partial writes are not supported: remove Content-Range");
@@ -208,7 +214,7 @@ final class HttpWrite {
     }
   }
 
-  /** A condition names one version: here the one of these that the key can still have. */
+  /** Picks the listed version that can still match, because a condition takes only one version. */
   private long oneOf(List<String> etags) {
     if (etags.size() == 1) {
       return version(etags.get(0));
@@ -217,7 +223,7 @@ final class HttpWrite {
     return etags.contains(present) ? version(present) : NO_VERSION;
   }
 
-  /** The version that an ETag of ours names. */
+  /** Returns the version in an ETag, or {@link #NO_VERSION} if this API did not issue it. */
   private static long version(String etag) {
     Matcher ours = VERSION.matcher(etag);
     return ours.matches() ? Long.parseLong(ours.group(1)) : NO_VERSION;
@@ -227,7 +233,7 @@ final class HttpWrite {
     return RECORDS + Hashing.sha256().hashString(call.caller() + "\n" + id, UTF_8);
   }
 
-  /** Equal for the same request, if it comes again. */
+  /** Returns a hash of the request that is the same for each retry. */
   private byte[] content() {
     return Hashing.sha256()
         .newHasher()

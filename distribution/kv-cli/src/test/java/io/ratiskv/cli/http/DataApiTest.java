@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The data at two HTTP ports of a cluster. */
+/** Tests the data API through two HTTP ports of one cluster. */
 @Slow
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(KvClusterExtension.class)
@@ -44,7 +44,7 @@ class DataApiTest {
   private static final String CHUNKED = "Transfer-Encoding: chunked\r\n\r\n";
   private static final List<AutoCloseable> OPEN = new ArrayList<>();
 
-  /** That of the last port. */
+  /** The handler of the last port. */
   private static DataApi data;
 
   private final HttpClient http = HttpClient.newHttpClient();
@@ -391,7 +391,7 @@ class DataApiTest {
         key, kv.get(key).version(), value);
   }
 
-  /** A stream of the changes below live/. */
+  /** A client's stream of the changes under the prefix live/. */
   private final class Events implements AutoCloseable {
     private final BufferedReader lines;
     private String id = "";
@@ -408,7 +408,7 @@ class DataApiTest {
       lines = new BufferedReader(new InputStreamReader(answer.body(), UTF_8));
     }
 
-    /** The data of the next event, which may be none. */
+    /** Returns the data lines of the next event; empty if the event has only an id. */
     List<String> next() throws IOException {
       List<String> data = new ArrayList<>();
       for (String line = lines.readLine(); !line.isEmpty(); line = lines.readLine()) {
@@ -439,7 +439,7 @@ class DataApiTest {
         .isEqualTo(413);
   }
 
-  /** The JDK's server takes 256 connections, and forgets one only if it hears how it ended. */
+  /** The server allows 256 connections and 64 streams, so it must release those that are reset. */
   @Test
   void clientsThatGoAwayMakeRoomForOthers(KvClient kv) throws IOException {
     kv.put("large".getBytes(UTF_8), new byte[1 << 20]);
