@@ -32,22 +32,22 @@ import org.jspecify.annotations.Nullable;
 
 /** One server of a cluster: its data directory, its Ratis server, and the client service. */
 public final class KvServer implements AutoCloseable {
-  private final Surroundings around;
-  private final DataDirectory folder;
+  private final ServerContext context;
+  private final DataDirectory directory;
   private final PeerGate gate;
   private final RatisServer raft;
   private final KvService service;
   private final MembershipWatch membership;
 
   private KvServer(
-      Surroundings around,
-      DataDirectory folder,
+      ServerContext context,
+      DataDirectory directory,
       PeerGate gate,
       RatisServer raft,
       KvService service,
       MembershipWatch membership) {
-    this.around = around;
-    this.folder = folder;
+    this.context = context;
+    this.directory = directory;
     this.gate = gate;
     this.raft = raft;
     this.service = service;
@@ -73,12 +73,12 @@ public final class KvServer implements AutoCloseable {
   /**
    * Starts a server like {@link #start(ServerConfig, Fatal)}, for tests that simulate partitions.
    *
-   * @param hears whether this server accepts requests from the peer with the given id. Called for
+   * @param isReachable whether this server accepts requests from the peer with this id. Called for
    *     each request, on any thread
    */
-  public static KvServer start(ServerConfig config, Fatal fatal, Predicate<String> hears)
+  public static KvServer start(ServerConfig config, Fatal fatal, Predicate<String> isReachable)
       throws IOException {
-    return start(config, fatal, hears, words -> {});
+    return start(config, fatal, isReachable, words -> {});
   }
 
   /**
@@ -86,24 +86,24 @@ public final class KvServer implements AutoCloseable {
    * startup progress to {@code status}.
    */
   public static KvServer start(
-      ServerConfig config, Fatal fatal, Predicate<String> hears, Consumer<String> status)
+      ServerConfig config, Fatal fatal, Predicate<String> isReachable, Consumer<String> status)
       throws IOException {
     // Validate before anything is written to disk.
     check(config);
-    Surroundings around = Surroundings.open(config, fatal, TestHooks.of(hears), status);
+    ServerContext context = ServerContext.open(config, fatal, TestHooks.of(isReachable), status);
     KvServer server = null;
     try {
-      Rejoin rejoin = Rejoin.byItself(config, around.security(), around.status());
-      server = rejoin.open(() -> open(config, around, rejoin));
-      String id = server.folder.incarnation().server().server();
+      Rejoin rejoin = Rejoin.byItself(config, context.security(), context.status());
+      server = rejoin.open(() -> open(config, context, rejoin));
+      String id = server.directory.incarnation().server().server();
       // A leader failure can roll back the membership change even after the new member was listed.
-      while (!id.equals(config.id()) && !server.folder.wasMember()) {
+      while (!id.equals(config.id()) && !server.directory.wasMember()) {
         rejoin.join(config.as(id).self(), server.gate::isClosed);
       }
       server.membership.start();
       return server;
     } catch (IOException | RuntimeException e) {
-      endAll(server == null ? around : server::close);
+      closeAll(server == null ? context : server::close);
       throw e;
     }
   }
@@ -142,24 +142,24 @@ public final class KvServer implements AutoCloseable {
   }
 
   /** The resources that are opened before the data directory and closed after it. */
-  private record Surroundings(
+  private record ServerContext(
       Security security,
       @Nullable HttpServer http,
       TestHooks hooks,
       Consumer<String> status,
       Fatal fatal)
       implements Closeable {
-    static Surroundings open(
+    static ServerContext open(
         ServerConfig config, Fatal fatal, TestHooks hooks, Consumer<String> status)
         throws IOException {
       Security security = Security.open(config.security());
       try {
         Member.Endpoint port = config.http();
         if (port == null) {
-          return new Surroundings(security, null, hooks, status, fatal);
+          return new ServerContext(security, null, hooks, status, fatal);
         }
         HttpServer http = HttpServer.open(port.address(), security, config.httpHosts());
-        return new Surroundings(security, http, hooks, status.andThen(http::starting), fatal);
+        return new ServerContext(security, http, hooks, status.andThen(http::starting), fatal);
       } catch (IOException | RuntimeException e) {
         security.close();
         throw e;
@@ -179,44 +179,44 @@ public final class KvServer implements AutoCloseable {
     }
   }
 
-  private static KvServer open(ServerConfig configured, Surroundings around, Rejoin rejoin)
+  private static KvServer open(ServerConfig configured, ServerContext context, Rejoin rejoin)
       throws IOException {
-    DataDirectory folder =
+    DataDirectory directory =
         DataDirectory.open(
             configured.data(), new ServerIdentity(configured.cluster(), configured.id()));
     RatisServer raft = null;
     try {
-      if (!around.hooks().skipsFormerClusterCheck()) {
-        MembershipWatch.checkFirstStart(configured, folder, around.security(), around.status());
+      if (!context.hooks().skipsFormerClusterCheck()) {
+        MembershipWatch.checkFirstStart(configured, directory, context.security(), context.status());
       }
-      FirstStart.run(configured, folder, around.security(), around.status());
-      ServerConfig config = configured.as(folder.incarnation().server().server());
-      around.status().accept("reading data");
-      RaftConfig ratis = RatisMapping.config(config, around.security());
-      folder.prepareRaft(ratis.self(), ratis.members());
-      rejoin.check(folder);
-      PeerGate gate = new PeerGate(around.hooks().isConnected());
-      raft = new RatisServer(ratis, folder, gate, around.fatal());
+      FirstStart.run(configured, directory, context.security(), context.status());
+      ServerConfig config = configured.as(directory.incarnation().server().server());
+      context.status().accept("reading data");
+      RaftConfig ratis = RatisMapping.config(config, context.security());
+      directory.prepareRaft(ratis.self(), ratis.members());
+      rejoin.check(directory);
+      PeerGate gate = new PeerGate(context.hooks().isConnected());
+      raft = new RatisServer(ratis, directory, gate, context.fatal());
       raft.start();
-      folder.update(folder.incarnation().asRunning());
-      MembershipWatch membership = new MembershipWatch(configured, folder, raft, around.security());
+      directory.update(directory.incarnation().asRunning());
+      MembershipWatch membership = new MembershipWatch(configured, directory, raft, context.security());
       KvService service =
           new KvService(
               raft.raft(),
-              FirstStart.state(folder.incarnation(), config.featureLevel()),
+              FirstStart.state(directory.incarnation(), config.featureLevel()),
               config.clientListener().address(),
               config.limits(),
-              around.security(),
+              context.security(),
               gate,
               raft.fatal(),
               raft::checkFiles);
       service.start();
-      if (around.http() != null) {
-        around.http().show(service.status());
+      if (context.http() != null) {
+        context.http().show(service.status());
       }
-      return new KvServer(around, folder, gate, raft, service, membership);
+      return new KvServer(context, directory, gate, raft, service, membership);
     } catch (IOException | RuntimeException e) {
-      endAll(raft == null ? () -> {} : raft, folder::close);
+      closeAll(raft == null ? () -> {} : raft, directory::close);
       throw e;
     }
   }
@@ -242,9 +242,9 @@ public final class KvServer implements AutoCloseable {
   }
 
   /** Sets the handler for {@code /kv/} requests. Does nothing if there is no HTTP port. */
-  public void serve(HttpData answers) {
-    if (around.http() != null) {
-      around.http().serve(answers);
+  public void serve(HttpData handler) {
+    if (context.http() != null) {
+      context.http().serve(handler);
     }
   }
 
@@ -252,30 +252,30 @@ public final class KvServer implements AutoCloseable {
    * Stops without replying to pending requests, like a crash. Used after a failure and in tests.
    */
   public void kill() throws IOException {
-    endAll(
+    closeAll(
         membership,
-        around::closePort,
+        context::closePort,
         gate::close,
         service::abort,
         raft,
-        folder::close,
-        around.security()::close);
+        directory::close,
+        context.security()::close);
   }
 
   /** Waits a few seconds for pending requests to complete, then stops. */
   @Override
   public void close() throws IOException {
-    endAll(
+    closeAll(
         membership,
-        around::closePort,
+        context::closePort,
         service::close,
         raft,
-        folder::close,
-        around.security()::close);
+        directory::close,
+        context.security()::close);
   }
 
   /** Closes all parts, even if some fail; then throws the first failure. */
-  private static void endAll(Closeable... parts) throws IOException {
+  private static void closeAll(Closeable... parts) throws IOException {
     Exception failure = null;
     for (Closeable part : parts) {
       try {

@@ -82,7 +82,7 @@ public final class KvService implements AutoCloseable {
   /** The periodic checks. They run sequentially on a dedicated thread, and must not block. */
   private final List<Runnable> checks;
 
-  private final ScheduledExecutorService checking =
+  private final ScheduledExecutorService checkExecutor =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-checks"));
 
   /** Whether this server has been a member since it started. Confined to the checks' thread. */
@@ -112,14 +112,14 @@ public final class KvService implements AutoCloseable {
     this.address = address;
     this.fatal = fatal;
     ServerIdentity identity = new ServerIdentity(self.getCluster(), self.getServer());
-    Credentials asking = security == null ? null : security.asking();
+    Credentials outgoing = security == null ? null : security.asking();
     PrometheusRegistry metrics = Metrics.registry();
 
     leadershipTransfer = new LeadershipTransfer(raft);
     RaftHealth health = new RaftHealth(raft, leadershipTransfer);
 
     // Writes and reads
-    readIndex = new ReadIndex(raft, asking, gate);
+    readIndex = new ReadIndex(raft, outgoing, gate);
     committer = new Committer(limits, raft, readIndex, metrics, System::nanoTime);
 
     // Clients
@@ -145,7 +145,7 @@ public final class KvService implements AutoCloseable {
     // Administration
     Snapshots snapshots = new Snapshots(raft);
     ReplicatedParameters parameters = new ReplicatedParameters(committer);
-    PeerAdminClient others = new PeerAdminClient(asking);
+    PeerAdminClient others = new PeerAdminClient(outgoing);
     AdminHandler admin =
         new AdminHandler(
             status,
@@ -173,7 +173,7 @@ public final class KvService implements AutoCloseable {
             recent::measure,
             featureLevel::check,
             check);
-    Relay relay = new Relay(raft, asking, gate, metrics);
+    Relay relay = new Relay(raft, outgoing, gate, metrics);
     server =
         ClientPort.open(address, security)
             // Handlers only validate, queue and submit requests, which is cheaper than a thread
@@ -201,14 +201,14 @@ public final class KvService implements AutoCloseable {
     }
     committer.start(fatal);
     var unused =
-        checking.scheduleWithFixedDelay(
+        checkExecutor.scheduleWithFixedDelay(
             this::check, PERIOD.toMillis(), PERIOD.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private void check() {
     try {
       if (!raft.terminalState().isEmpty()) {
-        reportEnd(
+        reportTermination(
             new IllegalStateException("the state of the Ratis server is " + raft.terminalState()));
         return;
       }
@@ -228,8 +228,8 @@ public final class KvService implements AutoCloseable {
    * after some faults, or a few seconds after the server was removed from its cluster. The process
    * would otherwise keep running without serving any client.
    */
-  private void reportEnd(Exception cause) {
-    checking.shutdown();
+  private void reportTermination(Exception cause) {
+    checkExecutor.shutdown();
     // A removed follower often sees only the joint configuration, which still includes it.
     if (wasMember && !raft.isMember()) {
       fatal.halt(Fatal.Reason.REMOVED, "it is no longer a member of its cluster", cause);
@@ -270,7 +270,7 @@ public final class KvService implements AutoCloseable {
    */
   @Override
   public void close() {
-    checking.shutdownNow();
+    checkExecutor.shutdownNow();
     try {
       committer.close(TIMEOUT);
       server.shutdown().awaitTermination(100, TimeUnit.MILLISECONDS);
@@ -284,7 +284,7 @@ public final class KvService implements AutoCloseable {
 
   /** Closes client connections without replying to pending requests. */
   void abort() {
-    checking.shutdownNow();
+    checkExecutor.shutdownNow();
     server.shutdownNow();
     closeParts();
     try {

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how a server prepares and checks its data directory before it starts Raft. */
 class KvServerTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final Member self = new Member("n1", endpoint(), endpoint());
 
@@ -60,11 +60,11 @@ class KvServerTest {
   @Test
   void aServerThatJoinsRemovesWhatAnInterruptedBootstrapLeft() throws Exception {
     try (DataDirectory data =
-        DataDirectory.open(folder.resolve("n1"), new ServerIdentity("c", "n1"))) {
+        DataDirectory.open(directory.resolve("n1"), new ServerIdentity("c", "n1"))) {
       NewCluster.write(
           data, data.incarnation(), List.of(RatisMapping.peer(self)), FeatureLevel.NEWEST);
     }
-    Path raft = folder.resolve("n1").resolve("raft");
+    Path raft = directory.resolve("n1").resolve("raft");
     assertThat(raft).isNotEmptyDirectory();
     // The start blocks, because it waits for the leader of a cluster that does not exist.
     CompletableFuture<Throwable> end = new CompletableFuture<>();
@@ -79,11 +79,11 @@ class KvServerTest {
   }
 
   @Test
-  void aRestoredFolderWithoutItsSnapshotDoesNotStartAsAnEmptyCluster() throws IOException {
+  void aRestoredDirectoryWithoutItsSnapshotDoesNotStartAsAnEmptyCluster() throws IOException {
     NewCluster.create(
-        "c", List.of(RatisMapping.peer(self)), KvState.empty().view(4, 11), folder.resolve("new"));
-    Files.move(folder.resolve("new").resolve("n1"), folder.resolve("n1"));
-    try (Stream<Path> files = Files.walk(folder.resolve("n1"))) {
+        "c", List.of(RatisMapping.peer(self)), KvState.empty().view(4, 11), directory.resolve("new"));
+    Files.move(directory.resolve("new").resolve("n1"), directory.resolve("n1"));
+    try (Stream<Path> files = Files.walk(directory.resolve("n1"))) {
       Files.delete(files.filter(file -> file.endsWith("snapshot.4_11")).findFirst().orElseThrow());
     }
     assertThatThrownBy(() -> start(false))
@@ -95,9 +95,9 @@ class KvServerTest {
   /** On a first start, minutes can pass between checking the ports and binding them. */
   @Slow
   @Test
-  void aRaftPortThatWasTakenMeanwhileIsAnErrorAndNotTheEndOfTheProcess() {
+  void aRaftPortTakenDuringStartupThrowsInsteadOfExitingTheProcess() {
     ServerConfig config =
-        ServerConfig.builder("c", "n1", List.of(self), folder.resolve("n1"))
+        ServerConfig.builder("c", "n1", List.of(self), directory.resolve("n1"))
             // The HTTP port is bound first, so it occupies the Raft port.
             .http(self.raft())
             .build();
@@ -111,10 +111,10 @@ class KvServerTest {
   /** In an embedded server, Ratis keeps running after a failure and may corrupt its vote file. */
   @Slow
   @Test
-  void aVoteThatIsSpoiledAfterAFailureIsThereAgainAtTheNextStart() throws IOException {
+  void aVoteFileCorruptedAfterAFailureIsRestoredForTheNextStart() throws IOException {
     KvServer server = KvServer.start(config(false), KvServerTest::fail);
     Path vote;
-    try (Stream<Path> files = Files.walk(folder)) {
+    try (Stream<Path> files = Files.walk(directory)) {
       vote = files.filter(file -> file.endsWith("raft-meta")).findFirst().orElseThrow();
     }
     await().atMost(Duration.ofSeconds(60)).until(() -> Files.readString(vote).contains("=n1"));
@@ -133,7 +133,7 @@ class KvServerTest {
   }
 
   private ServerConfig config(boolean joins) {
-    return ServerConfig.builder("c", "n1", List.of(self), folder.resolve("n1"))
+    return ServerConfig.builder("c", "n1", List.of(self), directory.resolve("n1"))
         .joins(joins)
         .build();
   }

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Restarts servers at different feature levels, mostly in single-server clusters. */
 @Slow
 class UpgradeTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final Member self = member("n1");
   private final List<ManagedChannel> channels = new ArrayList<>();
@@ -75,7 +75,7 @@ class UpgradeTest {
 
   private void start(String id, List<Member> members, int featureLevel) {
     ServerConfig config =
-        ServerConfig.builder("c", id, members, folder.resolve(id))
+        ServerConfig.builder("c", id, members, directory.resolve(id))
             .featureLevel(featureLevel)
             .build();
     try {
@@ -127,11 +127,11 @@ class UpgradeTest {
     }
     stop("n3");
     await().until(() -> List.of("n1", "n2").contains(status().getLeader()));
-    BlockingQueue<ServerMessage> told = greetedAtLevel(FeatureLevel.BASIC);
+    BlockingQueue<ServerMessage> received = greetedAtLevel(FeatureLevel.BASIC);
 
     start("n3", members, FeatureLevel.EXPIRY);
 
-    assertThat(next(told).getRefusal().getCode()).isEqualTo(Code.NOT_LEADER);
+    assertThat(next(received).getRefusal().getCode()).isEqualTo(Code.NOT_LEADER);
     await().until(() -> status().getFeatureLevel() == FeatureLevel.EXPIRY);
     greetedAtLevel(FeatureLevel.EXPIRY);
     assertThat(fatals).isEmpty();
@@ -151,20 +151,20 @@ class UpgradeTest {
   }
 
   @Test
-  void aKeyIsDeletedWhenItExpiresAlthoughNobodyWrites() throws Exception {
+  void aKeyExpiresEvenWhenNoClientWrites() throws Exception {
     start(FeatureLevel.EXPIRY);
     awaitLeadership();
-    BlockingQueue<ServerMessage> answers = new LinkedBlockingQueue<>();
-    StreamObserver<ClientMessage> stream = connect(channel, answers);
-    assertThat(next(answers).getWelcome().getFeatureLevel()).isEqualTo(FeatureLevel.EXPIRY);
+    BlockingQueue<ServerMessage> replies = new LinkedBlockingQueue<>();
+    StreamObserver<ClientMessage> stream = connect(channel, replies);
+    assertThat(next(replies).getWelcome().getFeatureLevel()).isEqualTo(FeatureLevel.EXPIRY);
     OpenSession open =
         OpenSession.newBuilder().setNonce(ByteString.copyFromUtf8("0123456789abcdef")).build();
     stream.onNext(ClientMessage.newBuilder().setOpen(open).build());
-    long session = next(answers).getOpened().getSession();
+    long session = next(replies).getOpened().getSession();
 
     long begun = System.nanoTime();
     stream.onNext(ClientMessage.newBuilder().setBatch(putThatExpires(session, 2000)).build());
-    assertThat(next(answers).getApplied().getResult().getRefusalsList()).isEmpty();
+    assertThat(next(replies).getApplied().getResult().getRefusalsList()).isEmpty();
     assertThat(status().getExpiringKeys()).isEqualTo(1);
     await().until(() -> status().getKeys() == 0);
 
@@ -189,31 +189,31 @@ class UpgradeTest {
 
   /** Reconnects until the leader announces this level: a new leader first announces its newest. */
   private BlockingQueue<ServerMessage> greetedAtLevel(int level) {
-    List<BlockingQueue<ServerMessage>> told = new ArrayList<>();
+    List<BlockingQueue<ServerMessage>> received = new ArrayList<>();
     await()
         .ignoreExceptions()
         .until(
             () -> {
-              told.add(0, greeted(status().getLeaderEndpoint()));
-              return next(told.get(0)).getWelcome().getFeatureLevel() == level;
+              received.add(0, greeted(status().getLeaderEndpoint()));
+              return next(received.get(0)).getWelcome().getFeatureLevel() == level;
             });
-    return told.get(0);
+    return received.get(0);
   }
 
   private BlockingQueue<ServerMessage> greeted(String endpoint) {
-    BlockingQueue<ServerMessage> answers = new LinkedBlockingQueue<>();
-    var unused = connect(channel(endpoint), answers);
-    return answers;
+    BlockingQueue<ServerMessage> replies = new LinkedBlockingQueue<>();
+    var unused = connect(channel(endpoint), replies);
+    return replies;
   }
 
   /** Opens a client stream and sends the Hello message. */
   private static StreamObserver<ClientMessage> connect(
-      ManagedChannel to, BlockingQueue<ServerMessage> answers) {
+      ManagedChannel to, BlockingQueue<ServerMessage> replies) {
     StreamObserver<ServerMessage> in =
         new StreamObserver<>() {
           @Override
           public void onNext(ServerMessage message) {
-            answers.add(message);
+            replies.add(message);
           }
 
           @Override
@@ -228,9 +228,9 @@ class UpgradeTest {
     return stream;
   }
 
-  private static ServerMessage next(BlockingQueue<ServerMessage> answers)
+  private static ServerMessage next(BlockingQueue<ServerMessage> replies)
       throws InterruptedException {
-    ServerMessage next = answers.poll(10, TimeUnit.SECONDS);
+    ServerMessage next = replies.poll(10, TimeUnit.SECONDS);
     if (next == null) {
       throw new AssertionError("no answer within 10 s");
     }

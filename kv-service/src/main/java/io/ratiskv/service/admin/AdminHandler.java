@@ -73,12 +73,12 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
   @Override
   public void getMemberStatuses(
       GetMemberStatusesRequest request, StreamObserver<MemberStatuses> out) {
-    answer(out, () -> others.statuses(request.getExceptList()));
+    respond(out, () -> others.statuses(request.getExceptList()));
   }
 
   @Override
   public void takeSnapshot(TakeSnapshotRequest request, StreamObserver<TakeSnapshotReply> out) {
-    answer(
+    respond(
         out,
         () ->
             snapshot().thenApply(index -> TakeSnapshotReply.newBuilder().setIndex(index).build()));
@@ -112,7 +112,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
       return;
     }
     SetParameters set = SetParameters.newBuilder().setSessionTtlMillis(ttlMillis).build();
-    answer(
+    respond(
         out,
         () ->
             parameters
@@ -138,23 +138,23 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
 
   @Override
   public void listMembers(ListMembersRequest request, StreamObserver<MemberList> out) {
-    answer(out, membership::list);
+    respond(out, membership::list);
   }
 
   @Override
   public void addMember(AddMemberRequest request, StreamObserver<MemberList> out) {
-    answer(out, () -> membership.add(request.getMember(), request.getReplaced()));
+    respond(out, () -> membership.add(request.getMember(), request.getReplaced()));
   }
 
   @Override
   public void removeMember(RemoveMemberRequest request, StreamObserver<MemberList> out) {
-    answer(out, () -> membership.remove(request.getServer()));
+    respond(out, () -> membership.remove(request.getServer()));
   }
 
   @Override
   public void transferLeadership(
       TransferLeadershipRequest request, StreamObserver<TransferLeadershipReply> out) {
-    answer(
+    respond(
         out,
         () ->
             leadershipTransfer
@@ -169,11 +169,11 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
     out.onCompleted();
   }
 
-  private static <A> void answer(StreamObserver<A> out, Supplier<CompletableFuture<A>> question) {
+  private static <A> void respond(StreamObserver<A> out, Supplier<CompletableFuture<A>> operation) {
     var unused =
         // Call the supplier inside a stage, so that a thrown exception fails the future too.
         CompletableFuture.completedFuture(out)
-            .thenCompose(begun -> question.get())
+            .thenCompose(begun -> operation.get())
             .whenComplete(
                 (result, failure) -> {
                   if (failure == null) {

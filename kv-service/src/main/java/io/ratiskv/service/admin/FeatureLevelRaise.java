@@ -18,7 +18,7 @@ public final class FeatureLevelRaise {
   private final IntSupplier common;
   private final Committer committer;
   private final Fatal fatal;
-  private volatile boolean isAsking;
+  private volatile boolean isPolling;
 
   /**
    * Creates an instance for one server.
@@ -44,8 +44,8 @@ public final class FeatureLevelRaise {
                   + " to the leader's version",
               level, newest);
       fatal.halt(Fatal.Reason.APPLY_FAILED, message, new IllegalStateException(message));
-    } else if (level < newest && !isAsking && committer.raft().isLeader()) {
-      isAsking = true;
+    } else if (level < newest && !isPolling && committer.raft().isLeader()) {
+      isPolling = true;
       DaemonThreads.named("kv-feature-level").newThread(this::raise).start();
     }
   }
@@ -58,7 +58,7 @@ public final class FeatureLevelRaise {
         var unused = committer.submitEmpty(level);
       }
     } finally {
-      isAsking = false;
+      isPolling = false;
     }
   }
 }

@@ -74,7 +74,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
                 return CompletableFuture.completedFuture(list(configured));
               }
               List<Peer> changed = without(replaced, members);
-              refuseKnown(added, members, changed);
+              rejectDuplicate(added, members, changed);
               if (configured.parameters().retiredServers().contains(added.id())) {
                 throw refused(
                     added.id() + " is a retired id and cannot be reused. Choose another id");
@@ -98,7 +98,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
   }
 
   /** Rejects an id that any member has, and an address that a remaining member has. */
-  private static void refuseKnown(Peer added, List<Peer> members, List<Peer> staying) {
+  private static void rejectDuplicate(Peer added, List<Peer> members, List<Peer> staying) {
     for (Peer member : members) {
       if (member.id().equals(added.id())) {
         throw refused(

@@ -57,16 +57,16 @@ public final class FirstStart {
 
   private final ServerConfig config;
   private final Incarnation incarnation;
-  private final Function<String, BootstrapState> question;
+  private final Function<String, BootstrapState> fetchState;
 
   /**
-   * Creates an instance that calls {@code question} to get the state of the peer at an endpoint.
+   * Creates an instance that calls {@code fetchState} to get the state of the peer at an endpoint.
    */
   FirstStart(
-      ServerConfig config, Incarnation incarnation, Function<String, BootstrapState> question) {
+      ServerConfig config, Incarnation incarnation, Function<String, BootstrapState> fetchState) {
     this.config = config;
     this.incarnation = incarnation;
-    this.question = question;
+    this.fetchState = fetchState;
   }
 
   /**
@@ -81,18 +81,18 @@ public final class FirstStart {
    *     system fails
    */
   public static void run(
-      ServerConfig config, DataDirectory folder, Security security, Consumer<String> status)
+      ServerConfig config, DataDirectory directory, Security security, Consumer<String> status)
       throws IOException {
-    Incarnation incarnation = folder.incarnation();
+    Incarnation incarnation = directory.incarnation();
     if (incarnation.isMember()) {
       return;
     }
-    folder.clearRaft();
+    directory.clearRaft();
     PeerAdminClient peers = new PeerAdminClient(security.asking());
     if (config.joins()) {
       MemberList members = peers.awaitLeader(config, NO_LIMIT, status).orElseThrow().members();
-      refuseUsedId(config, members);
-      folder.update(incarnation.asJoined(members.getEpoch()));
+      rejectUsedId(config, members);
+      directory.update(incarnation.asJoined(members.getEpoch()));
     } else {
       FirstStart start = new FirstStart(config, incarnation, peers::bootstrapState);
       Incarnation member;
@@ -106,8 +106,8 @@ public final class FirstStart {
         }
         throw e;
       }
-      NewCluster.write(folder, member, RatisMapping.peers(config.members()), config.featureLevel());
-      folder.update(member);
+      NewCluster.write(directory, member, RatisMapping.peers(config.members()), config.featureLevel());
+      directory.update(member);
     }
   }
 
@@ -128,7 +128,7 @@ public final class FirstStart {
   }
 
   /** Rejects a current or retired id: peers would rely on votes and entries that are lost. */
-  private static void refuseUsedId(ServerConfig config, MemberList list)
+  private static void rejectUsedId(ServerConfig config, MemberList list)
       throws MemberDataLostException {
     if (list.getMembersList().stream()
         .map(ClusterMember::getServer)
@@ -193,46 +193,46 @@ public final class FirstStart {
       if (peer.id().equals(config.id())) {
         continue;
       }
-      BootstrapState answer;
+      BootstrapState reply;
       try {
-        answer = question.apply(peer.client().toString());
+        reply = fetchState.apply(peer.client().toString());
       } catch (StatusRuntimeException e) {
         missing.put(peer.id(), NoAnswer.reason(e));
         continue;
       }
-      check(peer, answer);
-      if (answer.getMember()) {
-        incarnations.putAll(answer.getInitialMembersMap());
+      check(peer, reply);
+      if (reply.getMember()) {
+        incarnations.putAll(reply.getInitialMembersMap());
         return Map.of();
       }
-      incarnations.put(peer.id(), answer.getIncarnation());
+      incarnations.put(peer.id(), reply.getIncarnation());
     }
     return missing;
   }
 
-  private void check(Member peer, BootstrapState answer) throws IOException {
-    boolean sameCluster = answer.getCluster().equals(config.cluster());
+  private void check(Member peer, BootstrapState reply) throws IOException {
+    boolean sameCluster = reply.getCluster().equals(config.cluster());
     // Check this first: the other checks also fail if servers have since rejoined under new ids.
     if (sameCluster
-        && answer.getMember()
-        && !incarnation.number().equals(answer.getInitialMembersMap().get(config.id()))) {
+        && reply.getMember()
+        && !incarnation.number().equals(reply.getInitialMembersMap().get(config.id()))) {
       throw new MemberDataLostException(
           String.format(
               "the data directory %s is empty, but the cluster exists: %s at %s is a member of it."
                   + " A"
                   + " member that lost its data may have voted or acknowledged entries, so it must"
                   + " rejoin under a new id. A server that never was a member needs --join",
-              config.data(), answer.getServer(), peer.client()));
+              config.data(), reply.getServer(), peer.client()));
     }
-    if (!sameCluster || !answer.getServer().equals(peer.id())) {
+    if (!sameCluster || !reply.getServer().equals(peer.id())) {
       throw new IOException(
           String.format(
               "%s is server %s of cluster %s, but the settings expect server %s of cluster %s. Check the settings 'servers' and 'cluster'",
-              peer.client(), answer.getServer(), answer.getCluster(), peer.id(), config.cluster()));
+              peer.client(), reply.getServer(), reply.getCluster(), peer.id(), config.cluster()));
     }
     // With different member lists, two majorities might not overlap.
     Set<String> ids = config.members().stream().map(Member::id).collect(Collectors.toSet());
-    Set<String> initialMembers = answer.getInitialMembersMap().keySet();
+    Set<String> initialMembers = reply.getInitialMembersMap().keySet();
     if (initialMembers.contains(config.id()) && !initialMembers.equals(ids)) {
       throw new IOException(
           String.format(
@@ -240,13 +240,13 @@ public final class FirstStart {
                   + " configured with %s",
               new TreeSet<>(initialMembers), peer.id(), new TreeSet<>(ids)));
     }
-    if (!answer.getMember() && !answer.getMembersList().equals(members())) {
+    if (!reply.getMember() && !reply.getMembersList().equals(members())) {
       throw new IOException(
           String.format(
               "all servers of a new cluster need the same servers setting, but this one has %s and %s has %s",
-              members(), peer.id(), answer.getMembersList()));
+              members(), peer.id(), reply.getMembersList()));
     }
-    int level = PeerAdminClient.featureLevel(answer);
+    int level = PeerAdminClient.featureLevel(reply);
     if (level != config.featureLevel()) {
       throw new IOException(
           String.format(

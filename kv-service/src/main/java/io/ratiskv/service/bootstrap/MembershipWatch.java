@@ -41,7 +41,7 @@ public final class MembershipWatch implements Closeable {
   private static final int CLAIM_CHECKS = 4;
 
   private final ServerConfig config;
-  private final DataDirectory folder;
+  private final DataDirectory directory;
   private final RatisServer server;
   private final RatisRaft raft;
   private final PeerAdminClient peers;
@@ -64,16 +64,16 @@ public final class MembershipWatch implements Closeable {
    * @param config the settings, with the configured server id
    */
   public MembershipWatch(
-      ServerConfig config, DataDirectory folder, RatisServer server, Security security)
+      ServerConfig config, DataDirectory directory, RatisServer server, Security security)
       throws IOException {
     this.config = config;
-    this.folder = folder;
+    this.directory = directory;
     this.server = server;
     this.raft = server.raft();
     this.peers = new PeerAdminClient(security.asking());
     this.claims = new ClaimCheck(config, peers);
     this.isBootstrapped =
-        folder.incarnation().status() == Incarnation.Status.INITIAL && !raft.state().isRestored();
+        directory.incarnation().status() == Incarnation.Status.INITIAL && !raft.state().isRestored();
   }
 
   /**
@@ -84,9 +84,9 @@ public final class MembershipWatch implements Closeable {
    * @throws MemberDataLostException if a cluster counts this server as a member
    */
   public static void checkFirstStart(
-      ServerConfig config, DataDirectory folder, Security security, Consumer<String> status)
+      ServerConfig config, DataDirectory directory, Security security, Consumer<String> status)
       throws IOException {
-    if (folder.incarnation().isMember() || config.joins() || config.members().size() > 1) {
+    if (directory.incarnation().isMember() || config.joins() || config.members().size() > 1) {
       return;
     }
     status.accept("checking that no existing cluster has this server as a member");
@@ -176,7 +176,7 @@ public final class MembershipWatch implements Closeable {
             .awaitLeader(config, Duration.ZERO, status -> {})
             .map(PeerAdminClient.Leader::members)
             .orElse(null);
-    if (list == null || list.getEpoch() != folder.incarnation().epoch() || thread.isShutdown()) {
+    if (list == null || list.getEpoch() != directory.incarnation().epoch() || thread.isShutdown()) {
       return;
     }
     List<String> ids = list.getMembersList().stream().map(ClusterMember::getServer).toList();
@@ -192,7 +192,7 @@ public final class MembershipWatch implements Closeable {
 
   private void halt(DataDirectory.Block block, String message) {
     try {
-      folder.block(block, message);
+      directory.block(block, message);
     } catch (IOException e) {
       LOG.warn("Cannot record the membership conflict in {}: {}", config.data(), e.toString());
     }

@@ -65,11 +65,11 @@ public final class PeerAdminClient {
     int common = FeatureLevel.NEWEST;
     try {
       for (Map.Entry<String, String> member : endpoints.entrySet()) {
-        BootstrapState answer = bootstrapState(member.getValue());
-        if (!answer.getCluster().equals(cluster) || !answer.getServer().equals(member.getKey())) {
+        BootstrapState reply = bootstrapState(member.getValue());
+        if (!reply.getCluster().equals(cluster) || !reply.getServer().equals(member.getKey())) {
           return 0;
         }
-        common = Math.min(common, featureLevel(answer));
+        common = Math.min(common, featureLevel(reply));
       }
       return common;
     } catch (StatusRuntimeException e) {
@@ -78,8 +78,8 @@ public final class PeerAdminClient {
   }
 
   /** Returns the highest feature level that a server supports. The oldest servers report none. */
-  public static int featureLevel(BootstrapState answer) {
-    return Math.max(FeatureLevel.BASIC, answer.getFeatureLevel());
+  public static int featureLevel(BootstrapState reply) {
+    return Math.max(FeatureLevel.BASIC, reply.getFeatureLevel());
   }
 
   /**
@@ -189,12 +189,12 @@ public final class PeerAdminClient {
   }
 
   private <R> R call(
-      String endpoint, Duration timeout, Function<AdminGrpc.AdminBlockingStub, R> question) {
+      String endpoint, Duration timeout, Function<AdminGrpc.AdminBlockingStub, R> rpc) {
     NettyChannelBuilder builder = NettyChannelBuilder.forTarget(ServerNames.target(endpoint));
     ManagedChannel channel =
         (tls == null ? builder.usePlaintext() : builder.sslContext(tls)).build();
     try {
-      return question.apply(
+      return rpc.apply(
           AdminGrpc.newBlockingStub(channel)
               .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS));
     } finally {

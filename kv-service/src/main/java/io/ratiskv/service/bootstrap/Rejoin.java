@@ -49,10 +49,10 @@ public final class Rejoin {
   private static final long MAX_ROUNDS = MAX_TIME.dividedBy(ROUND);
 
   /** The timeout of one AddMember call. The leader continues the change after it expires. */
-  private static final Duration ANSWER = Duration.ofSeconds(30);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
   /** Rejections are retried, because a newly elected leader may reject a valid request. */
-  private static final int MAX_REFUSALS = 3;
+  private static final int MAX_REJECTIONS = 3;
 
   private final ServerConfig config;
   private final boolean byItself;
@@ -96,7 +96,7 @@ public final class Rejoin {
   /** Returns whether the failure means that the server's data is lost. */
   public static boolean isDataLost(@Nullable Throwable failure) {
     return failure instanceof DamagedSnapshotsException
-        || (failure instanceof DataDirectoryException folder && folder.isDataLost());
+        || (failure instanceof DataDirectoryException directory && directory.isDataLost());
   }
 
   /**
@@ -137,17 +137,17 @@ public final class Rejoin {
    * on a remounted disk. Skips the check unless a leader responds promptly, because the cluster may
    * need this server for a quorum.
    *
-   * @param folder a data directory that is intact
+   * @param directory a data directory that is intact
    */
-  public void check(DataDirectory folder) throws IOException {
-    String self = folder.incarnation().server().server();
+  public void check(DataDirectory directory) throws IOException {
+    String self = directory.incarnation().server().server();
     if (!self.equals(config.id())) {
       LOG.info("{} runs as {}, because it lost its data before", config.id(), self);
     }
-    Leader leader = config.autoRejoin() && folder.wasMember() ? peers.presentLeader(config) : null;
+    Leader leader = config.autoRejoin() && directory.wasMember() ? peers.presentLeader(config) : null;
     if (leader == null
         // A cluster of another epoch knows nothing about this data, even if it has the same name.
-        || leader.members().getEpoch() != folder.incarnation().epoch()
+        || leader.members().getEpoch() != directory.incarnation().epoch()
         || ids(leader.members()).contains(self)) {
       return;
     }
@@ -212,7 +212,7 @@ public final class Rejoin {
    */
   public void join(Member self, BooleanSupplier failed) throws IOException {
     long start = System.nanoTime();
-    int refusals = 0;
+    int rejections = 0;
     while (!failed.getAsBoolean()) {
       Leader leader = leader();
       if (ids(leader.members()).contains(self.id())) {
@@ -230,11 +230,11 @@ public final class Rejoin {
         peers.add(
             leader.endpoint(),
             AddMemberRequest.newBuilder().setMember(member).setReplaced(replaced).build(),
-            ANSWER);
+            CALL_TIMEOUT);
       } catch (StatusRuntimeException e) {
         String why = e.getStatus().getDescription();
-        refusals += e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION ? 1 : 0;
-        if (refusals == MAX_REFUSALS || System.nanoTime() - start > timeout.toNanos()) {
+        rejections += e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION ? 1 : 0;
+        if (rejections == MAX_REJECTIONS || System.nanoTime() - start > timeout.toNanos()) {
           throw cannot(why);
         }
         LOG.warn("{} is not added yet: {}", self.id(), why);

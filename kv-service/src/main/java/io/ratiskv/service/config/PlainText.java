@@ -47,7 +47,7 @@ public final class PlainText {
       open.addAll(onNetwork(config.peerListener()));
     }
     if (!open.isEmpty()) {
-      refuseOrWarn(
+      rejectOrWarn(
           security,
           "without TLS, "
               + open
@@ -57,7 +57,7 @@ public final class PlainText {
           "plaintext at " + open);
     } else if (!clients.isEmpty() && !security.knowsClients()) {
       // TLS without client certificates encrypts the traffic, but admits any client.
-      refuseOrWarn(
+      rejectOrWarn(
           security,
           "without --tls-ca, clients need no certificate at "
               + clients
@@ -75,7 +75,7 @@ public final class PlainText {
     return endpoint.address().getAddress().isLoopbackAddress();
   }
 
-  private static void refuseOrWarn(SecurityConfig security, String refusal, String warning) {
+  private static void rejectOrWarn(SecurityConfig security, String refusal, String warning) {
     if (!security.plainTextAllowed()) {
       throw new IllegalArgumentException(refusal + ", or allow it with --insecure-plain-text");
     }

@@ -162,9 +162,9 @@ public record ServerConfig(
         featureLevel);
   }
 
-  private static void check(boolean isRight, String otherwise) {
-    if (!isRight) {
-      throw new IllegalArgumentException(otherwise);
+  private static void check(boolean condition, String message) {
+    if (!condition) {
+      throw new IllegalArgumentException(message);
     }
   }
 

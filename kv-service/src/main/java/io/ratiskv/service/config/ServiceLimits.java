@@ -32,7 +32,7 @@ public record ServiceLimits(
   public static final ServiceLimits DEFAULT = forEachOf(1);
 
   /**
-   * For each of several servers that share the heap of this JVM.
+   * Returns the limits for each of several servers that share this JVM's heap.
    *
    * <p>The data limit is half of the heap beyond 1 GiB, or a third of the heap beyond 64 MiB if that
    * is more. The rest is headroom for the garbage collector, and for overwritten values that a

@@ -20,7 +20,7 @@ import java.util.function.Function;
  * does not grow with the number of viewers. Thread-safe.
  */
 final class ClusterStatus {
-  private static final Duration FRESH = Duration.ofSeconds(1);
+  private static final Duration CACHE_TTL = Duration.ofSeconds(1);
 
   /** A server that does not respond within this time is reported as unresponsive. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -29,7 +29,7 @@ final class ClusterStatus {
   private final Executor threads;
 
   /** Whether a caller is polling the members. Other callers do not wait for it. */
-  private final AtomicBoolean asking = new AtomicBoolean();
+  private final AtomicBoolean polling = new AtomicBoolean();
 
   /** The latest result as JSON; empty until the first poll completes. */
   private volatile String last = "";
@@ -53,25 +53,25 @@ final class ClusterStatus {
    * timed out. Meanwhile other callers get the previous result, or an empty list if there is none.
    */
   String ask(ServerStatus own, Map<String, String> members) {
-    if (System.nanoTime() - freshUntilNanos > 0 && asking.compareAndSet(false, true)) {
+    if (System.nanoTime() - freshUntilNanos > 0 && polling.compareAndSet(false, true)) {
       try {
-        last = json(own, askAll(own, members));
-        freshUntilNanos = System.nanoTime() + FRESH.toNanos();
+        last = json(own, pollAll(own, members));
+        freshUntilNanos = System.nanoTime() + CACHE_TTL.toNanos();
       } finally {
-        asking.set(false);
+        polling.set(false);
       }
     }
     return last.isEmpty() ? json(own, List.of()) : last;
   }
 
-  private List<Json> askAll(ServerStatus own, Map<String, String> members) {
+  private List<Json> pollAll(ServerStatus own, Map<String, String> members) {
     List<CompletableFuture<Json>> asked =
         members.entrySet().stream()
             .map(
                 member ->
                     CompletableFuture.supplyAsync(() -> ask(own, member), threads)
                         .completeOnTimeout(
-                            silent(member, ""), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
+                            unresponsive(member, ""), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
             .toList();
     return asked.stream().map(CompletableFuture::join).toList();
   }
@@ -93,11 +93,11 @@ final class ClusterStatus {
           member.getKey().equals(own.getServer()) ? own : others.apply(member.getValue());
       return named(member).put("status", StatusJson.of(status));
     } catch (RuntimeException e) {
-      return silent(member, ": " + NoAnswer.reason(e));
+      return unresponsive(member, ": " + NoAnswer.reason(e));
     }
   }
 
-  private static Json silent(Map.Entry<String, String> member, String reason) {
+  private static Json unresponsive(Map.Entry<String, String> member, String reason) {
     return named(member).put("error", "does not respond" + reason);
   }
 

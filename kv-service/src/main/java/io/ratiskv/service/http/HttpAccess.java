@@ -29,7 +29,7 @@ final class HttpAccess {
   private final Security security;
   private final @Nullable SSLContext tls;
   private final boolean isLocal;
-  private final Set<String> forAll;
+  private final Set<String> publicPaths;
   private final List<String> hosts;
   private final Quotas quotas;
 
@@ -37,16 +37,16 @@ final class HttpAccess {
    * Creates the access control for one port.
    *
    * @param isLocal whether the port listens on a loopback address
-   * @param forAll the paths that need no certificate
+   * @param publicPaths the paths that need no certificate
    * @param hosts additional host names that are accepted without TLS
    */
-  HttpAccess(Security security, boolean isLocal, Set<String> forAll, List<String> hosts) {
+  HttpAccess(Security security, boolean isLocal, Set<String> publicPaths, List<String> hosts) {
     this.hosts = hosts;
     Credentials credentials = security.clients();
     this.security = security;
     this.tls = credentials == null ? null : credentials.javaContext();
     this.isLocal = isLocal;
-    this.forAll = forAll;
+    this.publicPaths = publicPaths;
     this.quotas = new Quotas(security.config().limits(), System::nanoTime);
   }
 
@@ -68,14 +68,14 @@ final class HttpAccess {
   @Nullable Answer refusal(NettyCall call) {
     if (security.config().knowsClients()
         && call.caller().equals(Principal.NOBODY)
-        && !forAll.contains(call.path())) {
+        && !publicPaths.contains(call.path())) {
       return Answer.text(
           403,
           "this page requires a client certificate from a trusted CA, with exactly one URI"
               + " ratiskv://ROLE/NAME");
     }
     String host = call.header("Host");
-    boolean isProbe = forAll.contains(call.path()) || call.path().equals("/metrics");
+    boolean isProbe = publicPaths.contains(call.path()) || call.path().equals("/metrics");
     boolean isOpen = tls == null && !isProbe && (isLocal || call.isForData());
     if (isOpen && host != null && !isTrusted(host)) {
       return Answer.text(
@@ -86,7 +86,7 @@ final class HttpAccess {
     if (!call.isForData()) {
       return null;
     }
-    if (isFromElsewhere(call, host)) {
+    if (isCrossSite(call, host)) {
       return Answer.text(403, "cross-site requests may not access the data");
     }
     return quotas.takesRequest(call.caller())
@@ -103,7 +103,7 @@ final class HttpAccess {
   }
 
   /** Returns whether a request is cross-site, judging by headers that a web page cannot forge. */
-  private boolean isFromElsewhere(NettyCall call, @Nullable String host) {
+  private boolean isCrossSite(NettyCall call, @Nullable String host) {
     String site = call.header("Sec-Fetch-Site");
     String origin = call.header("Origin");
     // Origin is only a fallback for old browsers: behind a proxy it may not match the Host header.

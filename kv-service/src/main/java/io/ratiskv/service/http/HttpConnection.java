@@ -43,22 +43,22 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private static final int LINGER_SECONDS = 2;
 
   private enum State {
-    READS,
-    ANSWERS,
+    READING,
+    RESPONDING,
     /** The last response is being sent; further input is discarded. */
-    ENDS
+    CLOSING
   }
 
   final HttpServer server;
   final Channel channel;
   private ByteArrayOutputStream body = new ByteArrayOutputStream(0);
-  private State state = State.READS;
+  private State state = State.READING;
 
   /** The current request; null until its headers are read. */
   private @Nullable HttpRequest request;
 
   private @Nullable Future<?> deadline;
-  private boolean hasPlace;
+  private boolean hasPermit;
 
   HttpConnection(HttpServer server, Channel channel) {
     this.server = server;
@@ -71,17 +71,17 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   }
 
   private void expectRequest() {
-    state = State.READS;
+    state = State.READING;
     request = null;
     // Allocate a new buffer: after reset(), an idle connection would retain its largest body.
     body = new ByteArrayOutputStream(0);
-    deadline = channel.eventLoop().schedule(this::late, REQUEST_SECONDS, SECONDS);
+    deadline = channel.eventLoop().schedule(this::onTimeout, REQUEST_SECONDS, SECONDS);
     channel.config().setAutoRead(true);
   }
 
   @Override
   protected void channelRead0(ChannelHandlerContext context, HttpObject part) {
-    if (state != State.READS) {
+    if (state != State.READING) {
       return;
     }
     Answer refusal = read(part);
@@ -90,8 +90,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     } else if (part instanceof LastHttpContent && request != null) {
       // Do this before the state changes: if it throws, closing the connection releases the permit.
       NettyCall call = new NettyCall(this, request, body.toByteArray());
-      state = State.ANSWERS;
-      stopClock();
+      state = State.RESPONDING;
+      cancelDeadline();
       // Stop reading until the response is sent.
       channel.config().setAutoRead(false);
       server.handle(call);
@@ -131,8 +131,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       return tooLarge(Long.toString(length));
     }
     if (NettyCall.isForData(head)) {
-      hasPlace = server.places.tryAcquire();
-      if (!hasPlace) {
+      hasPermit = server.permits.tryAcquire();
+      if (!hasPermit) {
         return Answer.text(503, "not applied: too many requests are in progress; retry later");
       }
       server.connections.pin(channel);
@@ -157,13 +157,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (body.size() + part.readableBytes() > Limits.MAX_VALUE_BYTES) {
       return tooLarge("more");
     }
-    if (hasPlace) {
+    if (hasPermit) {
       body.writeBytes(ByteBufUtil.getBytes(part));
     }
     return null;
   }
 
-  private void late() {
+  private void onTimeout() {
     if (request == null) {
       channel.close();
     } else {
@@ -171,7 +171,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
   }
 
-  private void stopClock() {
+  private void cancelDeadline() {
     if (deadline != null) {
       deadline.cancel(false);
     }
@@ -179,8 +179,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (state == State.READS && event instanceof IdleStateEvent idle && idle.state() == ALL_IDLE) {
-      late();
+    if (state == State.READING && event instanceof IdleStateEvent idle && idle.state() == ALL_IDLE) {
+      onTimeout();
     } else if (event.equals(IdleStateEvent.WRITER_IDLE_STATE_EVENT) && hasUnsent()) {
       // The client has stopped reading. The first idle event is ignored, because the pending output
       // may have been written just before it.
@@ -195,9 +195,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    stopClock();
-    if (state == State.READS) {
-      leavePlace();
+    cancelDeadline();
+    if (state == State.READING) {
+      releasePermit();
     }
   }
 
@@ -207,18 +207,18 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     channel.close();
   }
 
-  private void leavePlace() {
-    if (hasPlace) {
-      hasPlace = false;
-      server.places.release();
+  private void releasePermit() {
+    if (hasPermit) {
+      hasPermit = false;
+      server.permits.release();
       server.connections.used(channel);
     }
   }
 
   /** Sends an error response before the request is fully read, then closes the connection. */
   private void refuse(Answer answer) {
-    state = State.ENDS;
-    stopClock();
+    state = State.CLOSING;
+    cancelDeadline();
     write(answer);
   }
 
@@ -229,13 +229,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   }
 
   private void write(Answer answer) {
-    boolean goesOn = state == State.ANSWERS && request != null && HttpUtil.isKeepAlive(request);
+    boolean keepAlive = state == State.RESPONDING && request != null && HttpUtil.isKeepAlive(request);
     HttpResponse response =
         new DefaultFullHttpResponse(
             HttpVersion.HTTP_1_1,
             HttpResponseStatus.valueOf(answer.status()),
             Unpooled.wrappedBuffer(answer.body()));
-    setHeaders(response, answer, goesOn);
+    setHeaders(response, answer, keepAlive);
     if (answer.status() != HttpResponseStatus.NOT_MODIFIED.code()) {
       response.headers().set("Content-length", answer.body().length);
     }
@@ -243,10 +243,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         .writeAndFlush(response)
         .addListener(
             sent -> {
-              leavePlace();
-              if (state == State.ENDS) {
+              releasePermit();
+              if (state == State.CLOSING) {
                 channel.eventLoop().schedule(() -> channel.close(), LINGER_SECONDS, SECONDS);
-              } else if (goesOn && sent.isSuccess()) {
+              } else if (keepAlive && sent.isSuccess()) {
                 expectRequest();
               } else {
                 channel.close();
@@ -254,12 +254,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             });
   }
 
-  @SuppressWarnings("JavaUtilDate") // Netty formats no other.
-  private void setHeaders(HttpResponse response, Answer answer, boolean goesOn) {
+  @SuppressWarnings("JavaUtilDate") // Netty's formatter only takes a Date.
+  private void setHeaders(HttpResponse response, Answer answer, boolean keepAlive) {
     response.headers().set(answer.headers());
     response.headers().set("Date", DateFormatter.format(new Date(System.currentTimeMillis())));
     HttpVersion version = request == null ? HttpVersion.HTTP_1_1 : request.protocolVersion();
-    HttpUtil.setKeepAlive(response.headers(), version, goesOn);
+    HttpUtil.setKeepAlive(response.headers(), version, keepAlive);
   }
 
   void begin(Answer beginning, Runnable gone) {
@@ -268,8 +268,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   }
 
   private void beginNow(Answer beginning) {
-    state = State.ENDS;
-    leavePlace();
+    state = State.CLOSING;
+    releasePermit();
     server.connections.pin(channel);
     HttpResponse response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
     setHeaders(response, beginning, false);

@@ -12,7 +12,7 @@ import org.apache.ratis.thirdparty.io.netty.util.concurrent.EventExecutor;
  * used one, so idle and stalled clients cannot lock out a probe. Confined to the port's event loop,
  * except for {@link #close}.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // Nothing follows from a failed close.
+@SuppressWarnings("FutureReturnValueIgnored") // A failed close needs no handling.
 final class HttpConnections {
   private final ChannelGroup open;
   private final int limit;

@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
  * <p>It uses Netty's HTTP codec, which comes with gRPC. The JDK's server rejects many unencoded
  * characters in URLs, drops a request after 20 s, and needs a thread per slow client.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // Nothing follows from a failed close.
+@SuppressWarnings("FutureReturnValueIgnored") // A failed close needs no handling.
 public final class HttpServer implements AutoCloseable {
   static final Answer HTML =
       Answer.html(resource("status.html").replace("// keys.js\n", resource("keys.js")));
@@ -78,12 +78,12 @@ public final class HttpServer implements AutoCloseable {
   private static final int MAX_HEAD_BYTES = 64 << 10;
 
   /** The maximum number of threads that poll members for their status. */
-  private static final int MAX_ASKED = 16;
+  private static final int MAX_POLL_THREADS = 16;
 
   private final NioEventLoopGroup loop =
       new NioEventLoopGroup(1, DaemonThreads.named("kv-http-net"));
   final HttpConnections connections = new HttpConnections(loop.next(), MAX_CONNECTIONS);
-  final Semaphore places = new Semaphore(MAX_CALLS);
+  final Semaphore permits = new Semaphore(MAX_CALLS);
 
   /**
    * Runs the handlers. A connection has one request at a time, but requests of closed connections
@@ -101,7 +101,7 @@ public final class HttpServer implements AutoCloseable {
   private final ThreadPoolExecutor asking =
       new ThreadPoolExecutor(
           0,
-          MAX_ASKED,
+          MAX_POLL_THREADS,
           10,
           TimeUnit.SECONDS,
           new SynchronousQueue<>(),
@@ -110,7 +110,7 @@ public final class HttpServer implements AutoCloseable {
 
   final Security security;
   private final HttpAccess access;
-  private final long silenceMillis;
+  private final long idleMillis;
   private final ClusterStatus cluster;
   private final Channel port;
   private volatile String start = "reading data";
@@ -120,16 +120,16 @@ public final class HttpServer implements AutoCloseable {
   /**
    * Creates a server and starts listening.
    *
-   * @param silence the idle timeout while a request is expected. A client that stops reading is
+   * @param idleTimeout the idle timeout while a request is expected. A client that stops reading is
    *     disconnected after twice this time
    */
-  HttpServer(InetSocketAddress address, Security security, List<String> hosts, Duration silence)
+  HttpServer(InetSocketAddress address, Security security, List<String> hosts, Duration idleTimeout)
       throws IOException {
     this.security = security;
     access =
         new HttpAccess(
             security, address.getAddress().isLoopbackAddress(), Set.of(ALIVE, READY), hosts);
-    silenceMillis = silence.toMillis();
+    idleMillis = idleTimeout.toMillis();
     cluster = new ClusterStatus(new PeerAdminClient(security.asking())::status, asking);
     threads.allowCoreThreadTimeOut(true);
     ChannelFuture bound =
@@ -172,7 +172,7 @@ public final class HttpServer implements AutoCloseable {
     channel
         .pipeline()
         .addLast(
-            new IdleStateHandler(true, 0, silenceMillis, silenceMillis, TimeUnit.MILLISECONDS));
+            new IdleStateHandler(true, 0, idleMillis, idleMillis, TimeUnit.MILLISECONDS));
     SSLEngine tls = access.tls();
     if (tls != null) {
       channel.pipeline().addLast(new SslHandler(tls));

@@ -91,9 +91,9 @@ final class NettyCall extends HttpCall {
   public void answer(Answer answer) {
     String accepted = header("Accept");
     // A browser's EventSource gives up after an error status, but reconnects after an empty stream.
-    boolean comesAgain =
+    boolean shouldReconnect =
         answer.status() == 503 && accepted != null && accepted.contains(Answer.EVENTS);
-    connection.answer(comesAgain ? new Answer(200, Answer.EVENTS, new byte[0]) : answer);
+    connection.answer(shouldReconnect ? new Answer(200, Answer.EVENTS, new byte[0]) : answer);
   }
 
   @Override

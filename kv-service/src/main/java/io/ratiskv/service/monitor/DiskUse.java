@@ -33,15 +33,15 @@ public final class DiskUse implements AutoCloseable {
    */
   public record Sizes(long log, long free, long snapshot) {
     private static Sizes of(RatisRaft raft) {
-      File folder = raft.logDirectory().toFile();
-      File[] segments = folder.listFiles((in, name) -> name.startsWith("log_"));
+      File directory = raft.logDirectory().toFile();
+      File[] segments = directory.listFiles((in, name) -> name.startsWith("log_"));
       long log = 0;
       for (File segment : segments == null ? new File[0] : segments) {
         log += segment.length();
       }
       return new Sizes(
           log,
-          folder.getUsableSpace(),
+          directory.getUsableSpace(),
           raft.snapshotFile().map(file -> file.toFile().length()).orElse(0L));
     }
   }

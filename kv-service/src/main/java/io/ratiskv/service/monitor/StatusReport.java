@@ -25,20 +25,20 @@ public record StatusReport(
     SilentPeers silent,
     RaftHealth health) {
   public ServerStatus now() {
-    RaftStatus standing = raft.status();
+    RaftStatus raftStatus = raft.status();
     KvState state = raft.state();
     KvState.DigestAt digest = state.digest();
-    Readiness readiness = Readiness.of(standing, health.progress(), silent.list());
+    Readiness readiness = Readiness.of(raftStatus, health.progress(), silent.list());
     ServerStatus.Builder status =
         ServerStatus.newBuilder()
             .setCluster(identity.cluster())
             .setServer(identity.server())
-            .setRole(standing.role())
-            .setTerm(standing.term())
-            .setCommitIndex(standing.committed())
-            .setAppliedIndex(standing.applied())
+            .setRole(raftStatus.role())
+            .setTerm(raftStatus.term())
+            .setCommitIndex(raftStatus.committed())
+            .setAppliedIndex(raftStatus.applied())
             .setLastIndex(raft.lastIndex())
-            .setSnapshotIndex(standing.snapshot())
+            .setSnapshotIndex(raftStatus.snapshot())
             .setKeys(state.keys())
             .setBytes(state.bytes())
             .setSessions(state.sessions())
@@ -64,10 +64,10 @@ public record StatusReport(
     for (RecentLoad.Period period : recent.periods()) {
       status.addRecentWrites(period.writes()).addRecentWriteMicros(period.micros());
     }
-    if (standing.leader() != null) {
+    if (raftStatus.leader() != null) {
       status
-          .setLeader(standing.leader().getServer())
-          .setLeaderEndpoint(standing.leader().getEndpoint());
+          .setLeader(raftStatus.leader().getServer())
+          .setLeaderEndpoint(raftStatus.leader().getEndpoint());
     }
     return status.build();
   }

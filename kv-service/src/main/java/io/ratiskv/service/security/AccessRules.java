@@ -16,22 +16,22 @@ import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * The rules that say which clients may read and write which keys. A file has one rule on each line:
+ * Defines which clients may read and write which keys. A rules file has one rule per line:
  *
  * <pre>
- * # who            may          keys that begin with
+ * # principal      actions      key prefix
  * client/billing   read,write   billing/
  * client/*         read         public/
  * read-only/*      read         *
  * </pre>
  *
- * <p>Everything else is denied. {@code *} alone in the third column means all keys; {@code %20} in
- * it is the byte 0x20, and a blank that nobody sees has to be written like that. The last line must
- * end with a line feed, so that half a file is never used. The role {@code read-only} can't get the
- * right to write.
+ * <p>Everything else is denied. {@code *} alone in the third column means all keys. Prefixes are
+ * percent-encoded: {@code %20} is a space, and whitespace and invisible characters must be encoded.
+ * The last line must end with a newline, so that a truncated file is detected. The role {@code
+ * read-only} cannot be granted write access.
  */
 public final class AccessRules {
-  /** Clients may read and write all keys; read-only clients may read them. */
+  /** The default rules: clients may read and write all keys; read-only clients may read them. */
   public static final AccessRules OPEN =
       new AccessRules(
           List.of(

@@ -16,7 +16,7 @@ public record ClientLimits(int connections, int streams, int requestsPerSecond) 
    */
   public static final ClientLimits DEFAULT = new ClientLimits(10_000, 1_000, 0);
 
-  private static final int MOST = 1_000_000;
+  private static final int MAX = 1_000_000;
 
   public ClientLimits {
     check("connections", connections, 1);
@@ -24,15 +24,15 @@ public record ClientLimits(int connections, int streams, int requestsPerSecond) 
     check("requests per second", requestsPerSecond, 0);
   }
 
-  private static void check(String what, int value, int least) {
-    if (value < least || value > MOST) {
+  private static void check(String what, int value, int min) {
+    if (value < min || value > MAX) {
       throw new IllegalArgumentException(
           "the number of "
               + what
               + " must be between "
-              + least
+              + min
               + " and "
-              + MOST
+              + MAX
               + ", got "
               + value);
     }

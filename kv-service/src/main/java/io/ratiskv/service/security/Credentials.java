@@ -75,28 +75,28 @@ public final class Credentials implements PortTls {
    *
    * @param alsoTrusted additional CA files; if there is no CA at all, the remote side needs no
    *     certificate
-   * @param peersAlone whether only certificates with the role {@link Role#PEER} are accepted
+   * @param peersOnly whether only certificates with the role {@link Role#PEER} are accepted
    * @throws IOException if a file is unusable; the message names it
    */
-  Credentials(TlsFiles files, List<Path> alsoTrusted, boolean peersAlone) throws IOException {
-    List<Path> authorities = new ArrayList<>(alsoTrusted);
+  Credentials(TlsFiles files, List<Path> alsoTrusted, boolean peersOnly) throws IOException {
+    List<Path> caFiles = new ArrayList<>(alsoTrusted);
     if (files.trusted() != null) {
-      authorities.add(0, files.trusted());
+      caFiles.add(0, files.trusted());
     }
-    trust = authorities.isEmpty() ? null : trust(peersAlone);
+    trust = caFiles.isEmpty() ? null : trust(peersOnly);
     // Build the context before loading the CAs. Otherwise the port would keep advertising the
     // initial CAs, and a client with a certificate from a newer CA would not present it.
     listening = listening(keys, trust);
-    List<Path> all = new ArrayList<>(authorities);
+    List<Path> all = new ArrayList<>(caFiles);
     all.add(files.certificate());
     all.add(files.key());
-    own = new FileWatch<>("certificates", all, () -> read(files, authorities));
+    own = new FileWatch<>("certificates", all, () -> read(files, caFiles));
   }
 
-  private static AdvancedTlsX509TrustManager trust(boolean peersAlone) throws IOException {
+  private static AdvancedTlsX509TrustManager trust(boolean peersOnly) throws IOException {
     try {
       return AdvancedTlsX509TrustManager.newBuilder()
-          .setSslSocketAndEnginePeerVerifier(new RoleCheck(peersAlone))
+          .setSslSocketAndEnginePeerVerifier(new RoleCheck(peersOnly))
           .build();
     } catch (CertificateException e) {
       throw new IOException("this JVM cannot verify certificates: " + e.getMessage(), e);
@@ -104,12 +104,12 @@ public final class Credentials implements PortTls {
   }
 
   /** Checks the role in a certificate whose chain has already been verified. */
-  private record RoleCheck(boolean peersAlone)
+  private record RoleCheck(boolean peersOnly)
       implements AdvancedTlsX509TrustManager.SslSocketAndEnginePeerVerifier {
     @Override
     public void verifyPeerCertificate(X509Certificate[] chain, String authType, SSLEngine engine)
         throws CertificateException {
-      if (peersAlone
+      if (peersOnly
           && Principal.of(chain[0]).filter(found -> found.role() == Role.PEER).isEmpty()) {
         throw new CertificateException("not a server certificate: it does not have the peer role");
       }
@@ -139,11 +139,11 @@ public final class Credentials implements PortTls {
   }
 
   /** Loads the files for all future handshakes, and returns this endpoint's certificate. */
-  private X509Certificate read(TlsFiles files, List<Path> authorities) throws IOException {
+  private X509Certificate read(TlsFiles files, List<Path> caFiles) throws IOException {
     Pem.Identity identity = identity(files);
     if (trust != null) {
       List<X509Certificate> trusted = new ArrayList<>();
-      for (Path file : authorities) {
+      for (Path file : caFiles) {
         trusted.addAll(Pem.certificates(file));
       }
       try {
@@ -179,7 +179,7 @@ public final class Credentials implements PortTls {
 
   /** Reloads the files if they have changed. */
   void reload() {
-    own.look();
+    own.poll();
   }
 
   /** Returns when this endpoint's certificate expires. */

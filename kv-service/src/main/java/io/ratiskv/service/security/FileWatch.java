@@ -51,7 +51,7 @@ final class FileWatch<T> {
   }
 
   /** Reloads the value if a file has changed or the last reload failed. Not thread-safe. */
-  void look() {
+  void poll() {
     List<State> before = states;
     states = states();
     boolean changed = !states.equals(before);

@@ -37,7 +37,7 @@ public final class Security implements AutoCloseable {
         ofClients == null
             ? null
             : new Credentials(
-                ofClients, config.knowsClients() ? authorities(ofPeers) : List.of(), false);
+                ofClients, config.knowsClients() ? caFiles(ofPeers) : List.of(), false);
     peers = ofPeers == null ? null : new Credentials(ofPeers, List.of(), true);
     asking = ofClients == null ? null : asking(ofClients, ofPeers);
     Path file = config.rules();
@@ -65,23 +65,23 @@ public final class Security implements AutoCloseable {
   /** Loads the credentials for connecting to the client ports of other servers. */
   private static Credentials asking(TlsFiles ofClients, @Nullable TlsFiles ofPeers)
       throws IOException {
-    List<Path> authorities = new ArrayList<>(authorities(ofClients));
-    authorities.addAll(authorities(ofPeers));
-    if (authorities.isEmpty()) {
+    List<Path> caFiles = new ArrayList<>(caFiles(ofClients));
+    caFiles.addAll(caFiles(ofPeers));
+    if (caFiles.isEmpty()) {
       // No CA is configured: trust only this server's own certificate.
-      authorities.add(ofClients.certificate());
+      caFiles.add(ofClients.certificate());
     }
     TlsFiles own = ofPeers == null ? ofClients : ofPeers;
-    return new Credentials(new TlsFiles(own.certificate(), own.key(), null), authorities, false);
+    return new Credentials(new TlsFiles(own.certificate(), own.key(), null), caFiles, false);
   }
 
-  private static List<Path> authorities(@Nullable TlsFiles files) {
+  private static List<Path> caFiles(@Nullable TlsFiles files) {
     return files == null || files.trusted() == null ? List.of() : List.of(files.trusted());
   }
 
   private void reload() {
     Stream.of(clients, peers, asking).filter(Objects::nonNull).forEach(Credentials::reload);
-    rules.look();
+    rules.poll();
   }
 
   public SecurityConfig config() {

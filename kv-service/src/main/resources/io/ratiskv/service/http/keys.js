@@ -1,5 +1,5 @@
 // --- Keys ---------------------------------------------------------------------------------------
-// Keys and values are bytes that anybody may have written: they are shown as text, never as HTML.
+// Keys and values are untrusted bytes: they are shown as text, never as HTML.
 
 const LISTED = 100, SEARCHED_PAGES = 20, SHOWN_BYTES = 4096, ATTEMPTS = 4;
 let searches = 0, opened = null;

@@ -33,7 +33,7 @@ class FeatureLevelRaiseTest {
   }
 
   @Test
-  void theLeaderRaisesTheLevelToTheHighestThatAllMembersKnow() throws Exception {
+  void theLeaderRaisesTheLevelToTheHighestThatAllMembersSupport() throws Exception {
     clusterHas(1);
     common = 2;
     raise.check();
@@ -41,18 +41,18 @@ class FeatureLevelRaiseTest {
   }
 
   @Test
-  void theLevelStaysWhileAMemberIsOlderOrSilent() {
+  void theLevelIsNotRaisedWhileAMemberIsOlderOrUnreachable() {
     clusterHas(1);
     common = 1;
-    awaitQuestion(1);
+    awaitPoll(1);
     common = 0;
-    awaitQuestion(2);
+    awaitPoll(2);
     // The third poll starts only after the result of the second was processed.
-    awaitQuestion(3);
+    awaitPoll(3);
     assertThat(raft.nothingSubmitted()).isTrue();
   }
 
-  private void awaitQuestion(int number) {
+  private void awaitPoll(int number) {
     await()
         .until(
             () -> {
@@ -62,7 +62,7 @@ class FeatureLevelRaiseTest {
   }
 
   @Test
-  void nobodyIsAskedByAFollowerOrAtTheNewestLevel() {
+  void membersAreNotPolledByAFollowerOrAtTheNewestLevel() {
     clusterHas(1);
     raft.loseLeadership();
     raise.check();
@@ -73,7 +73,7 @@ class FeatureLevelRaiseTest {
   }
 
   @Test
-  void aServerStopsInAClusterOfAHigherLevelThanItKnows() {
+  void aServerStopsIfItDoesNotSupportTheClustersFeatureLevel() {
     clusterHas(4);
     raise.check();
     assertThat(fatals)

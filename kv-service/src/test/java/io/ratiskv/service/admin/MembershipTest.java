@@ -77,13 +77,13 @@ class MembershipTest {
   }
 
   @Test
-  void aRemovalThatReachesNoLogIsAborted() throws Exception {
+  void aRemovalThatIsNeverAppendedToTheLogIsAborted() throws Exception {
     raft.transferLeadership();
     assertThat(code(membership().remove("n3"))).isEqualTo(Status.Code.ABORTED);
   }
 
   @Test
-  void anAdditionHasAnUnknownOutcomeUnlessRatisRefusesIt() throws Exception {
+  void aFailedAdditionHasAnUnknownOutcomeUnlessRatisRejectedIt() throws Exception {
     Map<Exception, Status.Code> codes =
         Map.of(
             new ReconfigurationInProgressException("busy"), Status.Code.ABORTED,
@@ -101,7 +101,7 @@ class MembershipTest {
   }
 
   @Test
-  void noIdIsRetiredDuringAnotherChangeOfMembers() throws Exception {
+  void noIdIsRetiredDuringAnotherMembershipChange() throws Exception {
     previous = PEERS;
     assertNotNow();
     previous = List.of();
@@ -121,7 +121,7 @@ class MembershipTest {
 
   @Slow
   @Test
-  void aMemberThatAnswersIsNotReplaced() throws Exception {
+  void aMemberThatStillRespondsIsNotReplaced() throws Exception {
     CompletableFuture<MemberList> replacement = membership().add(member(4), "n3");
     raft.apply(raft.next());
     assertThat(code(replacement)).isEqualTo(Status.Code.FAILED_PRECONDITION);
@@ -131,7 +131,7 @@ class MembershipTest {
   /** Otherwise such a server would soon exhaust the cluster's limit of retired ids. */
   @Slow
   @Test
-  void ofAServerThatLosesItsDataAtEachStartOnlyTheFirstIdIsRetired() throws Exception {
+  void onlyTheFirstIdIsRetiredWhenAServerLosesItsDataRepeatedly() throws Exception {
     silentMillis = 60_000;
     for (String replaced : List.of("n3", "n3-0123abcd", "n3-89ef4567")) {
       third = replaced;

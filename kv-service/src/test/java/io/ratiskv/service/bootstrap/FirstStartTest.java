@@ -36,7 +36,7 @@ class FirstStartTest {
   }
 
   @Test
-  void aServerWaitsForThoseThatDoNotAnswerAndSaysWhyTheyDoNot() throws IOException {
+  void aServerWaitsForUnreachablePeersAndReportsTheReason() throws IOException {
     answer("n2", "2", false, Map.of());
     assertThat(ask()).isEqualTo(Map.of("n3", "cannot resolve the host name h"));
   }
@@ -58,7 +58,7 @@ class FirstStartTest {
 
   /** Rejoined servers have new ids, so the member lists can differ as well. */
   @Test
-  void aServerThatLostItsDataIsToldSoWhateverItsListOfServersIs() {
+  void dataLossIsDetectedEvenIfTheMemberListsDiffer() {
     answer("n2", "2", true, Map.of("n1", LOST, "n2", "2", "n4", "4"));
     assertThatThrownBy(this::ask).isInstanceOf(MemberDataLostException.class);
     answers.put("n2", answers.remove("n2").toBuilder().setServer("n2-2").build());
@@ -86,7 +86,7 @@ class FirstStartTest {
   }
 
   @Test
-  void aServerDoesNotStartWhenAnotherHasJoinedTheCluster() {
+  void aServerDoesNotBootstrapWhenAPeerHasJoinedAnExistingCluster() {
     answer("n2", "2", true, Map.of());
     assertThatThrownBy(this::ask).isInstanceOf(MemberDataLostException.class);
   }
@@ -115,7 +115,7 @@ class FirstStartTest {
 
   /** The oldest servers report no feature level. */
   @Test
-  void aServerDoesNotStartANewClusterWithAnOlderOne() {
+  void aServerDoesNotBootstrapWithAPeerOfAnOlderVersion() {
     answer("n2", "2", false, Map.of());
     BootstrapState answer = answers.get("n2");
     assertThat(answer).isNotNull();

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 class OtherClustersTest {
   private static final long EPOCH = 7;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private volatile String cluster = "prod";
   private volatile MemberList members = list(EPOCH, "n1", "n2");
@@ -81,7 +81,7 @@ class OtherClustersTest {
             .start();
     Member n1 = Member.of("n1", "127.0.0.1:" + leader.getPort(), "127.0.0.1:1");
     Member n2 = Member.of("n2", "127.0.0.1:" + FreePorts.next(), "127.0.0.1:2");
-    config = ServerConfig.builder("prod", "n2", List.of(n1, n2), folder).autoRejoin(true).build();
+    config = ServerConfig.builder("prod", "n2", List.of(n1, n2), directory).autoRejoin(true).build();
     security = Security.open(config.security());
   }
 
@@ -92,7 +92,7 @@ class OtherClustersTest {
   }
 
   @Test
-  void aClaimIsConfirmedOnlyByALeaderWithAQuorumAndThisClusterNameThatListsThisServer() {
+  void aMembershipClaimNeedsALeaderWithAQuorumThatHasThisClusterNameAndListsThisServer() {
     await().until(() -> verify("prod") == Verdict.CONFIRMED);
     members = list(EPOCH, "n1", "n2-0123abcd");
     assertThat(verify("prod")).as("after a rejoin").isEqualTo(Verdict.CONFIRMED);
@@ -115,7 +115,7 @@ class OtherClustersTest {
     cluster = "staging";
     assertThatThrownBy(() -> Rejoin.asked(config, security, Duration.ZERO).makeRoom("n4"))
         .hasMessageContaining("no leader");
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 
   @Test
@@ -141,7 +141,7 @@ class OtherClustersTest {
     try {
       Member n3 = Member.of("n3", "127.0.0.1:" + follower.getPort(), "127.0.0.1:3");
       ServerConfig redirected =
-          ServerConfig.builder("prod", "n2", List.of(config.self(), n3), folder).build();
+          ServerConfig.builder("prod", "n2", List.of(config.self(), n3), directory).build();
       PeerAdminClient peers = new PeerAdminClient(null);
 
       members = list(EPOCH + 1, "n1", "n2", "n3");
@@ -156,9 +156,9 @@ class OtherClustersTest {
 
   @Test
   void onlyTheClusterOfItsOwnEpochCanDeclareAServersDataStale() throws IOException {
-    ServerConfig alone = ServerConfig.builder("prod", "n2", List.of(config.self()), folder).build();
+    ServerConfig alone = ServerConfig.builder("prod", "n2", List.of(config.self()), directory).build();
     Rejoin rejoin = Rejoin.byItself(config, security, status -> {});
-    try (DataDirectory data = DataDirectory.open(folder, new ServerIdentity("prod", "n2"))) {
+    try (DataDirectory data = DataDirectory.open(directory, new ServerIdentity("prod", "n2"))) {
       FirstStart.run(alone, data, security, status -> {});
       long epoch = data.incarnation().epoch();
       members = list(epoch, "n1", "n2-0123abcd");

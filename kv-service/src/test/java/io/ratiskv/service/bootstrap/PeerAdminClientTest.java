@@ -34,19 +34,19 @@ class PeerAdminClientTest {
   }
 
   @Test
-  void theReasonOfAFailureNamesTheHostThatIsNotKnown() {
+  void aFailureNamesTheHostThatCannotBeResolved() {
     assertThat(failure("no_such_host.invalid:7001"))
         .isEqualTo("cannot resolve the host name no_such_host.invalid");
   }
 
   @Test
-  void theReasonOfAFailureNamesThePortWhereNobodyListens() {
+  void aFailureNamesThePortThatRefusedTheConnection() {
     int port = FreePorts.next();
     assertThat(failure("127.0.0.1:" + port)).contains("Connection refused", ":" + port);
   }
 
   @Test
-  void theReasonOfAFailureIsWhatTheServerSays() throws IOException {
+  void aFailureReportsTheServersErrorMessage() throws IOException {
     Server server = server(Status.PERMISSION_DENIED.withDescription("client/a may not call this"));
     assertThat(failure("127.0.0.1:" + server.getPort())).isEqualTo("client/a may not call this");
     server.shutdownNow();
@@ -54,7 +54,7 @@ class PeerAdminClientTest {
 
   /** The real member may be down and support a lower level; raising the level would stop it. */
   @Test
-  void anotherServerAtAMembersAddressDoesNotSayWhatTheMemberKnows() throws IOException {
+  void theFeatureLevelOfAnotherServerAtAMembersAddressIsIgnored() throws IOException {
     Server server = server(Status.OK);
     String address = "127.0.0.1:" + server.getPort();
     assertThat(client.commonFeatureLevel("c", Map.of("n1", address))).isEqualTo(FeatureLevel.BASIC);

@@ -38,7 +38,7 @@ class PlainTextTest {
   }
 
   @Test
-  void plainTextIsRefusedOnANetworkAddress() {
+  void plainTextIsRejectedOnANetworkAddress() {
     for (String open : new String[] {"0.0.0.0", "10.1.2.3", "[::]"}) {
       assertThatThrownBy(() -> check(config(open, "127.0.0.1", SecurityConfig.NONE)))
           .isInstanceOf(IllegalArgumentException.class)
@@ -52,7 +52,7 @@ class PlainTextTest {
   }
 
   @Test
-  void plainTextIsRefusedForHttpOnANetworkAddress() {
+  void plainTextIsRejectedForHttpOnANetworkAddress() {
     Member.Endpoint open = new Member.Endpoint("10.1.2.3", 7201);
     assertThatThrownBy(
             () -> check(config("127.0.0.1", "127.0.0.1", SecurityConfig.NONE).http(open)))
@@ -73,7 +73,7 @@ class PlainTextTest {
   }
 
   @Test
-  void thePortForRedisIsRefusedOnANetworkAddressAndWithTls() {
+  void theRedisPortIsRejectedOnANetworkAddressAndWithTls() {
     Member.Endpoint open = new Member.Endpoint("10.1.2.3", 6379);
     assertThatThrownBy(
             () -> check(config("127.0.0.1", "127.0.0.1", SecurityConfig.NONE).redis(open)))
@@ -89,7 +89,7 @@ class PlainTextTest {
   }
 
   @Test
-  void tlsWithoutClientCertificatesIsRefusedOnANetworkAddress() {
+  void tlsWithoutClientCertificatesIsRejectedOnANetworkAddress() {
     TlsFiles noAuthority = new TlsFiles(Path.of("a"), Path.of("b"), null);
     assertThatThrownBy(
             () -> check(config("10.1.2.3", "10.1.2.3", security(noAuthority, FILES, false))))
@@ -113,7 +113,7 @@ class PlainTextTest {
   }
 
   @Test
-  void plainTextIsAllowedAnywhereWithItsOption() {
+  void theInsecureOptionAllowsPlainTextOnAnyAddress() {
     assertThatCode(() -> check(config("10.1.2.3", "10.1.2.3", security(null, null, true))))
         .doesNotThrowAnyException();
     assertThatCode(() -> check(config("10.1.2.3", "10.1.2.3", security(FILES, FILES, false))))

@@ -18,12 +18,12 @@ class ServerConfigTest {
   private static final Member N2 = member("n2", 7002, 7102);
 
   @Test
-  void anIdThatNoMemberHasIsRefused() {
+  void aServerIdThatIsNotAmongTheMembersIsRejected() {
     assertThatThrownBy(() -> config("c", "n3", N1, N2)).hasMessageContaining("n3 is not one of");
   }
 
   @Test
-  void aRepeatedIdOrEndpointIsRefused() {
+  void aDuplicateIdOrEndpointIsRejected() {
     assertThatThrownBy(() -> config("c", "n1", N1, member("n1", 1, 2)))
         .hasMessageContaining("duplicate server ID n1");
     assertThatThrownBy(() -> config("c", "n1", N1, member("n2", 7101, 2)))
@@ -31,7 +31,7 @@ class ServerConfigTest {
   }
 
   @Test
-  void aHostNameWithAnUnderscoreIsRefusedWithTlsOnly() {
+  void aHostNameWithAnUnderscoreIsRejectedOnlyWithTls() {
     List<Member> members = List.of(N1, Member.of("n2", "kv_2:1", "kv_2:2"));
     ServerConfig.Builder config = ServerConfig.builder("c", "n1", members, Path.of("x"));
     assertThatCode(config::build).doesNotThrowAnyException();
@@ -41,7 +41,7 @@ class ServerConfigTest {
   }
 
   @Test
-  void aServerThatRejoinsByItselfNeedsRoomForItsNewId() {
+  void autoRejoinRequiresAnIdShortEnoughForASuffix() {
     String longest = "n".repeat(55);
     String later = Incarnation.laterId(longest);
     assertThat(rejoining(longest).as(later).self().id()).isEqualTo(later);
@@ -63,7 +63,7 @@ class ServerConfigTest {
   }
 
   @Test
-  void errorsNameTheWrongEndpoint() {
+  void errorsNameTheInvalidEndpoint() {
     assertThat(Member.Endpoint.parse("[::1]:7001")).isEqualTo(new Member.Endpoint("[::1]", 7001));
     assertThatThrownBy(() -> Member.Endpoint.parse("host")).hasMessageContaining("'host'");
     assertThatThrownBy(() -> Member.Endpoint.parse("host:x"))

@@ -17,7 +17,7 @@ class ClusterStatusTest {
 
   /** Otherwise an unresponsive member could block all HTTP threads, and thus /livez. */
   @Test
-  void onlyOneCallerWaitsForASilentServer() throws Exception {
+  void onlyOneCallerWaitsForAnUnresponsiveServer() throws Exception {
     CountDownLatch asked = new CountDownLatch(1);
     CountDownLatch answers = new CountDownLatch(1);
     ClusterStatus cluster =

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class HttpServerTest {
-  private static final Duration SILENCE = Duration.ofSeconds(1);
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(1);
 
   private final CountDownLatch held = new CountDownLatch(1);
   private final CountDownLatch streamEnded = new CountDownLatch(1);
@@ -42,11 +42,11 @@ class HttpServerTest {
   }
 
   private void open(InetAddress address) throws IOException {
-    open(address, SILENCE);
+    open(address, IDLE_TIMEOUT);
   }
 
-  private void open(InetAddress address, Duration silence) throws IOException {
-    server = new HttpServer(new InetSocketAddress(address, 0), security, List.of(), silence);
+  private void open(InetAddress address, Duration idleTimeout) throws IOException {
+    server = new HttpServer(new InetSocketAddress(address, 0), security, List.of(), idleTimeout);
     server.serve(this::data);
   }
 
@@ -99,7 +99,7 @@ class HttpServerTest {
   }
 
   @Test
-  void headSaysTheLengthAndHasNoBody() throws IOException {
+  void aHeadResponseHasAContentLengthAndNoBody() throws IOException {
     assertThat(ask("HEAD /livez HTTP/1.1"))
         .startsWith("HTTP/1.1 200 ")
         .contains("Content-length: 6\r\n")
@@ -107,7 +107,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aMethodThatAPageDoesNotHaveIsRefusedWithThoseThatItHas() throws IOException {
+  void anUnsupportedMethodOnAPageIsRejectedWithTheAllowedMethods() throws IOException {
     assertThat(ask("POST /livez HTTP/1.1"))
         .startsWith("HTTP/1.1 405 ")
         .contains("Allow: GET, HEAD\r\n");
@@ -120,7 +120,7 @@ class HttpServerTest {
 
   /** A browser's EventSource does not reconnect after an error status. */
   @Test
-  void aBrowserThatFollowsEventsIsNotSentAwayForEver() throws IOException {
+  void anEventSourceGetsAnEmptyStreamInsteadOfA503SoThatItReconnects() throws IOException {
     assertThat(ask("GET /readyz HTTP/1.1"))
         .startsWith("HTTP/1.1 503 ")
         .endsWith("starting: reading data\n");
@@ -131,7 +131,7 @@ class HttpServerTest {
 
   @Slow
   @Test
-  void whatIsNoRequestIsRefusedInASentence() throws IOException {
+  void malformedRequestsAreRejectedWithAnErrorStatus() throws IOException {
     assertThat(ask("\u0016\u0003\u0001 garbage")).startsWith("HTTP/1.1 400 ");
     assertThat(send("GET /livez HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 400 ").contains("Host");
     assertThat(ask("GET /livez HTTP/1.1\r\nHost: there")).startsWith("HTTP/1.1 400 ");
@@ -141,7 +141,7 @@ class HttpServerTest {
   }
 
   @Test
-  void lettersOfAllLanguagesMayStandInAnAddressAsTheyAre() throws IOException {
+  void aUrlMayContainUnencodedNonAsciiCharacters() throws IOException {
     for (String letters : List.of("é", "ß", "日本", "Ж", "😀", "{a|b}")) {
       int bytes = letters.getBytes(UTF_8).length;
       assertThat(ask("GET /kv/" + letters + " HTTP/1.1"))
@@ -150,7 +150,7 @@ class HttpServerTest {
   }
 
   @Test
-  void requestsThatAreSentTogetherAreAnsweredInTheirOrder() throws IOException {
+  void pipelinedRequestsGetTheirResponsesInOrder() throws IOException {
     String put = "PUT /kv/1 HTTP/1.1\r\nHost: here\r\nContent-Length: 3\r\n\r\nabc";
     String get = "GET /livez HTTP/1.1\r\nHost: here\r\n\r\n";
     String answers =
@@ -161,16 +161,16 @@ class HttpServerTest {
 
   @Slow
   @Test
-  void aSlowRequestIsTakenWhileItGoesOnAndAnsweredWhenItStops() throws Exception {
+  void aSlowUploadSucceedsButAStalledUploadTimesOut() throws Exception {
     try (Socket socket = connect()) {
       write(socket, "PUT /kv/1 HTTP/1.1\r\nHost: here\r\nContent-Length: 8\r\n\r\n");
       long begin = System.nanoTime();
       for (int i = 0; i < 8; i++) {
         // Send slowly, but stay within the idle timeout.
-        Thread.sleep(SILENCE.toMillis() / 4);
+        Thread.sleep(IDLE_TIMEOUT.toMillis() / 4);
         write(socket, "x");
       }
-      assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(SILENCE);
+      assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(IDLE_TIMEOUT);
       write(socket, "PUT /kv/1 HTTP/1.1\r\nHost: here\r\nContent-Length: 8\r\n\r\nx");
       assertThat(read(socket))
           .containsSubsequence("HTTP/1.1 200 OK", "5 8 bytes", "HTTP/1.1 408 ", "timed out");
@@ -196,7 +196,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aValueThatIsTooLargeIsRefusedBeforeItIsSent() throws IOException {
+  void anOversizedValueIsRejectedBeforeItIsSent() throws IOException {
     String put = "PUT /kv/1 HTTP/1.1\r\nHost: here\r\nExpect: 100-continue\r\nContent-Length: ";
     assertThat(send(put + "1048577\r\n\r\n"))
         .startsWith("HTTP/1.1 413 ")
@@ -207,7 +207,7 @@ class HttpServerTest {
 
   /** With DNS rebinding, a web site could point its name at this machine and read the responses. */
   @Test
-  void aPortForThisMachineAloneAnswersOnlyToItsOwnNames() throws IOException {
+  void aLoopbackPortRejectsUntrustedHostHeaders() throws IOException {
     List<String> own = List.of("localhost:7201", "127.0.0.1", "[::1]:7201", "kv1");
     for (String path : List.of("/status", "/other", "/kv/1")) {
       String request = "GET " + path + " HTTP/1.0\r\nHost: ";
@@ -229,7 +229,7 @@ class HttpServerTest {
 
   @Slow
   @Test
-  void requestsForTheDataBeyondTheLimitAreRefusedAndProbesAreAnswered() throws IOException {
+  void dataRequestsOverTheLimitAreRejectedWhileProbesSucceed() throws IOException {
     List<Socket> sockets = new ArrayList<>();
     try {
       for (int i = 0; i < 80; i++) {
@@ -258,11 +258,11 @@ class HttpServerTest {
   }
 
   @Test
-  void aRequestWhoseHandlerFailsReturnsItsPlace() throws IOException {
-    int places = server.places.availablePermits();
+  void aRequestWhoseHandlerFailsReleasesItsPermit() throws IOException {
+    int permits = server.permits.availablePermits();
     assertThat(ask("GET /kv/bad HTTP/1.1")).startsWith("HTTP/1.1 500 ");
     assertThat(ask("GET /kv/broken HTTP/1.1")).startsWith("HTTP/1.1 500 ");
-    await().until(() -> server.places.availablePermits() == places);
+    await().until(() -> server.permits.availablePermits() == permits);
   }
 
   @ParameterizedTest
@@ -273,15 +273,15 @@ class HttpServerTest {
         "GET /livez HTTP/1.1\r\nHost: here\r\n\r\n",
         "POST /status HTTP/1.1\r\nHost: here\r\nContent-Length: 9\r\n\r\nstall"
       })
-  void idleAndStalledConnectionsGiveWayToProbesButADataRequestDoesNot(String sent)
+  void probesEvictIdleAndStalledConnectionsButNotADataRequest(String sent)
       throws IOException {
     server.close();
     open(InetAddress.getLoopbackAddress(), Duration.ofMinutes(5));
-    int places = server.places.availablePermits();
+    int permits = server.permits.availablePermits();
     List<Socket> sockets = new ArrayList<>();
     try (Socket busy = connect()) {
       write(busy, "GET /kv/slow HTTP/1.1\r\nHost: here\r\nConnection: close\r\n\r\n");
-      await().until(() -> server.places.availablePermits() < places);
+      await().until(() -> server.permits.availablePermits() < permits);
       for (int i = 0; i < 300; i++) {
         sockets.add(connect());
         write(sockets.get(i), sent);

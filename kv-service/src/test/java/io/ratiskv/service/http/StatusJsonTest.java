@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class StatusJsonTest {
   @Test
-  void theStatusHasEveryFieldUnderANameThatStays() {
+  void theStatusJsonHasEveryFieldUnderAStableName() {
     ServerStatus status =
         ServerStatus.newBuilder()
             .setServer("n\"1")

@@ -34,7 +34,7 @@ class StatusPageTest {
   private final AtomicInteger asked = new AtomicInteger();
   private String keys = "{\"entries\":[]}";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @BeforeAll
   static void find() {
@@ -79,7 +79,7 @@ class StatusPageTest {
   }
 
   @Test
-  void thePageShowsKeysAsTextWhateverIsInThem() throws Exception {
+  void thePageRendersKeysAsTextAndNeverAsHtml() throws Exception {
     Json hostile = new Json().put("key", "<img src=x onerror=alert(1)>").put("version", 17);
     Json binary = new Json().put("key", new byte[] {0, -1}).put("version", 18);
     keys = new Json().put("entries", List.of(hostile, binary)).toString();
@@ -191,7 +191,7 @@ class StatusPageTest {
   }
 
   private String dump(String address) throws IOException, InterruptedException {
-    Path out = folder.resolve("page.html");
+    Path out = directory.resolve("page.html");
     Process process =
         new ProcessBuilder(
                 browser.toString(),
@@ -204,7 +204,7 @@ class StatusPageTest {
                 "--disable-background-networking",
                 "--disable-component-update",
                 "--disable-sync",
-                "--user-data-dir=" + folder.resolve("profile"),
+                "--user-data-dir=" + directory.resolve("profile"),
                 "--virtual-time-budget=5000",
                 "--dump-dom",
                 address)

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class MetricsTest {
   @Test
-  void eachServersRegistryShowsTheJvmOnce() {
+  void eachServersRegistryIncludesTheJvmMetricsOnce() {
     for (int server = 0; server < 2; server++) {
       assertThat(Metrics.text(Metrics.registry()))
           .containsOnlyOnce("jvm_memory_max_bytes{area=\"heap\"} ")

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 class DiskUseTest {
   private final AtomicInteger measured = new AtomicInteger();
   private final CountDownLatch hangs = new CountDownLatch(1);
-  private final CountDownLatch goesOn = new CountDownLatch(1);
+  private final CountDownLatch resume = new CountDownLatch(1);
 
   /** Simulates a measurement: the second call fails, and the fourth hangs. */
   private DiskUse.Sizes measure() {
@@ -23,7 +23,7 @@ class DiskUseTest {
     if (time == 4) {
       hangs.countDown();
       try {
-        goesOn.await();
+        resume.await();
       } catch (InterruptedException e) {
         throw new IllegalStateException(e);
       }
@@ -38,7 +38,7 @@ class DiskUseTest {
       assertThat(disk.sizes().log()).isPositive();
       hangs.await();
       assertThat(disk.sizes().log()).isEqualTo(3);
-      goesOn.countDown();
+      resume.countDown();
       await().until(() -> disk.sizes().log() > 3);
     }
   }

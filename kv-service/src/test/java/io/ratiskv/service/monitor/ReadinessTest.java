@@ -17,14 +17,14 @@ class ReadinessTest {
   private static final Progress CURRENT = new Progress(true, Duration.ZERO, false);
 
   @Test
-  void aServerIsReadyIfItTakesWritesOrFollowsClosely() {
+  void aLeaderThatAcceptsWritesAndAFollowerWithLittleLagAreReady() {
     assertThat(of(Role.LEADER, true, N1, true, 0)).isEqualTo(new Readiness(true, "leads"));
     assertThat(of(Role.FOLLOWER, false, N1, true, 1000))
         .isEqualTo(new Readiness(true, "follows n1"));
   }
 
   @Test
-  void aServerThatIsNotReadySaysWhy() {
+  void aServerThatIsNotReadyReportsTheReason() {
     assertThat(of(Role.LEADER, false, N1, true, 0).words()).contains("does not take writes yet");
     assertThat(of(Role.CANDIDATE, false, null, true, 0))
         .isEqualTo(new Readiness(false, "knows no leader, and can't reach n2 (why)"));

@@ -21,7 +21,7 @@ class RecentLoadTest {
   }
 
   @Test
-  void eachPeriodHasItsWritesASecondAndTheirMeanTime() {
+  void eachPeriodRecordsWriteThroughputAndMeanLatency() {
     after(Duration.ofSeconds(1), 200, new Times(15, 2));
     assertThat(load.periods()).isEmpty();
     after(Duration.ofSeconds(1), 300, new Times(20, 1.02));

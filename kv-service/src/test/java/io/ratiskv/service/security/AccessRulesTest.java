@@ -56,7 +56,7 @@ class AccessRulesTest {
 
   /** The range of a prefix ends at the first key without that prefix: "a0" for "a/". */
   @Test
-  void aRangeIsAllowedIfOneRuleCoversItWhole() {
+  void aRangeIsAllowedOnlyIfASingleRuleCoversAllOfIt() {
     AccessRules rules =
         AccessRules.parse(List.of("client/* read a/", "client/* read a0", "client/* read b%FF"));
     assertThat(mayRange(rules, "a/", "a0")).isTrue();
@@ -95,7 +95,7 @@ class AccessRulesTest {
 
   /** Rules that are pasted from a web page often contain invisible characters. */
   @Test
-  void aBlankThatNobodySeesIsNoPartOfARuleAndRefusedWithinIt() {
+  void invisibleWhitespaceIsTrimmedAroundARuleAndRejectedInsideIt() {
     AccessRules rules = AccessRules.parse(List.of("\u200Bclient/* read a\u00A0"));
     assertThat(may(rules, OTHER, Action.READ, "ab")).isTrue();
     assertThatThrownBy(() -> AccessRules.parse(List.of("client/* read \u00A0a")))
@@ -114,8 +114,8 @@ class AccessRulesTest {
   }
 
   @Test
-  void anIncompleteFileIsRefused(@TempDir Path folder) throws IOException {
-    Path file = Files.writeString(folder.resolve("rules"), "client/* read secret/of/all\n");
+  void aTruncatedRulesFileIsRejected(@TempDir Path directory) throws IOException {
+    Path file = Files.writeString(directory.resolve("rules"), "client/* read secret/of/all\n");
     assertThat(may(AccessRules.read(file), OTHER, Action.READ, "secret")).isFalse();
     Files.writeString(file, "client/* read s");
     assertThatThrownBy(() -> AccessRules.read(file))
@@ -147,7 +147,7 @@ class AccessRulesTest {
         "client/* read %2",
         "client/* read %zz"
       })
-  void aLineThatIsNoRuleIsNamed(String line) {
+  void anInvalidRuleIsReportedWithItsLineNumber(String line) {
     assertThatThrownBy(() -> AccessRules.parse(List.of("# first", line)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("line 2: ");

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class TextFileTest {
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private Path file(String text, Charset charset) throws IOException {
-    return Files.write(folder.resolve("file"), text.getBytes(charset));
+    return Files.write(directory.resolve("file"), text.getBytes(charset));
   }
 
   @Test
@@ -28,14 +28,14 @@ class TextFileTest {
   }
 
   @Test
-  void aFileInLatin1IsRefusedWithTheNumberOfItsFirstLineWithAnUmlaut() throws IOException {
+  void aLatin1FileIsRejectedWithTheNumberOfItsFirstInvalidLine() throws IOException {
     Path file = file("a\nb\nGrüße\nÜ", ISO_8859_1);
     assertThatThrownBy(() -> TextFile.read(file))
         .hasMessageStartingWith(file + ", line 3 is not valid UTF-8 (it may be ISO-8859-1)");
   }
 
   @Test
-  void aFileInUtf16IsRefusedByTheNameOfTheEncoding() throws IOException {
+  void aUtf16FileIsRejectedWithAnErrorThatNamesTheEncoding() throws IOException {
     for (Charset charset : List.of(UTF_16, UTF_16LE)) {
       Path file = file("id = n1", charset);
       assertThatThrownBy(() -> TextFile.read(file)).hasMessageContaining("appears to be UTF-16");
@@ -43,8 +43,8 @@ class TextFileTest {
   }
 
   @Test
-  void aMissingFileIsNamed() {
-    assertThatThrownBy(() -> TextFile.read(folder.resolve("none")))
-        .hasMessage("file not found: " + folder.resolve("none"));
+  void theErrorForAMissingFileNamesTheFile() {
+    assertThatThrownBy(() -> TextFile.read(directory.resolve("none")))
+        .hasMessage("file not found: " + directory.resolve("none"));
   }
 }

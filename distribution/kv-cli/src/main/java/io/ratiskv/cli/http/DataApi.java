@@ -91,14 +91,14 @@ public final class DataApi implements HttpData, AutoCloseable {
       } else if (!request.has("watch")) {
         call.answer(list(request));
       } else if (call.method().equals("GET")) {
-        follow(request);
+        streamChanges(request);
       } else {
-        call.answer(beginning());
+        call.answer(streamHeaders());
       }
     } catch (HttpError e) {
       call.answer(e.answer);
     } catch (KvException e) {
-      call.answer(Answer.text(status(e), sentence(e)));
+      call.answer(Answer.text(status(e), errorMessage(e)));
     }
   }
 
@@ -112,7 +112,7 @@ public final class DataApi implements HttpData, AutoCloseable {
     return e.outcome() == Outcome.UNKNOWN ? 504 : 503;
   }
 
-  private static String sentence(KvException e) {
+  private static String errorMessage(KvException e) {
     return e.outcome() == Outcome.UNKNOWN
         ? "outcome unknown: the write may have been applied. If the request had an"
             + " Idempotency-Key, retry with the same key; it is applied at most once. "
@@ -190,7 +190,7 @@ public final class DataApi implements HttpData, AutoCloseable {
         + (request.has("values") ? "&values" : "");
   }
 
-  private void follow(DataRequest request) {
+  private void streamChanges(DataRequest request) {
     request.allow("watch", "prefix");
     byte[] prefix = request.bytes("prefix");
     request.require(Action.READ, prefix);
@@ -217,7 +217,7 @@ public final class DataApi implements HttpData, AutoCloseable {
   }
 
   /** Returns the status and headers that start an event stream. */
-  private static Answer beginning() {
+  private static Answer streamHeaders() {
     return new Answer(200, Answer.EVENTS, new byte[0])
         // Otherwise nginx would buffer the events until it has several kilobytes.
         .with("X-Accel-Buffering", "no");
@@ -267,7 +267,7 @@ public final class DataApi implements HttpData, AutoCloseable {
         return;
       }
       if (!isOpen) {
-        call.begin(beginning(), watching::close);
+        call.begin(streamHeaders(), watching::close);
         isOpen = true;
       }
       String event = "id: " + watching.position() + "\n" + lines + "\n";

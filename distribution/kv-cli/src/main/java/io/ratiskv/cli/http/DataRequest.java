@@ -114,16 +114,16 @@ final class DataRequest {
   }
 
   /** Returns a required integer parameter, or throws a 400 error if it is invalid. */
-  long number(String parameter, long least, long most) {
+  long number(String parameter, long min, long max) {
     try {
       long number = Long.parseLong(new String(bytes(parameter), UTF_8));
-      if (number >= least && number <= most) {
+      if (number >= min && number <= max) {
         return number;
       }
     } catch (NumberFormatException e) {
       // Rejected below.
     }
-    throw new HttpError(400, parameter + " must be an integer from " + least + " to " + most);
+    throw new HttpError(400, parameter + " must be an integer from " + min + " to " + max);
   }
 
   /**

@@ -16,9 +16,9 @@ final class HttpError extends RuntimeException {
   /**
    * Creates an error with a plain-text response.
    *
-   * @param sentence the message for the client
+   * @param message the message for the client
    */
-  HttpError(int status, String sentence) {
-    this(Answer.text(status, sentence));
+  HttpError(int status, String message) {
+    this(Answer.text(status, message));
   }
 }

@@ -24,11 +24,11 @@ import org.apache.ratis.thirdparty.com.google.common.hash.Hashing;
  */
 final class HttpWrite {
   /** The key prefix of the idempotency records. */
-  private static final String RECORDS = "~idempotency/";
+  private static final String RECORD_PREFIX = "~idempotency/";
 
   private static final String CREATED = "/created";
   private static final int MAX_ATTEMPTS = 16;
-  private static final Expiry KEPT = Expiry.after(Duration.ofMinutes(10));
+  private static final Expiry RECORD_TTL = Expiry.after(Duration.ofMinutes(10));
   private static final int MAX_SECONDS = 100_000_000;
 
   private static final Pattern VERSION = Pattern.compile("\"([1-9]\\d{0,17})\"");
@@ -65,7 +65,7 @@ final class HttpWrite {
    */
   Answer execute() {
     Transaction write = prepare();
-    checkWhole();
+    checkBodyHeaders();
     request.require(Action.WRITE, key);
     if (isConditional || request.has("increment")) {
       request.require(Action.READ, key);
@@ -110,16 +110,16 @@ final class HttpWrite {
    * key, because older servers compare the whole value of the record with the request's hash.
    */
   private void addRecord(Transaction write, String record, boolean creates) {
-    write.when(record, If.absent()).put(record, content(), KEPT);
+    write.when(record, If.absent()).put(record, requestHash(), RECORD_TTL);
     if (creates) {
-      write.put(record + CREATED, "", KEPT);
+      write.put(record + CREATED, "", RECORD_TTL);
     }
     write.otherwise().get(record).get(record + CREATED);
   }
 
   /** Returns the response that the request got the first time. */
   private Answer repeat(GetResult record, boolean hasCreated) {
-    if (!Arrays.equals(record.value(), content())) {
+    if (!Arrays.equals(record.value(), requestHash())) {
       throw new HttpError(
           422,
           "this Idempotency-Key was already used for a different request; nothing was changed");
@@ -178,7 +178,7 @@ final class HttpWrite {
   }
 
   /** Rejects partial and encoded bodies, because values are stored without their headers. */
-  private void checkWhole() {
+  private void checkBodyHeaders() {
     if (call.header("Content-Range") != null) {
       throw new HttpError(400, "partial writes are not supported: remove Content-Range");
     }
@@ -230,11 +230,11 @@ final class HttpWrite {
   }
 
   private String record(String id) {
-    return RECORDS + Hashing.sha256().hashString(call.caller() + "\n" + id, UTF_8);
+    return RECORD_PREFIX + Hashing.sha256().hashString(call.caller() + "\n" + id, UTF_8);
   }
 
   /** Returns a hash of the request that is the same for each retry. */
-  private byte[] content() {
+  private byte[] requestHash() {
     return Hashing.sha256()
         .newHasher()
         .putString(call.method() + "\n" + call.target() + "\n", UTF_8)

@@ -90,7 +90,7 @@ class DataApiTest {
   }
 
   @Test
-  void keysAndValuesOfAnyBytesGoInAndComeOutUnchanged(KvClient kv) throws Exception {
+  void binaryKeysAndValuesRoundTripUnchanged(KvClient kv) throws Exception {
     byte[] value = {0, -1, '\r', '\n', '<'};
     byte[] key = {'a', '/', 0, '+', ' ', -1};
     HttpResponse<String> put = send(to(0, "a/%00+%20%ff").PUT(BodyPublishers.ofByteArray(value)));
@@ -112,7 +112,7 @@ class DataApiTest {
   }
 
   @Test
-  void aWriteWhoseConditionDoesNotHoldIsRefusedWithThePresentVersion() {
+  void aFailedPreconditionReturnsTheCurrentVersion() {
     HttpRequest.Builder first = to(0, "seat").PUT(BodyPublishers.ofString("anna"));
     HttpResponse<String> anna = send(first.copy().header("If-None-Match", "*"));
     assertThat(anna.statusCode()).isEqualTo(201);
@@ -126,7 +126,7 @@ class DataApiTest {
   }
 
   @Test
-  void stockIsTakenOnlyWhileThereIsSome(KvClient kv) {
+  void aConditionalDecrementStopsAtItsLowerBound(KvClient kv) {
     kv.put("stock", "1");
     HttpRequest.Builder sale = to(0, "stock?increment=-1&at-least=1").POST(BodyPublishers.noBody());
     HttpRequest.Builder once = sale.copy().header("Idempotency-Key", "a sale");
@@ -144,7 +144,7 @@ class DataApiTest {
   }
 
   @Test
-  void eachLineAndEachETagOfAConditionCounts(KvClient kv) {
+  void everyPreconditionHeaderAndEveryETagInItIsEvaluated(KvClient kv) {
     HttpRequest.Builder put = to(0, "lines").PUT(BodyPublishers.ofString("new"));
     String present = etag(send(put));
     List<String> mustFail =
@@ -186,7 +186,7 @@ class DataApiTest {
   }
 
   @Test
-  void whatTheClientHasIsNotSentAgain() {
+  void aGetWithAMatchingETagReturnsNotModified() {
     send(to(0, "known").PUT(BodyPublishers.ofString("value")));
     String present = etag(send(to(0, "known")));
     for (String known : List.of(present, "W/" + present, "\"1\", " + present, "*")) {
@@ -201,7 +201,7 @@ class DataApiTest {
   }
 
   @Test
-  void theStatusSaysWhetherAWriteHasCreatedItsKey() {
+  void theStatusCodeShowsWhetherAWriteCreatedItsKey() {
     HttpRequest.Builder put = to(0, "made").PUT(BodyPublishers.ofString("1"));
     HttpRequest.Builder post = to(0, "made?append").POST(BodyPublishers.ofString("2"));
     for (HttpRequest.Builder create : List.of(put, post, put.copy().uri(uri("made?ttl=60")))) {
@@ -219,7 +219,7 @@ class DataApiTest {
   }
 
   @Test
-  void aRepeatedWriteGetsTheStatusOfTheFirst() {
+  void aRetriedWriteReturnsTheOriginalStatusCode() {
     for (int status : new int[] {201, 200}) {
       for (HttpRequest.Builder write :
           List.of(
@@ -242,7 +242,7 @@ class DataApiTest {
   }
 
   @Test
-  void whatDoesNotFitARequestIsRefusedAndNothingIsChanged(KvClient kv) {
+  void invalidParametersAndHeadersAreRejectedWithoutChangingTheKey(KvClient kv) {
     kv.put("fits", "whole");
     HttpRequest.Builder put = to(0, "fits").PUT(BodyPublishers.ofString("x"));
     HttpRequest.Builder post = to(0, "fits?append&ttl=5").POST(BodyPublishers.ofString("x"));
@@ -267,7 +267,7 @@ class DataApiTest {
   }
 
   @Test
-  void anUploadThatBreaksOffChangesNothing(KvClient kv) throws IOException {
+  void aTruncatedUploadChangesNothing(KvClient kv) throws IOException {
     kv.put("broken", "whole");
     for (String body : List.of("Content-Length: 9\r\n\r\npart", CHUNKED + "4\r\npart\r\n")) {
       try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), PORTS.get(0))) {
@@ -285,7 +285,7 @@ class DataApiTest {
   }
 
   @Test
-  void aMethodThatIsNotThereIsRefusedWithThoseThatAre() {
+  void anUnsupportedMethodIsRejectedWithTheAllowedMethods() {
     HttpResponse<String> patch = send(to(0, "any").method("PATCH", BodyPublishers.noBody()));
     assertThat(patch.statusCode()).isEqualTo(405);
     assertThat(patch.headers().firstValue("Allow")).hasValue("GET, HEAD, PUT, POST, DELETE");
@@ -295,7 +295,7 @@ class DataApiTest {
   }
 
   @Test
-  void aRepeatedAppendWithTheSameIdempotencyKeyHappensOnceAtWhateverServer(KvClient kv) {
+  void appendsWithTheSameIdempotencyKeyAreAppliedOnceAcrossServers(KvClient kv) {
     HttpRequest.Builder post = to(0, "log?append").header("Idempotency-Key", "one");
     List<CompletableFuture<HttpResponse<String>>> answers = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
@@ -316,7 +316,7 @@ class DataApiTest {
   }
 
   @Test
-  void aWriteWithoutAMajorityIsAnsweredAsUnknownAndCanBeRepeated(TestCluster cluster, KvClient kv) {
+  void aWriteWithoutAQuorumHasAnUnknownOutcomeAndCanBeRetried(TestCluster cluster, KvClient kv) {
     assertThat(send(to(0, "orders?append").POST(BodyPublishers.ofString("a"))).statusCode())
         .isEqualTo(201);
     String leader = cluster.leader();
@@ -337,7 +337,7 @@ class DataApiTest {
   }
 
   @Test
-  void aListingHasTheKeysOfAPrefixInPartsThatFollowEachOther(KvClient kv) {
+  void aPrefixListingIsPaginated(KvClient kv) {
     for (String key : List.of("list", "list/1", "list/2", "list/3", "lisu")) {
       kv.put(key, "<" + key);
     }
@@ -357,7 +357,7 @@ class DataApiTest {
   }
 
   @Test
-  void aStreamOfChangesGoesOnBehindTheLastIdWithoutAGapOrADouble(KvClient kv) throws Exception {
+  void aChangeStreamResumesAfterTheLastEventIdWithoutGapsOrDuplicates(KvClient kv) throws Exception {
     String id;
     try (Events events = new Events("")) {
       events.next();
@@ -428,7 +428,7 @@ class DataApiTest {
   }
 
   @Test
-  void aValueThatIsTooLargeIsRefusedWithItsSizeAndTheLimit() {
+  void anOversizedValueIsRejectedWithItsSizeAndTheLimit() {
     HttpResponse<String> answer =
         send(to(0, "big").PUT(BodyPublishers.ofByteArray(new byte[(1 << 20) + 7])));
     assertThat(answer.statusCode()).isEqualTo(413);
@@ -441,7 +441,7 @@ class DataApiTest {
 
   /** The server allows 256 connections and 64 streams, so it must release those that are reset. */
   @Test
-  void clientsThatGoAwayMakeRoomForOthers(KvClient kv) throws IOException {
+  void disconnectedClientsReleaseTheirConnectionsAndStreams(KvClient kv) throws IOException {
     kv.put("large".getBytes(UTF_8), new byte[1 << 20]);
     for (int i = 0; i < 300; i++) {
       beginAndLeave("/kv/large");
@@ -461,7 +461,7 @@ class DataApiTest {
   }
 
   @Test
-  void aWatchThatCannotStartReturnsItsSlot() {
+  void aWatchThatCannotStartReleasesItsPermit() {
     String overlong = "?watch&prefix=" + "x".repeat(5_000);
     assertThat(send(to(1, overlong)).statusCode()).isEqualTo(413);
     assertThat(send(to(1, "?watch").header("Last-Event-ID", "x")).statusCode()).isEqualTo(400);
@@ -479,7 +479,7 @@ class DataApiTest {
   }
 
   @Test
-  void pagesOfOtherWebSitesCannotUseTheData() throws IOException {
+  void crossSiteRequestsCannotAccessTheData() throws IOException {
     String here = "127.0.0.1:" + PORTS.get(0);
     assertThat(post("Host: " + here)).startsWith("HTTP/1.1 20");
     assertThat(post("Host: " + here + "\r\nOrigin: http://" + here)).startsWith("HTTP/1.1 200 ");
