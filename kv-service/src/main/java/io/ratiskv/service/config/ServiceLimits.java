@@ -34,13 +34,13 @@ public record ServiceLimits(
   /**
    * Returns the limits for each of several servers that share this JVM's heap.
    *
-   * <p>The data limit is half of the heap beyond 1 GiB, or a third of the heap beyond 64 MiB if that
-   * is more. The rest is headroom for the garbage collector, and for overwritten values that a
+   * <p>The data limit is half of the heap beyond 1 GiB, or a third of the heap beyond 64 MiB if
+   * that is more. The rest is headroom for the garbage collector, and for overwritten values that a
    * snapshot or a scan still needs.
    *
-   * <p>A client has up to {@link io.ratiskv.protocol.Limits#SESSION_WINDOW} write batches in flight,
-   * and as many reads. With 32 entries in flight, a write waits for only a small part of the round
-   * trip to distant followers. A hundred slow scans hold 50 MiB of unread responses.
+   * <p>A client has up to {@link io.ratiskv.protocol.Limits#SESSION_WINDOW} write batches in
+   * flight, and as many reads. With 32 entries in flight, a write waits for only a small part of
+   * the round trip to distant followers. A hundred slow scans hold 50 MiB of unread responses.
    */
   public static ServiceLimits forEachOf(int servers) {
     long heap = Runtime.getRuntime().maxMemory() / servers;
