@@ -6,14 +6,14 @@ import io.ratiskv.client.CallListener.End;
 import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.LimitMessages;
-import io.ratiskv.client.internal.engine.BatchAnswer;
+import io.ratiskv.client.internal.engine.BatchResponse;
 import io.ratiskv.client.internal.engine.ClientThreads;
 import io.ratiskv.client.internal.engine.Engine;
-import io.ratiskv.client.internal.engine.Fate;
 import io.ratiskv.client.internal.engine.PendingCall;
 import io.ratiskv.client.internal.engine.PendingRead;
 import io.ratiskv.client.internal.engine.PendingResolve;
 import io.ratiskv.client.internal.engine.PendingWrite;
+import io.ratiskv.client.internal.engine.WriteOutcome;
 import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.client.internal.stream.StreamCall;
 import io.ratiskv.internal.ClientLog;
@@ -41,7 +41,7 @@ final class Calls {
   /** Builds the result of a write from the reply to its batch. */
   @FunctionalInterface
   private interface Result<R> {
-    R of(BatchAnswer answer, int position);
+    R of(BatchResponse response, int position);
   }
 
   private static final ClientLog LOG = ClientLog.of(Calls.class);
@@ -121,30 +121,30 @@ final class Calls {
 
   private KvFuture<PutResult> put(Operation put) {
     return write(
-        Kind.PUT, put, (answer, i) -> new PutResult(answer.isApplied(i), answer.keyVersion(i)));
+        Kind.PUT, put, (response, i) -> new PutResult(response.isApplied(i), response.keyVersion(i)));
   }
 
   KvFuture<Boolean> expire(byte[] key, Expiry expiry) {
     Operation expire = OperationFactory.expire(key, expiry);
-    return write(Kind.EXPIRE, expire, (answer, i) -> answer.number(i) == 1);
+    return write(Kind.EXPIRE, expire, (response, i) -> response.number(i) == 1);
   }
 
   KvFuture<AppendResult> append(byte[] key, byte[] value, If[] conditions) {
     return write(
         Kind.APPEND,
         conditional(OperationFactory.append(key, value), conditions),
-        (answer, i) ->
-            new AppendResult(answer.isApplied(i), answer.keyVersion(i), (int) answer.number(i)));
+        (response, i) ->
+            new AppendResult(response.isApplied(i), response.keyVersion(i), (int) response.number(i)));
   }
 
   KvFuture<DeleteResult> delete(byte[] key, If[] conditions) {
     return write(
         Kind.DELETE,
         conditional(OperationFactory.delete(key), conditions),
-        (answer, i) -> {
-          boolean deleted = answer.number(i) == 1;
-          boolean missing = answer.isApplied(i) && !deleted;
-          return new DeleteResult(deleted, missing ? 0 : answer.keyVersion(i));
+        (response, i) -> {
+          boolean deleted = response.number(i) == 1;
+          boolean missing = response.isApplied(i) && !deleted;
+          return new DeleteResult(deleted, missing ? 0 : response.keyVersion(i));
         });
   }
 
@@ -152,11 +152,11 @@ final class Calls {
     return write(
         Kind.DELETE_RANGE,
         OperationFactory.deleteRange(range),
-        (answer, i) -> new PartDeleted(answer.number(i), !answer.isUnfinished(i)));
+        (response, i) -> new PartDeleted(response.number(i), !response.isUnfinished(i)));
   }
 
   KvFuture<Long> increment(byte[] key, long delta) {
-    return write(Kind.INCREMENT, OperationFactory.increment(key, delta), BatchAnswer::number);
+    return write(Kind.INCREMENT, OperationFactory.increment(key, delta), BatchResponse::number);
   }
 
   KvFuture<TransactionResult> commit(io.ratiskv.client.Transaction transaction) {
@@ -174,16 +174,16 @@ final class Calls {
     return submit(
         Kind.TRANSACTION,
         call,
-        answer -> {
+        response -> {
           int i = call.position();
-          boolean applied = answer.isApplied(i);
-          int executed = answer.transaction(i).getNumbersCount();
-          leases.forEach(step -> step.answered(call, applied, executed));
+          boolean applied = response.isApplied(i);
+          int executed = response.transaction(i).getNumbersCount();
+          leases.forEach(step -> step.onResponse(call, applied, executed));
           return new TransactionResult(
               applied,
               requireNonNull(call.id()).batch().epoch(),
-              answer.version(i),
-              answer.transaction(i),
+              response.version(i),
+              response.transaction(i),
               applied ? then : otherwise);
         });
   }
@@ -226,12 +226,12 @@ final class Calls {
     Operation operation =
         Operation.newBuilder().setKind(kind).setLease(lease).setMillis(millis).build();
     PendingWrite call = new PendingWrite(operation, timeoutNanos, direct);
-    return submit(Kind.valueOf(kind.name()), call, answer -> call.sentNanos());
+    return submit(Kind.valueOf(kind.name()), call, response -> call.sentNanos());
   }
 
   private <R> KvFuture<R> write(Kind kind, Operation operation, Result<R> result) {
     PendingWrite call = pendingWrite(operation);
-    return submit(kind, call, answer -> result.of(answer, call.position()));
+    return submit(kind, call, response -> result.of(response, call.position()));
   }
 
   private PendingWrite pendingWrite(Operation operation) {
@@ -248,10 +248,10 @@ final class Calls {
     return submit(Kind.RESOLVE, call, Calls::resolution);
   }
 
-  private static Resolution resolution(Fate fate) {
-    Failure why = fate.failure();
+  private static Resolution resolution(WriteOutcome outcome) {
+    Failure why = outcome.failure();
     if (why == null) {
-      return new Resolution.Applied(fate.version(), fate.number());
+      return new Resolution.Applied(outcome.version(), outcome.number());
     }
     return switch (why.kind()) {
       case LIMIT -> new Resolution.RefusedByLimit(why.text(), why.actual(), why.limit());
@@ -262,10 +262,10 @@ final class Calls {
 
   private <A, R> KvFuture<R> submit(Kind kind, PendingCall<A> call, Function<A, R> result) {
     KvFuture<R> future = new KvFuture<>(engine, call);
-    call.tell(future, () -> end(kind, call, result, future));
-    Failure refused = engine.submit(call);
-    if (refused != null) {
-      future.completeExceptionally(exception(kind, refused, call));
+    call.onCompletion(future, () -> end(kind, call, result, future));
+    Failure onRefusal = engine.submit(call);
+    if (onRefusal != null) {
+      future.completeExceptionally(exception(kind, onRefusal, call));
     }
     return future;
   }
@@ -281,7 +281,7 @@ final class Calls {
     }
     try {
       if (failure == null) {
-        future.complete(result.apply(call.answer()));
+        future.complete(result.apply(call.response()));
       } else {
         future.completeExceptionally(exception(kind, failure, call));
       }
@@ -304,7 +304,7 @@ final class Calls {
       end = failure.kind() == Failure.Kind.CANCELLED ? End.CANCELLED : end;
     }
     try {
-      listener.ended(kind, end, System.nanoTime() - call.madeNanos());
+      listener.ended(kind, end, System.nanoTime() - call.createdNanos());
     } catch (RuntimeException | Error e) {
       LOG.warn("A CallListener threw an exception", e);
     }

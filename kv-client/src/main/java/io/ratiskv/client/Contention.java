@@ -118,6 +118,6 @@ final class Contention {
     String text =
         "key \"%s\" was not updated within %d ms: %s. Retry, or raise the client's timeout"
             .formatted(new String(key, UTF_8), NANOSECONDS.toMillis(timeoutNanos), reason);
-    return KvException.of("update", new Failure(Failure.Kind.LATE, text, null), null);
+    return KvException.of("update", new Failure(Failure.Kind.TIMED_OUT, text, null), null);
   }
 }

@@ -113,8 +113,8 @@ final class KeptLease implements Lease {
       opening = null;
       extended(sentNanos);
     }
-    calls.engine().atReset(onClusterReset);
-    calls.engine().atClose(onClientClose);
+    calls.engine().onReset(onClusterReset);
+    calls.engine().onClose(onClientClose);
   }
 
   synchronized void openingBy(PendingWrite transaction) {
@@ -144,8 +144,8 @@ final class KeptLease implements Lease {
       isCloseSent = true;
       renewal.cancel(false);
     }
-    calls.engine().forget(onClientClose);
-    calls.engine().forget(onClusterReset);
+    calls.engine().unregister(onClientClose);
+    calls.engine().unregister(onClusterReset);
     // This may be a network thread, which must not run the application's dependent actions.
     calls.inBackground(() -> lost.cancel(false));
   }
@@ -190,8 +190,8 @@ final class KeptLease implements Lease {
   }
 
   private void lose() {
-    calls.engine().forget(onClientClose);
-    calls.engine().forget(onClusterReset);
+    calls.engine().unregister(onClientClose);
+    calls.engine().unregister(onClusterReset);
     synchronized (this) {
       if (state == State.CLOSED) {
         return;
@@ -238,8 +238,8 @@ final class KeptLease implements Lease {
     synchronized (this) {
       isCloseSent = true;
     }
-    calls.engine().forget(onClientClose);
-    calls.engine().forget(onClusterReset);
+    calls.engine().unregister(onClientClose);
+    calls.engine().unregister(onClusterReset);
     lost.cancel(false);
     return Optional.of(call);
   }

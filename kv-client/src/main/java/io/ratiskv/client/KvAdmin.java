@@ -275,7 +275,7 @@ public final class KvAdmin implements AutoCloseable {
       return call(server, rpc);
     } finally {
       NetworkThreads.leave();
-      NetworkThreads.forgetThisThread();
+      NetworkThreads.clearThreadLocals();
     }
   }
 
@@ -308,7 +308,7 @@ public final class KvAdmin implements AutoCloseable {
     boolean isInterrupted = Thread.currentThread().isInterrupted();
     Kind kind =
         switch (code) {
-          case DEADLINE_EXCEEDED -> Kind.LATE;
+          case DEADLINE_EXCEEDED -> Kind.TIMED_OUT;
           case UNAVAILABLE, ABORTED -> Kind.UNAVAILABLE;
           case FAILED_PRECONDITION, INVALID_ARGUMENT -> Kind.REFUSED;
           case UNAUTHENTICATED, PERMISSION_DENIED -> Kind.DENIED;

@@ -40,7 +40,7 @@ public abstract class KvException extends RuntimeException {
           case DENIED -> new AccessDeniedException(reason);
           case FENCED -> new FencedException(reason);
           case INTERRUPTED -> new KvInterruptedException(reason);
-          case LATE -> new DeadlineExceededException(reason);
+          case TIMED_OUT -> new DeadlineExceededException(reason);
           case LEASE_ENDED -> new LeaseEndedException(reason);
           case LIMIT ->
               new LimitExceededException(

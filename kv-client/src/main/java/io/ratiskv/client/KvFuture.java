@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class KvFuture<T> extends CompletableFuture<T> {
   private final Engine engine;
 
-  /** Null if the call was refused at once. */
+  /** Null if the call was rejected before it was submitted. */
   private final @Nullable PendingCall<?> call;
 
   KvFuture(Engine engine, @Nullable PendingCall<?> call) {
@@ -41,7 +41,7 @@ public final class KvFuture<T> extends CompletableFuture<T> {
    */
   public Optional<RequestId> requestId() {
     return call instanceof PendingWrite write
-        ? Optional.ofNullable(write.idToKeep()).map(RequestId::of)
+        ? Optional.ofNullable(write.idForResolve()).map(RequestId::of)
         : Optional.empty();
   }
 
@@ -55,7 +55,7 @@ public final class KvFuture<T> extends CompletableFuture<T> {
   @Override
   public boolean cancel(boolean mayInterruptIfRunning) {
     if (call != null && !isDone() && !engine.withdraw(call)) {
-      // It is settled, and about to be completed.
+      // The call already has its result, and the future is about to be completed.
       return false;
     }
     return super.cancel(mayInterruptIfRunning);
@@ -63,30 +63,32 @@ public final class KvFuture<T> extends CompletableFuture<T> {
 
   @Override
   public T join() {
-    awaited();
+    beforeWait();
     return super.join();
   }
 
   @Override
   public T get() throws InterruptedException, ExecutionException {
-    awaited();
+    beforeWait();
     return super.get();
   }
 
   @Override
   public T get(long timeout, TimeUnit unit)
       throws InterruptedException, ExecutionException, TimeoutException {
-    awaited();
+    beforeWait();
     return super.get(timeout, unit);
   }
 
-  private void awaited() {
+  private void beforeWait() {
     if (!isDone()) {
-      engine.awaited();
+      engine.beforeWait();
     }
   }
 
-  /** Waits until the call ends, at its timeout at the latest. Preserves the interrupt status. */
+  /**
+   * Waits until the call completes, at its timeout at the latest. Preserves the interrupt status.
+   */
   void awaitUninterruptibly() {
     try {
       join();
@@ -95,7 +97,10 @@ public final class KvFuture<T> extends CompletableFuture<T> {
     }
   }
 
-  /** As {@link #awaitUninterruptibly()}, but returns after {@code maxWait}; the call continues. */
+  /**
+   * Waits like {@link #awaitUninterruptibly()}, but returns after {@code maxWait}; the call
+   * continues.
+   */
   void awaitUninterruptibly(Duration maxWait) {
     long nanos = Math.max(0, TimeUnit.NANOSECONDS.convert(maxWait));
     long start = System.nanoTime();
@@ -117,7 +122,7 @@ public final class KvFuture<T> extends CompletableFuture<T> {
     }
   }
 
-  /** Waits as the synchronous client does. An interrupt ends the wait, and the call. */
+  /** Waits for the result of a synchronous call. An interrupt fails the call. */
   T await() {
     try {
       try {
@@ -127,7 +132,7 @@ public final class KvFuture<T> extends CompletableFuture<T> {
             requireNonNull(call),
             new Failure(Kind.INTERRUPTED, "the calling thread was interrupted", e));
         Thread.currentThread().interrupt();
-        // It is settled now: by us, or by an answer that was quicker.
+        // The call is now settled, either by the interrupt or by a response that arrived first.
         return join();
       }
     } catch (ExecutionException | CompletionException e) {

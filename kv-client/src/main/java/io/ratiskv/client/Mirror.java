@@ -159,7 +159,7 @@ public final class Mirror implements AutoCloseable {
   }
 
   private static KvException timedOut(String why) {
-    return KvException.of("mirror", new Failure(Kind.LATE, why), null);
+    return KvException.of("mirror", new Failure(Kind.TIMED_OUT, why), null);
   }
 
   /** Waits for a condition, which is evaluated under the lock. Returns false on timeout. */

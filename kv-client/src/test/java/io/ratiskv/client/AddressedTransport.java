@@ -76,7 +76,7 @@ final class AddressedTransport implements Transport {
     void announce(List<String> members) {
       ServerMessage message =
           ServerMessage.newBuilder().setWelcome(welcome().addAllEndpoints(members)).build();
-      CompletableFuture.runAsync(() -> session.say(message), session.thread).join();
+      CompletableFuture.runAsync(() -> session.reply(message), session.thread).join();
     }
 
     private Welcome.Builder welcome() {
@@ -94,12 +94,12 @@ final class AddressedTransport implements Transport {
     private void answer(Call<ClientMessage, ServerMessage> call, ClientMessage message) {
       if (!message.hasHello()) {
         served.add(message.hasRead() ? "read" : "write");
-        call.say(Messages.found(message.getRead(), 0, List.of(advertised)));
+        call.reply(Messages.found(message.getRead(), 0, List.of(advertised)));
       } else if (List.of("", cluster).contains(message.getHello().getCluster())) {
         session = message.getHello().getWantsEndpoints() ? call : session;
-        call.say(ServerMessage.newBuilder().setWelcome(welcome()).build());
+        call.reply(ServerMessage.newBuilder().setWelcome(welcome()).build());
       } else {
-        call.say(Messages.refused(message, Code.WRONG_CLUSTER));
+        call.reply(Messages.refused(message, Code.WRONG_CLUSTER));
       }
     }
   }
@@ -116,7 +116,7 @@ final class AddressedTransport implements Transport {
               List<Call<?, ?>> previous =
                   open.stream().filter(call -> call.address.equals(address)).toList();
               servers.remove(address);
-              previous.forEach(Call::breakOff);
+              previous.forEach(Call::disconnect);
               servers.put(address, server);
             },
             thread)
@@ -159,7 +159,7 @@ final class AddressedTransport implements Transport {
             reply.setRefusal(Refusal.newBuilder().setCode(call.server.refusal));
           }
           open.remove(call);
-          call.say(reply.build());
+          call.reply(reply.build());
         });
   }
 
@@ -170,7 +170,7 @@ final class AddressedTransport implements Transport {
         listener,
         (call, request) -> {
           call.server.served.add("watch in " + epoch);
-          call.say(WatchTest.state(1));
+          call.reply(WatchTest.state(1));
         });
   }
 
@@ -203,7 +203,7 @@ final class AddressedTransport implements Transport {
           () -> {
             if (open.contains(this) && !silent.contains(address)) {
               if (server == null) {
-                breakOff();
+                disconnect();
               } else {
                 answer.accept(this, message.get());
               }
@@ -211,11 +211,11 @@ final class AddressedTransport implements Transport {
           });
     }
 
-    void say(A message) {
+    void reply(A message) {
       listener.onMessage(message, () -> {});
     }
 
-    void breakOff() {
+    void disconnect() {
       if (open.remove(this)) {
         listener.onClosed(new Failure(Failure.Kind.UNAVAILABLE, "no server at " + address));
       }

@@ -43,7 +43,7 @@ class BatchingTest {
     ScriptedTransport.Session stream = transport.welcome();
     Read read = stream.takeRead();
     assertThat(read.getSession()).isZero();
-    stream.say(found(read, 0, List.of("v")));
+    stream.reply(found(read, 0, List.of("v")));
     assertThat(result(get).valueAsString()).isEqualTo("v");
     stream.assertNothingSent();
   }
@@ -52,7 +52,7 @@ class BatchingTest {
   void aSingleWriteIsSentImmediately() {
     ScriptedTransport.Session stream = firstBatchInFlight();
     Batch first = stream.takeBatch();
-    stream.say(applied(first, 10));
+    stream.reply(applied(first, 10));
 
     CompletableFuture<PutResult> put = client.put("k", "lone");
     Batch batch = stream.takeBatch();
@@ -60,7 +60,7 @@ class BatchingTest {
     assertThat(batch.getSequence()).isEqualTo(2);
     assertThat(batch.getFirstUnanswered()).isEqualTo(2);
     assertThat(values(batch)).containsExactly("lone");
-    stream.say(applied(batch, 11));
+    stream.reply(applied(batch, 11));
     assertThat(result(put)).isEqualTo(new PutResult(true, 11));
   }
 
@@ -75,7 +75,7 @@ class BatchingTest {
     Batch batch = stream.takeBatch();
     assertThat(values(batch)).isEqualTo(expected);
     stream.assertNothingSent();
-    stream.say(applied(batch, 10));
+    stream.reply(applied(batch, 10));
     for (int i = 0; i < appends.size(); i++) {
       assertThat(result(appends.get(i)).version()).isEqualTo(10 + i);
     }
@@ -91,7 +91,7 @@ class BatchingTest {
     client.put("k", "fourth");
     stream.assertNothingSent();
 
-    stream.say(applied(first, 10));
+    stream.reply(applied(first, 10));
     Batch batched = stream.takeBatch();
     assertThat(values(batched)).containsExactly("third", "fourth");
     assertThat(batched.getFirstUnanswered()).isEqualTo(2);
@@ -113,9 +113,9 @@ class BatchingTest {
         .containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L);
 
     // A reply to a later batch frees no slot: the window starts at the oldest unacknowledged batch.
-    stream.say(applied(batches.get(3), 10));
+    stream.reply(applied(batches.get(3), 10));
     stream.assertNothingSent();
-    stream.say(applied(batches.get(0), 10));
+    stream.reply(applied(batches.get(0), 10));
     assertThat(stream.takeBatch().getFirstUnanswered()).isEqualTo(2);
   }
 
@@ -137,7 +137,7 @@ class BatchingTest {
     for (int size : new int[] {20, 1, 1, 10, 1}) {
       Batch batch = stream.takeBatch();
       assertThat(Messages.operations(batch).getOperationCount()).isEqualTo(size);
-      stream.say(applied(batch, 10));
+      stream.reply(applied(batch, 10));
     }
   }
 
@@ -172,7 +172,7 @@ class BatchingTest {
     // The read also waits while the session is being opened.
     var open = stream.takeOpen();
     stream.assertNothingSent();
-    stream.say(Messages.opened(open.getNonce(), 9));
+    stream.reply(Messages.opened(open.getNonce(), 9));
     assertThat(stream.takeBatch().getSequence()).isEqualTo(1);
     Read read = stream.takeRead();
     assertThat(read.getSession()).isEqualTo(9);
@@ -188,7 +188,7 @@ class BatchingTest {
     client.put("k", "third");
     client.get("k");
     stream.assertNothingSent();
-    stream.say(applied(first, 10));
+    stream.reply(applied(first, 10));
     assertThat(values(stream.takeBatch())).containsExactly("third");
     assertThat(stream.takeRead().getAfterSequence()).isEqualTo(3);
   }
@@ -203,10 +203,10 @@ class BatchingTest {
     assertThat(read.getKeysList())
         .extracting(key -> key.toStringUtf8())
         .containsExactly("a", "b", "c");
-    stream.say(found(read, 2, List.of("3")));
+    stream.reply(found(read, 2, List.of("3")));
     assertThat(result(c).valueAsString()).isEqualTo("3");
     assertThat(a).isNotDone();
-    stream.say(found(read, 0, List.of("1", "2")));
+    stream.reply(found(read, 0, List.of("1", "2")));
     assertThat(result(a).valueAsString()).isEqualTo("1");
     assertThat(result(b).valueAsString()).isEqualTo("2");
     assertThat(result(b).version()).isEqualTo(7);
@@ -243,8 +243,8 @@ class BatchingTest {
     assertThat(Messages.operations(alone).getOperationList())
         .singleElement()
         .satisfies(operation -> assertThat(operation.hasTransaction()).isTrue());
-    stream.say(applied(first, 10));
-    stream.say(applied(alone, 11));
+    stream.reply(applied(first, 10));
+    stream.reply(applied(alone, 11));
     assertThat(result(reads).version()).isEqualTo(11);
     assertThat(Messages.operations(stream.takeBatch()).getOperationCount()).isEqualTo(2);
   }

@@ -35,7 +35,7 @@ class CallListenerTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     Batch first = stream.takeBatch();
-    stream.say(applied(first, 10));
+    stream.reply(applied(first, 10));
     result(done);
     assertThat(ends).containsExactly("PUT DONE");
 
@@ -77,7 +77,7 @@ class CallListenerTest {
     KvFuture<PutResult> put = client.put("k", "v");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
-    stream.say(applied(stream.takeBatch(), 10));
+    stream.reply(applied(stream.takeBatch(), 10));
     assertThat(result(put).version()).isEqualTo(10);
     client.close();
   }

@@ -60,7 +60,7 @@ class CallbackTest {
           client.put("k", "b").thenApply(put -> Thread.currentThread().getName());
       ScriptedTransport.Session stream = transport.welcome();
       stream.open(9);
-      stream.say(applied(stream.takeBatch(), 10));
+      stream.reply(applied(stream.takeBatch(), 10));
       assertThat(result(a)).isEqualTo("mine");
       assertThat(result(b)).isEqualTo("mine");
       assertThat(tasks).hasValue(1);
@@ -77,7 +77,7 @@ class CallbackTest {
       CompletableFuture<PutResult> waits = a.thenApply(put -> result(b));
       ScriptedTransport.Session stream = transport.welcome();
       stream.open(9);
-      stream.say(applied(stream.takeBatch(), 10));
+      stream.reply(applied(stream.takeBatch(), 10));
       assertThat(result(waits).version()).isEqualTo(11);
       assertThat(stream.unconsumed()).isZero();
     }
@@ -95,7 +95,7 @@ class CallbackTest {
       CompletableFuture<PutResult> put = client.put("k", "a");
       ScriptedTransport.Session stream = transport.welcome();
       stream.open(9);
-      stream.say(applied(stream.takeBatch(), 10));
+      stream.reply(applied(stream.takeBatch(), 10));
       assertThat(result(put).version()).isEqualTo(10);
     }
   }
@@ -111,7 +111,7 @@ class CallbackTest {
       CompletableFuture<PutResult> put = client.put("k", "a");
       ScriptedTransport.Session stream = transport.welcome();
       stream.open(9);
-      stream.say(applied(stream.takeBatch(), 10));
+      stream.reply(applied(stream.takeBatch(), 10));
       ReadResult large =
           ReadResult.newBuilder()
               .setFound(true)
@@ -120,7 +120,7 @@ class CallbackTest {
       for (int held = 0; held < 2; held++) {
         var unused = client.get("k");
         ReadReply.Builder reply = ReadReply.newBuilder().setId(stream.takeRead().getId());
-        stream.say(ServerMessage.newBuilder().setRead(reply.addResults(large)).build());
+        stream.reply(ServerMessage.newBuilder().setRead(reply.addResults(large)).build());
         assertThat(stream.unconsumed()).isEqualTo(held);
       }
       stalled.forEach(Runnable::run);
@@ -136,8 +136,8 @@ class CallbackTest {
           client.put("k", "a").thenCompose(put -> client.put("k", "b"));
       ScriptedTransport.Session stream = transport.welcome();
       stream.open(9);
-      stream.say(applied(stream.takeBatch(), 10));
-      stream.say(applied(stream.takeBatch(), 11));
+      stream.reply(applied(stream.takeBatch(), 10));
+      stream.reply(applied(stream.takeBatch(), 11));
       assertThat(result(second).version()).isEqualTo(11);
     }
   }
@@ -153,10 +153,10 @@ class CallbackTest {
               .toList();
       ScriptedTransport.Session stream = transport.welcome();
       stream.open(9);
-      stream.say(applied(stream.takeBatch(), 10));
+      stream.reply(applied(stream.takeBatch(), 10));
       Batch batched = stream.takeBatch();
       assertThat(values(batched)).containsExactly("b", "b", "b", "b", "b");
-      stream.say(applied(batched, 11));
+      stream.reply(applied(batched, 11));
       for (int i = 0; i < seconds.size(); i++) {
         assertThat(result(seconds.get(i)).version()).isEqualTo(11 + i);
       }
@@ -172,8 +172,8 @@ class CallbackTest {
           client.put("k", "a").thenApply(put -> client.put("k", "b").join());
       ScriptedTransport.Session stream = transport.welcome();
       stream.open(9);
-      stream.say(applied(stream.takeBatch(), 10));
-      stream.say(applied(stream.takeBatch(), 11));
+      stream.reply(applied(stream.takeBatch(), 10));
+      stream.reply(applied(stream.takeBatch(), 11));
       assertThat(result(second).version()).isEqualTo(11);
     }
   }

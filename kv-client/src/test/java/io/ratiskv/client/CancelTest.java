@@ -47,7 +47,7 @@ class CancelTest {
     stream.open(9);
     Batch batch = stream.takeBatch();
     assertThat(values(batch)).containsExactly("kept");
-    stream.say(applied(batch, 10));
+    stream.reply(applied(batch, 10));
     assertThat(result(kept).version()).isEqualTo(10);
     assertThat(cancelled).isCancelled();
 
@@ -56,8 +56,8 @@ class CancelTest {
     Batch second = stream.takeBatch();
     CompletableFuture<PutResult> b = client.put("k", "b");
     Batch third = stream.takeBatch();
-    stream.say(applied(second, 11));
-    stream.say(applied(third, 12));
+    stream.reply(applied(second, 11));
+    stream.reply(applied(third, 12));
     result(a);
     result(b);
   }
@@ -71,10 +71,10 @@ class CancelTest {
     assertThat(cancelled.cancel(true)).isTrue();
     RequestId id = cancelled.requestId().orElseThrow();
     assertThat(id).hasToString("0-9-1-0");
-    stream.breakOff();
+    stream.disconnect();
     ScriptedTransport.Session again = transport.welcome();
     assertThat(again.takeBatch()).isEqualTo(batch);
-    again.say(applied(batch, 10));
+    again.reply(applied(batch, 10));
     assertThat(result(client.resolve(id))).isEqualTo(new Resolution.Applied(10, 1));
     assertThat(cancelled).isCancelled();
   }
@@ -87,7 +87,7 @@ class CancelTest {
     stream.takeBatch();
     result(timedOut.completeOnTimeout(new PutResult(true, -1), 1, TimeUnit.MILLISECONDS));
     CompletableFuture<Resolution> resolve = client.resolve(timedOut.requestId().orElseThrow());
-    stream.say(fenced(stream.takeFence()));
+    stream.reply(fenced(stream.takeFence()));
     assertThat(result(resolve)).isEqualTo(new Resolution.NeverApplied());
   }
 
@@ -100,7 +100,7 @@ class CancelTest {
       KvFuture<PutResult> put = slow.put("k", "v");
       ScriptedTransport.Session stream = transport.welcome();
       stream.open(9);
-      stream.say(applied(stream.takeBatch(), 10));
+      stream.reply(applied(stream.takeBatch(), 10));
       assertThat(put.cancel(true)).isFalse();
       go.complete(null);
       assertThat(result(put).version()).isEqualTo(10);
@@ -118,10 +118,10 @@ class CancelTest {
     ScriptedTransport.Session stream = transport.accept();
     assertThat(cancelled.cancel(true)).isTrue();
     assertThat(resolve.cancel(true)).isTrue();
-    stream.say(Messages.welcome());
+    stream.reply(Messages.welcome());
     var read = stream.takeRead();
     assertThat(read.getKeysCount()).isEqualTo(1);
-    stream.say(found(read, 0, List.of("v")));
+    stream.reply(found(read, 0, List.of("v")));
     assertThat(result(kept).valueAsString()).isEqualTo("v");
     stream.assertNothingSent();
   }
@@ -144,7 +144,7 @@ class CancelTest {
     stream.open(9);
     Batch part = stream.takeBatch();
     deleted.cancel(false);
-    stream.say(
+    stream.reply(
         applied(
             part,
             BatchResult.newBuilder().setVersion(10).addNumbers(10_000).addUnfinished(0).build()));
@@ -152,7 +152,7 @@ class CancelTest {
     CompletableFuture<PutResult> put = client.put("k", "v");
     Batch next = stream.takeBatch();
     assertThat(values(next)).containsExactly("v");
-    stream.say(applied(next, 11));
+    stream.reply(applied(next, 11));
     assertThat(result(put).version()).isEqualTo(11);
     stream.assertNothingSent();
   }

@@ -35,9 +35,9 @@ class CloseTest {
     stream.open(9);
     Batch batch = stream.takeBatch();
     CompletableFuture<Void> closing = CompletableFuture.runAsync(client::close);
-    stream.say(applied(batch, 10));
+    stream.reply(applied(batch, 10));
     assertThat(stream.take().getClose().getSession()).isEqualTo(9);
-    stream.say(Messages.closed(9));
+    stream.reply(Messages.closed(9));
     result(closing);
     assertThat(put).isCompletedWithValue(new PutResult(true, 10));
     await().until(stream::isCancelled);
@@ -84,7 +84,7 @@ class CloseTest {
     KvFuture<PutResult> put = client.put("k", "v");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
-    stream.say(applied(stream.takeBatch(), 10));
+    stream.reply(applied(stream.takeBatch(), 10));
     result(put);
     assertThat(put.requestId()).contains(RequestId.parse("0-9-1-0"));
     client.close();

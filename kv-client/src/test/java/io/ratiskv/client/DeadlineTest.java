@@ -45,11 +45,11 @@ class DeadlineTest {
     assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
     assertThat(failure).hasMessageContaining("put: timed out after 300 ms");
 
-    stream.say(Messages.welcome());
+    stream.reply(Messages.welcome());
     stream.open(9);
     Batch batch = stream.takeBatch();
     assertThat(values(batch)).containsExactly("in time");
-    stream.say(applied(batch, 10));
+    stream.reply(applied(batch, 10));
     assertThat(result(inTime).version()).isEqualTo(10);
   }
 
@@ -62,11 +62,11 @@ class DeadlineTest {
 
     CompletableFuture<PutResult> next = async.put("k", "next");
     assertThat(stream.takeBatch().getSequence()).isEqualTo(2);
-    stream.breakOff();
+    stream.disconnect();
     ScriptedTransport.Session again = transport.welcome();
     assertThat(again.takeBatch()).isEqualTo(batch);
-    again.say(applied(batch, 10));
-    again.say(applied(again.takeBatch(), 11));
+    again.reply(applied(batch, 10));
+    again.reply(applied(again.takeBatch(), 11));
     assertThat(result(next).version()).isEqualTo(11);
   }
 
@@ -82,7 +82,7 @@ class DeadlineTest {
   @Test
   void aTimeoutMessageIncludesTheLastFailure() {
     var unused = async.get("k");
-    transport.accept().say(Messages.welcomeWithoutLeader());
+    transport.accept().reply(Messages.welcomeWithoutLeader());
     assertThat(failure(hasty.get("k"), DeadlineExceededException.class))
         .hasMessageContaining("knows no leader");
   }
@@ -90,14 +90,14 @@ class DeadlineTest {
   @Test
   void aTimeoutMessageIncludesTheLimitOfAnOverloadedServer() {
     CompletableFuture<GetResult> first = async.get("k");
-    transport.accept().say(Messages.welcome("c", "n2", Messages.leader("n1", "h1:1")));
+    transport.accept().reply(Messages.welcome("c", "n2", Messages.leader("n1", "h1:1")));
     ScriptedTransport.Session stream = transport.welcome();
-    stream.say(Messages.found(stream.takeRead(), 0, List.of("v")));
+    stream.reply(Messages.found(stream.takeRead(), 0, List.of("v")));
     result(first);
     CompletableFuture<GetResult> late = hasty.get("k");
     Refusal.Builder refusal =
         Messages.refusal(stream.take(), Code.OVERLOADED).setActual(70_001).setLimit(70_000);
-    stream.say(ServerMessage.newBuilder().setRefusal(refusal).build());
+    stream.reply(ServerMessage.newBuilder().setRefusal(refusal).build());
     assertThat(failure(late, DeadlineExceededException.class))
         .hasMessageContaining("last error: h1:1 rejected: OVERLOADED (70001, limit 70000)");
     assertThat(failure(hasty.get("k"), DeadlineExceededException.class))
@@ -109,15 +109,15 @@ class DeadlineTest {
   void aTimeoutMessageReportsTheLeadersRejectionInsteadOfALaterRedirect() {
     ServerMessage redirect = Messages.welcome("c", "n2", Messages.leader("n1", "h1:1"));
     var unused = async.get("k");
-    transport.accept().say(redirect);
+    transport.accept().reply(redirect);
     ScriptedTransport.Session leader = transport.accept();
     CompletableFuture<GetResult> late = hasty.get("k");
     CompletableFuture<Long> lateScan = hasty.count(KeyRange.all());
     Refusal.Builder refusal =
         Messages.refusal(ClientMessage.getDefaultInstance(), Code.OVERLOADED)
             .setMessage("10001 streams, the limit is 10000");
-    leader.say(ServerMessage.newBuilder().setRefusal(refusal).build());
-    transport.accept().say(redirect);
+    leader.reply(ServerMessage.newBuilder().setRefusal(refusal).build());
+    transport.accept().reply(redirect);
     assertThat(failure(late, DeadlineExceededException.class))
         .hasMessageContaining("last error: h1:1 rejected: OVERLOADED: 10001 streams");
     assertThat(failure(lateScan, DeadlineExceededException.class))
@@ -147,8 +147,8 @@ class DeadlineTest {
             assertThat(failure(put, DeadlineExceededException.class).outcome())
                 .isEqualTo(Outcome.UNKNOWN));
     CompletableFuture<PutResult> admittedNow = async.put("k", "v");
-    stream.say(applied(batch, 10));
-    stream.say(applied(stream.takeBatch(), 11));
+    stream.reply(applied(batch, 10));
+    stream.reply(applied(stream.takeBatch(), 11));
     assertThat(result(admittedNow).version()).isEqualTo(11);
   }
 
@@ -182,7 +182,7 @@ class DeadlineTest {
         .satisfies(
             thrown -> assertThat(((KvException) thrown).outcome()).isEqualTo(Outcome.UNKNOWN));
     assertThat(Thread.interrupted()).isTrue();
-    stream.say(applied(batch, 10));
+    stream.reply(applied(batch, 10));
     assertThat(result(next).version()).isEqualTo(10);
   }
 

@@ -54,7 +54,7 @@ class DenialTest {
     KvFuture<AppendResult> after = client.append("b", "3");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
-    stream.say(applied(stream.takeBatch(), middleDenied()));
+    stream.reply(applied(stream.takeBatch(), middleDenied()));
     assertThat(result(before).version()).isEqualTo(7);
     assertDenied(forbidden);
     assertThat(result(after).length()).isEqualTo(1);
@@ -63,7 +63,7 @@ class DenialTest {
     Batch batch = stream.takeBatch();
     assertThat(batch.getSession()).isEqualTo(9);
     assertThat(batch.getSequence()).isEqualTo(2);
-    stream.say(applied(batch, 8));
+    stream.reply(applied(batch, 8));
     assertThat(result(next).version()).isEqualTo(8);
   }
 
@@ -76,7 +76,7 @@ class DenialTest {
     stream.open(9);
     Batch batch = stream.takeBatch();
     assertThat(forbidden.cancel(false)).isTrue();
-    stream.say(applied(batch, middleDenied()));
+    stream.reply(applied(batch, middleDenied()));
     assertThat(result(before).version()).isEqualTo(7);
     assertThat(result(after).version()).isEqualTo(9);
     assertThat(result(client.resolve(forbidden.requestId().orElseThrow())))
@@ -89,7 +89,7 @@ class DenialTest {
     CompletableFuture<GetResult> allowed = client.get("a");
     ScriptedTransport.Session stream = transport.welcome();
     Read read = stream.takeRead();
-    stream.say(
+    stream.reply(
         ServerMessage.newBuilder()
             .setRead(
                 ReadReply.newBuilder()
@@ -113,13 +113,13 @@ class DenialTest {
     Batch batch = stream.takeBatch();
     KvFuture<PutResult> second = client.put("a", "2");
     stream.takeBatch();
-    stream.say(refused(batch, Code.DENIED));
+    stream.reply(refused(batch, Code.DENIED));
     assertDenied(first);
     SessionExpiredException unknown = failure(second, SessionExpiredException.class);
     assertThat(unknown.outcome()).isEqualTo(Outcome.UNKNOWN);
     // The session is not closed, so that the unknown write can be resolved.
     CompletableFuture<Resolution> resolution = client.resolve(unknown.requestId().orElseThrow());
-    stream.say(Messages.fenced(stream.takeFence()));
+    stream.reply(Messages.fenced(stream.takeFence()));
     assertThat(result(resolution)).isEqualTo(new Resolution.NeverApplied());
   }
 
@@ -128,7 +128,7 @@ class DenialTest {
     CompletableFuture<GetResult> get = client.get("a");
     ScriptedTransport.Session stream = transport.welcome();
     ClientMessage read = stream.take();
-    stream.say(refused(read, Code.DENIED));
+    stream.reply(refused(read, Code.DENIED));
     assertDenied(get);
   }
 }

@@ -32,7 +32,7 @@ class FeatureLevelTest {
     CompletableFuture<PutResult> waiting = client.put("k", "2", MINUTE);
     CompletableFuture<PutResult> last = client.put("k", "3");
     ScriptedTransport.Session stream = transport.accept();
-    stream.say(Messages.welcomeOfLevel(0));
+    stream.reply(Messages.welcomeOfLevel(0));
     stream.open(9);
     RefusedException refused = failure(waiting, RefusedException.class);
     assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
@@ -50,7 +50,7 @@ class FeatureLevelTest {
 
     Batch batch = stream.takeBatch();
     assertThat(Messages.values(batch)).containsExactly("1", "3");
-    stream.say(applied(batch, 10));
+    stream.reply(applied(batch, 10));
     assertThat(result(first).version()).isEqualTo(10);
     assertThat(result(last).version()).isEqualTo(11);
   }
@@ -59,19 +59,19 @@ class FeatureLevelTest {
   void theClientLearnsTheFeatureLevelWithEachConnection() {
     CompletableFuture<Boolean> refused = client.expire("k", MINUTE);
     ScriptedTransport.Session old = transport.accept();
-    old.say(Messages.welcomeOfLevel(1));
+    old.reply(Messages.welcomeOfLevel(1));
     old.open(9);
     failure(refused, RefusedException.class);
-    old.breakOff();
+    old.disconnect();
 
     CompletableFuture<Boolean> accepted = client.expire("k", MINUTE);
     ScriptedTransport.Session stream = transport.accept();
-    stream.say(Messages.welcomeOfLevel(2));
+    stream.reply(Messages.welcomeOfLevel(2));
     stream.open(9);
     Batch batch = stream.takeBatch();
     assertThat(Messages.operations(batch).getOperation(0).getKind())
         .isEqualTo(Operation.Kind.EXPIRE);
-    stream.say(applied(batch, 10));
+    stream.reply(applied(batch, 10));
     assertThat(result(accepted)).isTrue();
   }
 
@@ -79,7 +79,7 @@ class FeatureLevelTest {
   void aPutThatKeepsTheExpiryIsNeverSentToAClusterAtLevelFour() {
     CompletableFuture<PutResult> put = client.put("k", "1", Expiry.keep());
     ScriptedTransport.Session stream = transport.accept();
-    stream.say(Messages.welcomeOfLevel(4));
+    stream.reply(Messages.welcomeOfLevel(4));
     stream.open(9);
     assertThat(failure(put, RefusedException.class).code())
         .isEqualTo(RefusedException.Code.UNSUPPORTED);

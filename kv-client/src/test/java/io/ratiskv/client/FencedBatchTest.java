@@ -59,14 +59,14 @@ class FencedBatchTest {
     // On a new stream the fence is sent before the batch.
     CompletableFuture<PutResult> next = client.put("k", "next");
     Batch second = stream.takeBatch();
-    stream.breakOff();
+    stream.disconnect();
     ScriptedTransport.Session again = transport.welcome();
     assertThat(again.takeFence()).isEqualTo(fence);
     assertThat(again.takeBatch()).isEqualTo(first);
     assertThat(again.takeBatch()).isEqualTo(second);
-    again.say(fenced(fence));
+    again.reply(fenced(fence));
     assertThat(result(resolve)).isEqualTo(NEVER_APPLIED);
-    again.say(refused(second, Code.OUT_OF_ORDER));
+    again.reply(refused(second, Code.OUT_OF_ORDER));
 
     // The client first confirms that its session still exists, then resends the second batch.
     again.open(9);
@@ -74,7 +74,7 @@ class FencedBatchTest {
     assertThat(repeated.getOperations()).isEqualTo(second.getOperations());
     assertThat(repeated.getSequence()).isEqualTo(2);
     assertThat(repeated.getFirstUnanswered()).isEqualTo(2);
-    again.say(applied(repeated, 11));
+    again.reply(applied(repeated, 11));
     assertThat(result(next).version()).isEqualTo(11);
     assertThat(result(client.resolve(id))).isEqualTo(NEVER_APPLIED);
     again.assertNothingSent();
@@ -88,10 +88,10 @@ class FencedBatchTest {
     RequestId id = unknown(put);
     CompletableFuture<Resolution> resolve = client.resolve(id);
     stream.takeFence();
-    stream.say(applied(first, 10));
+    stream.reply(applied(first, 10));
     assertThat(result(resolve)).isEqualTo(happened(10));
     // The fence and the batch each get the same reply; this is the second copy.
-    stream.say(applied(first, 10));
+    stream.reply(applied(first, 10));
     assertThat(result(client.resolve(id))).isEqualTo(happened(10));
     stream.assertNothingSent();
   }
@@ -104,14 +104,14 @@ class FencedBatchTest {
     CompletableFuture<Resolution> resolve = client.resolve(unknown(put));
     stream.takeFence();
     // The fence was logged before the batch, but the batch's refusal arrives first.
-    stream.say(refused(first, Code.FENCED));
+    stream.reply(refused(first, Code.FENCED));
     assertThat(result(resolve)).isEqualTo(NEVER_APPLIED);
-    stream.say(fenced(9, 1));
+    stream.reply(fenced(9, 1));
     CompletableFuture<PutResult> next = client.put("k", "next");
     Batch second = stream.takeBatch();
     assertThat(second.getSequence()).isEqualTo(2);
-    stream.say(refused(first, Code.FENCED));
-    stream.say(applied(second, 11));
+    stream.reply(refused(first, Code.FENCED));
+    stream.reply(applied(second, 11));
     assertThat(result(next).version()).isEqualTo(11);
   }
 
@@ -123,10 +123,10 @@ class FencedBatchTest {
     CompletableFuture<Resolution> resolve = client.resolve(unknown(put));
     Fence fence = stream.takeFence();
     for (Code code : List.of(Code.OVERLOADED, Code.UNAVAILABLE, Code.OUT_OF_ORDER)) {
-      stream.say(refused(fence, code));
+      stream.reply(refused(fence, code));
       assertThat(stream.takeFence()).isEqualTo(fence);
     }
-    stream.say(fenced(fence));
+    stream.reply(fenced(fence));
     assertThat(result(resolve)).isEqualTo(NEVER_APPLIED);
   }
 
@@ -136,7 +136,7 @@ class FencedBatchTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     Batch first = stream.takeBatch();
-    stream.say(applied(first, 10));
+    stream.reply(applied(first, 10));
     assertThat(result(answered).version()).isEqualTo(10);
 
     CompletableFuture<PutResult> put = hasty.put("k", "w");
@@ -146,7 +146,7 @@ class FencedBatchTest {
     // The fence acknowledges the first batch, which frees a slot in the session window.
     assertThat(fence.getSequence()).isEqualTo(2);
     assertThat(fence.getFirstUnanswered()).isEqualTo(2);
-    stream.say(fenced(fence));
+    stream.reply(fenced(fence));
     assertThat(result(resolve)).isEqualTo(NEVER_APPLIED);
   }
 
@@ -163,7 +163,7 @@ class FencedBatchTest {
     assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
     assertThat(failure.requestId()).contains(unknown(late));
     stream.assertNothingSent();
-    stream.say(applied(first, 10));
+    stream.reply(applied(first, 10));
     assertThat(result(resolve)).isEqualTo(happened(10));
     assertThat(result(patient).version()).isEqualTo(11);
   }
@@ -178,7 +178,7 @@ class FencedBatchTest {
     stream.takeBatch();
     CompletableFuture<Resolution> resolve = client.resolve(unknown(late));
     RequestId last = unknown(later);
-    stream.say(fenced(stream.takeFence()));
+    stream.reply(fenced(stream.takeFence()));
     assertThat(result(resolve)).isEqualTo(NEVER_APPLIED);
     assertThat(result(client.resolve(last))).isEqualTo(NEVER_APPLIED);
   }
@@ -192,15 +192,15 @@ class FencedBatchTest {
     Fence fence = stream.takeFence();
     Fence seen = fence;
     while (seen.getSequence() == 7) {
-      stream.say(outOfOrder(seen, 6));
+      stream.reply(outOfOrder(seen, 6));
       seen = stream.takeFence();
     }
     assertThat(Duration.ofNanos(System.nanoTime() - start))
         .isGreaterThanOrEqualTo(Duration.ofSeconds(3));
     assertThat(seen.getSequence()).isEqualTo(6);
-    stream.say(fenced(seen));
+    stream.reply(fenced(seen));
     assertThat(stream.takeFence()).isEqualTo(fence);
-    stream.say(fenced(fence));
+    stream.reply(fenced(fence));
     assertThat(result(resolve)).isEqualTo(NEVER_APPLIED);
   }
 
@@ -220,13 +220,13 @@ class FencedBatchTest {
     Batch first = stream.takeBatch();
     assertLost(client.resolve(RequestId.parse("0-9-2-0")), "has not sent");
     stream.assertNothingSent();
-    stream.say(applied(first, 10));
+    stream.reply(applied(first, 10));
 
     // That "lost" resolution is not cached, so the ID resolves normally once it has been used.
     KvFuture<PutResult> next = client.put("k", "next");
     Batch second = stream.takeBatch();
     next.cancel(false);
-    stream.say(applied(second, 11));
+    stream.reply(applied(second, 11));
     assertThat(result(client.resolve(RequestId.parse("0-9-2-0")))).isEqualTo(happened(11));
   }
 
@@ -236,7 +236,7 @@ class FencedBatchTest {
     CompletableFuture<PutResult> put = hasty.put("k", "v");
     stream.takeBatch();
     CompletableFuture<Resolution> resolve = client.resolve(unknown(put));
-    stream.say(refused(stream.takeFence(), Code.SESSION_EXPIRED));
+    stream.reply(refused(stream.takeFence(), Code.SESSION_EXPIRED));
     assertLost(resolve, "the session is gone");
     client.put("k", "next");
     stream.open(20);
@@ -249,7 +249,7 @@ class FencedBatchTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     Batch first = stream.takeBatch();
-    stream.say(refused(first, Code.FENCED));
+    stream.reply(refused(first, Code.FENCED));
     KvException failure = failure(put, FencedException.class);
     assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
     assertThat(failure.requestId()).isEmpty();

@@ -37,7 +37,7 @@ class FindingTheLeaderTest {
   }
 
   private void answer(ScriptedTransport.Session stream, CompletableFuture<GetResult> get) {
-    stream.say(found(stream.takeRead(), 0, List.of("v")));
+    stream.reply(found(stream.takeRead(), 0, List.of("v")));
     assertThat(result(get).found()).isTrue();
   }
 
@@ -46,13 +46,13 @@ class FindingTheLeaderTest {
     CompletableFuture<GetResult> get = client.get("k");
     ScriptedTransport.Session follower = transport.accept();
     assertThat(follower.endpoint()).isEqualTo(new Endpoint("h1", 1));
-    follower.say(Messages.welcome("c", "n1", leader("n3", "h3:3")));
+    follower.reply(Messages.welcome("c", "n1", leader("n3", "h3:3")));
     follower.assertNothingSent();
 
     ScriptedTransport.Session stream = transport.accept();
     assertThat(follower.isCancelled()).isTrue();
     assertThat(stream.endpoint()).isEqualTo(new Endpoint("h3", 3));
-    stream.say(Messages.welcome("c", "n3", leader("n3", "h3:3")));
+    stream.reply(Messages.welcome("c", "n3", leader("n3", "h3:3")));
     answer(stream, get);
   }
 
@@ -62,7 +62,7 @@ class FindingTheLeaderTest {
     ScriptedTransport.Session old = transport.welcome();
     old.open(9);
     Batch batch = old.takeBatch();
-    old.say(
+    old.reply(
         ServerMessage.newBuilder()
             .setRefusal(
                 Messages.refusal(
@@ -72,9 +72,9 @@ class FindingTheLeaderTest {
             .build());
     ScriptedTransport.Session stream = transport.accept();
     assertThat(stream.endpoint()).isEqualTo(new Endpoint("h2", 2));
-    stream.say(Messages.welcome("c", "n2", leader("n2", "h2:2")));
+    stream.reply(Messages.welcome("c", "n2", leader("n2", "h2:2")));
     assertThat(stream.takeBatch()).isEqualTo(batch);
-    stream.say(applied(batch, 10));
+    stream.reply(applied(batch, 10));
     assertThat(result(put).version()).isEqualTo(10);
   }
 
@@ -85,7 +85,7 @@ class FindingTheLeaderTest {
       for (String host : List.of("h1", "h2")) {
         ScriptedTransport.Session stream = transport.accept();
         assertThat(stream.endpoint().host()).isEqualTo(host);
-        stream.say(Messages.welcomeWithoutLeader());
+        stream.reply(Messages.welcomeWithoutLeader());
       }
     }
     answer(transport.welcome(), get);
@@ -97,7 +97,7 @@ class FindingTheLeaderTest {
     for (int i = 0; i < 10; i++) {
       ScriptedTransport.Session stream = transport.accept();
       boolean one = stream.endpoint().host().equals("h1");
-      stream.say(
+      stream.reply(
           Messages.welcome(
               "c", one ? "n1" : "n2", one ? leader("n2", "h2:2") : leader("n1", "h1:1")));
     }
@@ -107,8 +107,8 @@ class FindingTheLeaderTest {
   @Test
   void theClientAsksAnotherServerWhenTheLeadersEndpointIsInvalid() {
     CompletableFuture<GetResult> get = client.get("k");
-    transport.accept().say(Messages.welcome("c", "n1", leader("n2", "")));
-    transport.accept().say(Messages.welcome("c", "n2", leader("n1", "not an endpoint")));
+    transport.accept().reply(Messages.welcome("c", "n1", leader("n2", "")));
+    transport.accept().reply(Messages.welcome("c", "n2", leader("n1", "not an endpoint")));
     answer(transport.welcome(), get);
   }
 
@@ -129,7 +129,7 @@ class FindingTheLeaderTest {
       await()
           .until(
               () -> {
-                stream.say(ServerMessage.getDefaultInstance());
+                stream.reply(ServerMessage.getDefaultInstance());
                 return stream.isCancelled();
               });
       answer(other.welcome(), forgotten);
@@ -164,7 +164,7 @@ class FindingTheLeaderTest {
     ScriptedTransport other = new ScriptedTransport();
     try (AsyncKvClient choosy = Harness.scripted(other).cluster("mine").buildAsync()) {
       CompletableFuture<PutResult> put = choosy.put("k", "v");
-      other.accept().say(Messages.welcome("yours", "n1", leader("n1", "h1:1")));
+      other.accept().reply(Messages.welcome("yours", "n1", leader("n1", "h1:1")));
       WrongClusterException failure = failure(put, WrongClusterException.class);
       assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
       assertThat(failure).hasMessageContaining("yours").hasMessageContaining("mine");
@@ -177,9 +177,9 @@ class FindingTheLeaderTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     Batch batch = stream.takeBatch();
-    stream.breakOff();
+    stream.disconnect();
     ScriptedTransport.Session wrong = transport.accept();
-    wrong.say(Messages.welcome("other", "n1", leader("n1", "h1:1")));
+    wrong.reply(Messages.welcome("other", "n1", leader("n1", "h1:1")));
     wrong.assertNothingSent();
     assertThat(failure(put, WrongClusterException.class).outcome()).isEqualTo(Outcome.UNKNOWN);
     // The batch is still retried, but only in the original cluster.
@@ -189,14 +189,14 @@ class FindingTheLeaderTest {
   @Test
   void aRejectedStreamFailsItsCallsUnlessTheErrorIsRetryable() {
     CompletableFuture<GetResult> get = client.get("k");
-    transport.accept().say(Messages.refused(ClientMessage.getDefaultInstance(), Code.DENIED));
+    transport.accept().reply(Messages.refused(ClientMessage.getDefaultInstance(), Code.DENIED));
     failure(get, AccessDeniedException.class);
 
     CompletableFuture<GetResult> next = client.get("k");
-    transport.accept().say(Messages.refused(ClientMessage.getDefaultInstance(), Code.UNAVAILABLE));
+    transport.accept().reply(Messages.refused(ClientMessage.getDefaultInstance(), Code.UNAVAILABLE));
     ScriptedTransport.Session stream = transport.welcome();
     Read read = stream.takeRead();
-    stream.say(found(read, 0, List.of("v")));
+    stream.reply(found(read, 0, List.of("v")));
     assertThat(result(next).found()).isTrue();
   }
 
@@ -208,11 +208,11 @@ class FindingTheLeaderTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     Batch batch = stream.takeBatch();
-    stream.say(applied(batch, 10));
+    stream.reply(applied(batch, 10));
     result(put);
     put = client.put("k", "w");
-    stream.say(Messages.refused(stream.takeBatch(), Code.OVERLOADED));
-    stream.breakOff();
+    stream.reply(Messages.refused(stream.takeBatch(), Code.OVERLOADED));
+    stream.disconnect();
     transport.accept();
     assertThatTheClientDoesNotSpin();
     assertThat(put).isNotDone();
@@ -222,7 +222,7 @@ class FindingTheLeaderTest {
   void aClientDoesNotBusyWaitAfterARejectedCallIsCancelled() {
     CompletableFuture<Resolution> resolve = client.resolve(RequestId.parse("0-5-7-0"));
     ScriptedTransport.Session stream = transport.welcome();
-    stream.say(Messages.refused(stream.takeFence(), Code.OVERLOADED));
+    stream.reply(Messages.refused(stream.takeFence(), Code.OVERLOADED));
     resolve.cancel(false);
     assertThatTheClientDoesNotSpin();
   }
@@ -248,9 +248,9 @@ class FindingTheLeaderTest {
   @Test
   void callsFailFastWhenEveryServerCertificateIsRejected() {
     CompletableFuture<GetResult> get = client.get("k");
-    transport.accept().breakOff(UNTRUSTED);
+    transport.accept().disconnect(UNTRUSTED);
     assertThat(get).isNotDone();
-    transport.accept().breakOff(UNTRUSTED);
+    transport.accept().disconnect(UNTRUSTED);
     assertThat(failure(get, UnavailableException.class))
         .hasMessageContaining("h2:2: an unknown authority");
   }
@@ -262,10 +262,10 @@ class FindingTheLeaderTest {
     answer(stream, first);
     CompletableFuture<GetResult> get = client.get("k");
     for (int i = 0; i < 4; i++) {
-      stream.breakOff(UNTRUSTED);
+      stream.disconnect(UNTRUSTED);
       stream = transport.accept();
     }
-    stream.say(Messages.welcome());
+    stream.reply(Messages.welcome());
     answer(stream, get);
   }
 }

@@ -51,7 +51,7 @@ final class Harness {
     ScriptedTransport.Session stream = transport.welcome();
     OpenSession open = stream.takeOpen();
     neverSent.cancel(false);
-    stream.say(Messages.opened(open.getNonce(), 9));
+    stream.reply(Messages.opened(open.getNonce(), 9));
     return stream;
   }
 

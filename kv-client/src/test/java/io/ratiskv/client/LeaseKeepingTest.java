@@ -48,7 +48,7 @@ class LeaseKeepingTest {
     KvFuture<Long> open = lease.open(client.calls());
     Batch batch = take(stream, Operation.Kind.OPEN_LEASE);
     pause(seconds);
-    stream.say(applied(batch, 10));
+    stream.reply(applied(batch, 10));
     lease.opened(result(open));
     return lease;
   }
@@ -85,7 +85,7 @@ class LeaseKeepingTest {
     Batch renewal = take(stream, Operation.Kind.RENEW_LEASE);
     pause(1000);
     assertThat(lease.isHeld()).isFalse();
-    stream.say(applied(renewal, 11));
+    stream.reply(applied(renewal, 11));
     result(lease.lost());
     pause(-1000);
     assertThat(lease.isHeld()).isFalse();
@@ -111,7 +111,7 @@ class LeaseKeepingTest {
   void aRenewalOvertakesQueuedCallsEvenIfTheQueueIsFull() {
     ScriptedTransport.Session stream = Harness.ready(transport, client);
     KeptLease lease = open(stream, TTL, 0);
-    stream.breakOff();
+    stream.disconnect();
     client.put("k", "1");
     client.put("k", "2");
     client.put("k", "3");
@@ -136,7 +136,7 @@ class LeaseKeepingTest {
     lease.renew();
     client.get("k");
     stream.assertNothingSent();
-    stream.say(applied(first, 11));
+    stream.reply(applied(first, 11));
     assertThat(Messages.values(take(stream, Operation.Kind.RENEW_LEASE))).containsExactly("", "3");
     assertThat(stream.takeRead().getAfterSequence()).isEqualTo(4);
   }
@@ -149,10 +149,10 @@ class LeaseKeepingTest {
     KeptLease lease = open(stream, Duration.ofSeconds(66), 0);
     lease.renew();
     take(stream, Operation.Kind.RENEW_LEASE);
-    stream.breakOff();
+    stream.disconnect();
     stream = transport.welcome(7);
     stream.open(1);
-    stream.say(applied(take(stream, Operation.Kind.RENEW_LEASE), 5));
+    stream.reply(applied(take(stream, Operation.Kind.RENEW_LEASE), 5));
     assertThat(lease.isHeld()).isTrue();
     assertThat(lease.lost()).isNotDone();
   }
@@ -163,7 +163,7 @@ class LeaseKeepingTest {
     CompletableFuture<Lease> lease = client.lease(TTL);
     Batch open = take(stream, Operation.Kind.OPEN_LEASE);
     lease.cancel(false);
-    stream.say(applied(open, 10));
+    stream.reply(applied(open, 10));
     take(stream, Operation.Kind.CLOSE_LEASE);
   }
 
@@ -179,7 +179,7 @@ class LeaseKeepingTest {
   void aLeaseIsClosedAfterTheWritesThatUseIt() {
     ScriptedTransport.Session stream = Harness.ready(transport, client);
     KeptLease lease = open(stream, TTL, 0);
-    stream.breakOff();
+    stream.disconnect();
     client.put("k".getBytes(StandardCharsets.UTF_8), new byte[0], lease);
     lease.closeSoon();
     ScriptedTransport.Session next = transport.welcome();

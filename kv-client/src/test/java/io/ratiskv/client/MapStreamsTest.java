@@ -63,7 +63,7 @@ class MapStreamsTest {
           .setKey(copyFromUtf8("m/" + keysAndValues[i]))
           .setValue(copyFromUtf8(keysAndValues[i + 1]));
     }
-    server.say(state.build());
+    server.reply(state.build());
   }
 
   /** Sends a change. An empty value means that the entry does not exist. */
@@ -75,7 +75,7 @@ class MapStreamsTest {
         .setPreviousValue(copyFromUtf8(previous))
         .setDeleted(current.isEmpty())
         .setValue(copyFromUtf8(current));
-    server.say(reply.build());
+    server.reply(reply.build());
   }
 
   @Test
@@ -113,14 +113,14 @@ class MapStreamsTest {
         CompletableFuture.supplyAsync(
             () -> map.keySet().stream().toList(), task -> new Thread(task).start());
     // A scan of several replies starts again on a dedicated connection.
-    transport.acceptScan().say(page("m/1").build());
+    transport.acceptScan().reply(page("m/1").build());
     ServerEnd<ScanRequest, ScanReply> broken = transport.acceptScan();
-    broken.say(page("m/1").build());
-    broken.say(
+    broken.reply(page("m/1").build());
+    broken.reply(
         ScanReply.newBuilder().setRefusal(Refusal.newBuilder().setCode(Code.UNAVAILABLE)).build());
     ServerEnd<ScanRequest, ScanReply> resumed = transport.acceptScan();
     assertThat(resumed.take().getFrom().toStringUtf8()).isEqualTo("m/1\0");
-    resumed.say(page("m/2").setDone(true).build());
+    resumed.reply(page("m/2").setDone(true).build());
     assertThat(Harness.result(keys)).containsExactly(1L, 2L);
   }
 

@@ -44,19 +44,19 @@ class MirrorTest {
   void aMirrorReflectsTheInitialStateAndAllChanges() {
     CompletableFuture<Mirror> opening = inBackground(() -> client.mirror(RANGE));
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
-    server.say(state(5, "a1", "a2"));
+    server.reply(state(5, "a1", "a2"));
     Mirror mirror = Harness.result(opening);
     assertThat(keys(mirror)).isEqualTo("a1 a2");
     List<String> seen = new CopyOnWriteArrayList<>();
     mirror.onChange(() -> seen.add(mirror.version() + ": " + keys(mirror)));
-    server.say(changes(6, "-a1", "a0"));
+    server.reply(changes(6, "-a1", "a0"));
     assertThat(mirror.get("a0").version()).isEqualTo(6);
     assertThat(mirror.get("a1").found()).isFalse();
-    server.say(changes(7));
-    server.say(state(9, "a9"));
+    server.reply(changes(7));
+    server.reply(state(9, "a9"));
     assertThat(seen).containsExactly("6: a0 a2", "9: a9");
     assertThatThrownBy(() -> mirror.get("b")).isInstanceOf(IllegalArgumentException.class);
-    server.say(refusal(Code.DENIED));
+    server.reply(refusal(Code.DENIED));
     assertThatThrownBy(() -> mirror.get("a9"))
         .isInstanceOf(UnavailableException.class)
         .hasCauseInstanceOf(AccessDeniedException.class);
@@ -66,7 +66,7 @@ class MirrorTest {
   void awaitVersionReturnsOnceTheWriteIsMirroredAndTheActionsHaveRun() {
     CompletableFuture<Mirror> opening = inBackground(() -> client.mirror(RANGE));
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
-    server.say(state(5, "a1"));
+    server.reply(state(5, "a1"));
     Mirror mirror = Harness.result(opening);
     mirror.awaitVersion(5);
     List<String> seen = new CopyOnWriteArrayList<>();
@@ -81,8 +81,8 @@ class MirrorTest {
           assertThat(waiting).isNotDone();
           seen.add(keys(mirror));
         });
-    server.say(changes(6, "a2"));
-    server.say(changes(8, "a3"));
+    server.reply(changes(6, "a2"));
+    server.reply(changes(8, "a3"));
     assertThat(Harness.result(waiting)).isEqualTo("a1 a2 a3 [a1 a2, a1 a2 a3]");
 
     CompletableFuture<String> forever =
@@ -91,7 +91,7 @@ class MirrorTest {
               mirror.awaitVersion(9);
               return "shown";
             });
-    server.say(refusal(Code.DENIED));
+    server.reply(refusal(Code.DENIED));
     Harness.failure(forever, UnavailableException.class);
   }
 
@@ -100,7 +100,7 @@ class MirrorTest {
     CompletableFuture<Mirror> opening =
         inBackground(() -> client.withTimeout(Duration.ofMillis(500)).mirror(RANGE));
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
-    server.say(state(5, "a1"));
+    server.reply(state(5, "a1"));
     Mirror mirror = Harness.result(opening);
     assertThatThrownBy(() -> mirror.awaitVersion(6))
         .isInstanceOf(DeadlineExceededException.class)
@@ -112,7 +112,7 @@ class MirrorTest {
   void awaitVersionReturnsForAWriteOutsideTheMirroredRange() {
     CompletableFuture<Mirror> opening = inBackground(() -> client.mirror(RANGE));
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
-    server.say(state(5, "a1"));
+    server.reply(state(5, "a1"));
     Mirror mirror = Harness.result(opening);
     CompletableFuture<String> waiting =
         inBackground(
@@ -123,9 +123,9 @@ class MirrorTest {
     ServerEnd<WatchRequest, WatchReply> asked = transport.acceptWatch();
     assertThat(server.isCancelled()).isTrue();
     assertThat(asked.take().getAfterVersion()).isEqualTo(5);
-    asked.say(changes(6, "a2"));
+    asked.reply(changes(6, "a2"));
     assertThat(waiting).isNotDone();
-    asked.say(changes(9));
+    asked.reply(changes(9));
     assertThat(Harness.result(waiting)).isEqualTo("a1 a2");
     assertThat(mirror.version()).isEqualTo(9);
   }
@@ -134,10 +134,10 @@ class MirrorTest {
   void awaitVersionDoesNotRestartAWatchThatIsReceivingALargeState() {
     Mirror mirror = client.async().withTimeout(Duration.ofMillis(300)).mirror(RANGE);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
-    server.say(state(0, "a1"));
+    server.reply(state(0, "a1"));
     assertThatThrownBy(() -> mirror.awaitVersion(5)).isInstanceOf(DeadlineExceededException.class);
     assertThat(server.isCancelled()).isFalse();
-    server.say(state(5, "a2"));
+    server.reply(state(5, "a2"));
     assertThat(keys(mirror)).isEqualTo("a1 a2");
   }
 
@@ -149,14 +149,14 @@ class MirrorTest {
         .hasMessageStartingWith("mirror: timed out waiting for the initial state");
     List<String> seen = new CopyOnWriteArrayList<>();
     mirror.onChange(() -> seen.add(keys(mirror)));
-    transport.acceptWatch().breakOff();
-    transport.acceptWatch().say(state(5, "a1"));
+    transport.acceptWatch().disconnect();
+    transport.acceptWatch().reply(state(5, "a1"));
     assertThat(mirror.get("a1").found()).isTrue();
     assertThat(seen).containsExactly("a1");
 
     Mirror patient = client.async().mirror(RANGE);
     CompletableFuture<String> waiting = inBackground(() -> keys(patient));
-    transport.acceptWatch().say(state(6, "a1", "a2"));
+    transport.acceptWatch().reply(state(6, "a1", "a2"));
     assertThat(Harness.result(waiting)).isEqualTo("a1 a2");
   }
 

@@ -76,7 +76,7 @@ class ResolveTest {
     Batch first = stream.takeBatch();
     RequestId id = unknown(put);
     RequestId refused = unknown(append);
-    stream.say(
+    stream.reply(
         applied(
             first,
             BatchResult.newBuilder()
@@ -109,8 +109,8 @@ class ResolveTest {
     Batch first = stream.takeBatch();
     Batch second = stream.takeBatch();
     puts.forEach(put -> put.cancel(false));
-    stream.say(applied(first, 10));
-    stream.say(applied(second, 2000));
+    stream.reply(applied(first, 10));
+    stream.reply(applied(second, 2000));
     RequestId last = puts.get(count - 1).requestId().orElseThrow();
     assertThat(result(client.resolve(last))).isEqualTo(happened(2000));
     RequestId next = puts.get(1).requestId().orElseThrow();
@@ -119,7 +119,7 @@ class ResolveTest {
 
     // The first result was evicted from the client's cache, so the client asks the servers.
     CompletableFuture<Resolution> forgotten = client.resolve(puts.get(0).requestId().orElseThrow());
-    stream.say(refused(stream.takeFence(), Code.STALE));
+    stream.reply(refused(stream.takeFence(), Code.STALE));
     assertLost(forgotten, "no longer retain the result");
   }
 
@@ -134,19 +134,19 @@ class ResolveTest {
     assertThat(fence.getSession()).isEqualTo(5);
     assertThat(fence.getSequence()).isEqualTo(7);
     Fence other = stream.takeFence();
-    stream.breakOff();
+    stream.disconnect();
 
     ScriptedTransport.Session again = transport.welcome();
     assertThat(again.takeFence()).isEqualTo(fence);
     assertThat(again.takeFence()).isEqualTo(other);
     Batch named = Batch.newBuilder().setSession(5).setSequence(7).build();
-    again.say(
+    again.reply(
         applied(
             named, BatchResult.newBuilder().setVersion(10).addNumbers(3).addNumbers(4).build()));
     assertThat(result(a)).isEqualTo(new Resolution.Applied(10, 3));
     assertThat(result(b)).isEqualTo(new Resolution.Applied(11, 4));
     assertLost(beyond, "no position 2");
-    again.say(fenced(other));
+    again.reply(fenced(other));
     assertThat(result(never)).isEqualTo(NEVER_APPLIED);
     assertThat(result(client.resolve(RequestId.parse("0-5-7-1"))))
         .isEqualTo(new Resolution.Applied(11, 4));
@@ -161,7 +161,7 @@ class ResolveTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.takeFence();
     Batch named = Batch.newBuilder().setSession(5).setSequence(7).build();
-    stream.say(
+    stream.reply(
         applied(named, BatchResult.newBuilder().setShortened(true).addWithoutEffect(1).build()));
     assertThat(result(a)).isEqualTo(new Resolution.Applied(0, 0));
     assertThat(result(b)).isEqualTo(NEVER_APPLIED);
@@ -171,18 +171,18 @@ class ResolveTest {
   void aWriteWhoseOutcomeTheServersDiscardedResolvesAsLost() {
     CompletableFuture<Resolution> stale = client.resolve(RequestId.parse("0-5-7-0"));
     ScriptedTransport.Session stream = transport.welcome();
-    stream.say(refused(stream.takeFence(), Code.STALE));
+    stream.reply(refused(stream.takeFence(), Code.STALE));
     assertLost(stale, "no longer retain the result");
 
     CompletableFuture<Resolution> expired = client.resolve(RequestId.parse("0-6-7-0"));
-    stream.say(refused(stream.takeFence(), Code.SESSION_EXPIRED));
+    stream.reply(refused(stream.takeFence(), Code.SESSION_EXPIRED));
     assertLost(expired, "the session is gone");
 
     assertLost(
         client.resolve(RequestId.parse("1-6-7-0")), "epoch 1, but the cluster is in epoch 0");
 
     CompletableFuture<Resolution> denied = client.resolve(RequestId.parse("0-7-7-0"));
-    stream.say(refused(stream.takeFence(), Code.DENIED));
+    stream.reply(refused(stream.takeFence(), Code.DENIED));
     assertThat(failure(denied, AccessDeniedException.class).outcome()).isEqualTo(Outcome.UNKNOWN);
   }
 
@@ -192,9 +192,9 @@ class ResolveTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     Batch first = stream.takeBatch();
-    stream.say(refused(first, Code.SESSION_EXPIRED));
+    stream.reply(refused(first, Code.SESSION_EXPIRED));
     CompletableFuture<Resolution> resolve = client.resolve(unknown(put));
-    stream.say(refused(stream.takeFence(), Code.SESSION_EXPIRED));
+    stream.reply(refused(stream.takeFence(), Code.SESSION_EXPIRED));
     assertLost(resolve, "the session is gone");
   }
 
@@ -208,7 +208,7 @@ class ResolveTest {
     stream.takeBatch();
     CompletableFuture<PutResult> unsent = client.put("k", "unsent");
     stream.assertNothingSent();
-    stream.breakOff();
+    stream.disconnect();
 
     ScriptedTransport.Session restored = transport.welcome(1);
     assertThat(failure(put, SessionExpiredException.class)).hasMessageContaining("restored");
@@ -220,7 +220,7 @@ class ResolveTest {
     assertThat(batch.getSequence()).isEqualTo(1);
     assertLost(client.resolve(id), "epoch 0");
     // This batch has the same session ID and sequence number, but a different epoch.
-    restored.say(applied(batch, 4));
+    restored.reply(applied(batch, 4));
     assertThat(result(unsent).version()).isEqualTo(4);
     assertLost(client.resolve(id), "epoch 0");
   }
@@ -231,9 +231,9 @@ class ResolveTest {
     CompletableFuture<PutResult> put = hasty.put("k", "v");
     Batch first = stream.takeBatch();
     RequestId id = unknown(put);
-    stream.say(applied(first, 10));
+    stream.reply(applied(first, 10));
     assertThat(result(client.resolve(id))).isEqualTo(happened(10));
-    stream.breakOff();
+    stream.disconnect();
     // The restored state may lack the write.
     CompletableFuture<Resolution> pending = client.resolve(RequestId.parse("0-5-1-0"));
     transport.welcome(1).assertNothingSent();
@@ -247,15 +247,15 @@ class ResolveTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     Batch first = stream.takeBatch();
-    stream.breakOff();
+    stream.disconnect();
     ScriptedTransport.Session follower = transport.accept();
     ServerMessage.Builder welcome =
         Messages.welcome("c", "n2", Messages.leader("n1", "h1:1")).toBuilder();
     welcome.getWelcomeBuilder().setEpoch(7);
-    follower.say(welcome.build());
+    follower.reply(welcome.build());
     ScriptedTransport.Session leader = transport.welcome();
     assertThat(leader.takeBatch()).isEqualTo(first);
-    leader.say(applied(first, 10));
+    leader.reply(applied(first, 10));
     assertThat(result(put).version()).isEqualTo(10);
   }
 
@@ -277,10 +277,10 @@ class ResolveTest {
       assertThat(refused.outcome()).isEqualTo(Outcome.UNKNOWN);
       assertThat(refused.requestId()).contains(id);
       puts.forEach(put -> put.cancel(false));
-      stream.say(fenced(stream.takeFence()));
+      stream.reply(fenced(stream.takeFence()));
       assertThat(result(resolve)).isEqualTo(NEVER_APPLIED);
       CompletableFuture<PutResult> next = small.put("k", "v");
-      stream.say(applied(stream.takeBatch(), 10));
+      stream.reply(applied(stream.takeBatch(), 10));
       assertThat(result(next).version()).isEqualTo(10);
     }
   }
@@ -298,7 +298,7 @@ class ResolveTest {
     ScriptedTransport.Session stream = transport.welcome();
     Fence fence = stream.takeFence();
     // The first fence may have been sent before its call timed out, so reply to the second by ID.
-    stream.say(fenced(5, 8));
+    stream.reply(fenced(5, 8));
     assertThat(fence.getSession()).isEqualTo(5);
     assertThat(result(resolve)).isEqualTo(NEVER_APPLIED);
   }

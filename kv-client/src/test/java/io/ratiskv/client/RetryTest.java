@@ -57,12 +57,12 @@ class RetryTest {
     CompletableFuture<PutResult> put = client.put("k", "a");
     ScriptedTransport.Session stream = transport.welcome();
     OpenSession open = stream.takeOpen();
-    stream.say(Messages.opened(open.getNonce(), 9));
+    stream.reply(Messages.opened(open.getNonce(), 9));
     Batch batch = stream.takeBatch();
-    stream.say(applied(batch, 10));
+    stream.reply(applied(batch, 10));
     assertThat(result(put).version()).isEqualTo(10);
 
-    stream.say(Messages.opened(open.getNonce(), 7));
+    stream.reply(Messages.opened(open.getNonce(), 7));
     client.put("k", "b");
     Batch next = stream.takeBatch();
     assertThat(next.getSession()).isEqualTo(9);
@@ -74,7 +74,7 @@ class RetryTest {
     ScriptedTransport.Session stream = twoBatches();
     CompletableFuture<GetResult> get = client.get("k");
     Read read = stream.takeRead();
-    stream.breakOff();
+    stream.disconnect();
 
     ScriptedTransport.Session next = transport.welcome();
     assertThat(next.takeBatch()).isEqualTo(first);
@@ -84,11 +84,11 @@ class RetryTest {
     assertThat(again.getAfterSequence()).isEqualTo(2);
 
     // Late replies on the old stream are ignored.
-    stream.say(applied(first, 99));
-    stream.say(found(read, 0, List.of("old")));
-    next.say(applied(first, 10));
-    next.say(applied(second, 11));
-    next.say(found(again, 0, List.of("b")));
+    stream.reply(applied(first, 99));
+    stream.reply(found(read, 0, List.of("old")));
+    next.reply(applied(first, 10));
+    next.reply(applied(second, 11));
+    next.reply(found(again, 0, List.of("b")));
     assertThat(result(a).version()).isEqualTo(10);
     assertThat(result(b).version()).isEqualTo(11);
     assertThat(result(get).valueAsString()).isEqualTo("b");
@@ -100,24 +100,24 @@ class RetryTest {
     a = client.put("k", "a");
     ScriptedTransport.Session stream = transport.welcome();
     OpenSession open = stream.takeOpen();
-    stream.breakOff();
+    stream.disconnect();
     ScriptedTransport.Session next = transport.welcome();
     assertThat(next.takeOpen()).isEqualTo(open);
-    next.say(Messages.opened(open.getNonce(), 9));
-    next.say(applied(next.takeBatch(), 10));
+    next.reply(Messages.opened(open.getNonce(), 9));
+    next.reply(applied(next.takeBatch(), 10));
     assertThat(result(a).version()).isEqualTo(10);
   }
 
   @Test
   void batchesThatAnOverloadedServerRejectedAreResentInOrder() {
     ScriptedTransport.Session stream = twoBatches();
-    stream.say(refused(first, Code.OVERLOADED));
-    stream.say(refused(second, Code.OUT_OF_ORDER));
+    stream.reply(refused(first, Code.OVERLOADED));
+    stream.reply(refused(second, Code.OUT_OF_ORDER));
     Batch repeated = stream.takeBatch();
     assertThat(repeated).isEqualTo(first);
     assertThat(stream.takeBatch()).isEqualTo(second);
-    stream.say(applied(first, 10));
-    stream.say(applied(second, 11));
+    stream.reply(applied(first, 10));
+    stream.reply(applied(second, 11));
     assertThat(result(a).version()).isEqualTo(10);
     assertThat(result(b).version()).isEqualTo(11);
   }
@@ -125,15 +125,15 @@ class RetryTest {
   @Test
   void aRejectedBatchIsResentWithAllLaterBatches() {
     ScriptedTransport.Session stream = twoBatches();
-    stream.say(refused(first, Code.OVERLOADED));
+    stream.reply(refused(first, Code.OVERLOADED));
     assertThat(stream.takeBatch()).isEqualTo(first);
     assertThat(stream.takeBatch()).isEqualTo(second);
     // A delayed rejection of the second batch's first attempt causes a harmless extra retry.
-    stream.say(refused(second, Code.OUT_OF_ORDER));
+    stream.reply(refused(second, Code.OUT_OF_ORDER));
     assertThat(stream.takeBatch()).isEqualTo(second);
-    stream.say(applied(first, 10));
-    stream.say(applied(second, 11));
-    stream.say(applied(second, 11));
+    stream.reply(applied(first, 10));
+    stream.reply(applied(second, 11));
+    stream.reply(applied(second, 11));
     assertThat(result(a).version()).isEqualTo(10);
     assertThat(result(b).version()).isEqualTo(11);
   }
@@ -153,7 +153,7 @@ class RetryTest {
       ScriptedTransport.Session stream = other.welcome();
       stream.open(9);
       Batch refused = stream.takeBatch();
-      stream.say(refused(refused, Code.OVERLOADED));
+      stream.reply(refused(refused, Code.OVERLOADED));
       slowClient.put("k", "b");
       slowClient.get("k");
       stream.assertNothingSent();
@@ -168,11 +168,11 @@ class RetryTest {
     ScriptedTransport.Session stream = twoBatches();
     CompletableFuture<GetResult> get = client.get("k");
     ClientMessage read = stream.take();
-    stream.say(refused(read, Code.OUT_OF_ORDER));
+    stream.reply(refused(read, Code.OUT_OF_ORDER));
     Read again = stream.takeRead();
     assertThat(again.getId()).isNotEqualTo(read.getRead().getId());
-    stream.say(found(read.getRead(), 0, List.of("late")));
-    stream.say(found(again, 0, List.of("b")));
+    stream.reply(found(read.getRead(), 0, List.of("late")));
+    stream.reply(found(again, 0, List.of("b")));
     assertThat(result(get).valueAsString()).isEqualTo("b");
   }
 
@@ -181,8 +181,8 @@ class RetryTest {
     ScriptedTransport.Session stream = twoBatches();
     CompletableFuture<PutResult> unsent = client.put("k", "c");
     stream.assertNothingSent();
-    stream.say(refused(first, Code.SESSION_EXPIRED));
-    stream.say(refused(second, Code.SESSION_EXPIRED));
+    stream.reply(refused(first, Code.SESSION_EXPIRED));
+    stream.reply(refused(second, Code.SESSION_EXPIRED));
 
     assertThat(failure(a, SessionExpiredException.class).outcome()).isEqualTo(Outcome.UNKNOWN);
     assertThat(failure(b, SessionExpiredException.class).outcome()).isEqualTo(Outcome.UNKNOWN);
@@ -191,26 +191,26 @@ class RetryTest {
     assertThat(batch.getSession()).isEqualTo(20);
     assertThat(batch.getSequence()).isEqualTo(1);
     assertThat(values(batch)).containsExactly("c");
-    stream.say(applied(batch, 21));
+    stream.reply(applied(batch, 21));
     assertThat(result(unsent).version()).isEqualTo(21);
   }
 
   @Test
   void noWriteFailsWhenAnIdleSessionExpired() {
     ScriptedTransport.Session stream = twoBatches();
-    stream.say(applied(first, 10));
-    stream.say(applied(second, 11));
-    stream.breakOff();
+    stream.reply(applied(first, 10));
+    stream.reply(applied(second, 11));
+    stream.disconnect();
     // The client reconnects even without a call, because only an open stream keeps a session alive.
     ScriptedTransport.Session next = transport.welcome();
     OpenSession open = next.takeOpen();
     CompletableFuture<PutResult> put = client.put("k", "c");
     next.assertNothingSent();
-    next.say(Messages.opened(open.getNonce(), 30));
+    next.reply(Messages.opened(open.getNonce(), 30));
     Batch batch = next.takeBatch();
     assertThat(batch.getSession()).isEqualTo(30);
     assertThat(batch.getSequence()).isEqualTo(1);
-    next.say(applied(batch, 31));
+    next.reply(applied(batch, 31));
     assertThat(result(put).version()).isEqualTo(31);
   }
 
@@ -220,7 +220,7 @@ class RetryTest {
     CompletableFuture<GetResult> get = client.get("k");
     ScriptedTransport.Session stream = transport.welcome();
     ClientMessage open = stream.take();
-    stream.say(
+    stream.reply(
         ServerMessage.newBuilder()
             .setRefusal(
                 Messages.refusal(open, Code.TOO_MANY_SESSIONS).setActual(10_000).setLimit(10_000))
@@ -228,12 +228,12 @@ class RetryTest {
     OverloadedException failure = failure(a, OverloadedException.class);
     assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
     assertThat(failure).hasMessageContaining("TOO_MANY_SESSIONS").hasMessageContaining("10000");
-    stream.say(found(stream.takeRead(), 0, List.of("v")));
+    stream.reply(found(stream.takeRead(), 0, List.of("v")));
     assertThat(result(get).found()).isTrue();
     // The next write retries opening the session.
     b = client.put("k", "b");
     stream.open(9);
-    stream.say(applied(stream.takeBatch(), 10));
+    stream.reply(applied(stream.takeBatch(), 10));
     assertThat(result(b).version()).isEqualTo(10);
   }
 
@@ -244,7 +244,7 @@ class RetryTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     Batch batch = stream.takeBatch();
-    stream.say(
+    stream.reply(
         applied(
             batch,
             BatchResult.newBuilder()
@@ -268,7 +268,7 @@ class RetryTest {
   @Test
   void theClientAbandonsItsSessionWhenABatchIsPermanentlyRejected() {
     ScriptedTransport.Session stream = twoBatches();
-    stream.say(refused(first, Code.MALFORMED));
+    stream.reply(refused(first, Code.MALFORMED));
     assertThat(failure(a, ProtocolException.class).outcome()).isEqualTo(Outcome.NOT_APPLIED);
     assertThat(failure(b, SessionExpiredException.class).outcome()).isEqualTo(Outcome.UNKNOWN);
     // The session isn't closed, so that its unknown writes can be resolved.
@@ -280,38 +280,38 @@ class RetryTest {
 
   @Test
   void aBatchWhoseRetryIsRejectedHasAnUnknownOutcome() {
-    twoBatches().breakOff();
+    twoBatches().disconnect();
     ScriptedTransport.Session next = transport.welcome();
     next.takeBatch();
     next.takeBatch();
-    next.say(refused(first, Code.DENIED));
+    next.reply(refused(first, Code.DENIED));
     assertThat(failure(a, AccessDeniedException.class).outcome()).isEqualTo(Outcome.UNKNOWN);
   }
 
   @Test
   void aResultThatDoesNotMatchItsRequestIsAProtocolError() {
     ScriptedTransport.Session stream = twoBatches();
-    stream.say(applied(first, BatchResult.newBuilder().setVersion(10).build()));
+    stream.reply(applied(first, BatchResult.newBuilder().setVersion(10).build()));
     assertThat(failure(a, ProtocolException.class).outcome()).isEqualTo(Outcome.UNKNOWN);
 
     CompletableFuture<GetResult> get = client.get("k");
     Read read = stream.takeRead();
-    stream.say(found(read, 0, List.of("one", "too many")));
+    stream.reply(found(read, 0, List.of("one", "too many")));
     assertThat(failure(get, ProtocolException.class).outcome()).isEqualTo(Outcome.NOT_APPLIED);
-    stream.say(applied(second, 11));
+    stream.reply(applied(second, 11));
     assertThat(result(b).version()).isEqualTo(11);
   }
 
   @Test
   void aReplyThatMatchesNoRequestIsIgnored() {
     ScriptedTransport.Session stream = twoBatches();
-    stream.say(ServerMessage.getDefaultInstance());
-    stream.say(applied(first.toBuilder().setSession(8).build(), 1));
-    stream.say(applied(first.toBuilder().setSequence(7).build(), 1));
-    stream.say(refused(first.toBuilder().setSequence(7).build(), Code.MALFORMED));
-    stream.say(found(Read.newBuilder().setId(77).build(), 0, List.of("v")));
-    stream.say(applied(first, 10));
-    stream.say(applied(first, 12));
+    stream.reply(ServerMessage.getDefaultInstance());
+    stream.reply(applied(first.toBuilder().setSession(8).build(), 1));
+    stream.reply(applied(first.toBuilder().setSequence(7).build(), 1));
+    stream.reply(refused(first.toBuilder().setSequence(7).build(), Code.MALFORMED));
+    stream.reply(found(Read.newBuilder().setId(77).build(), 0, List.of("v")));
+    stream.reply(applied(first, 10));
+    stream.reply(applied(first, 12));
     assertThat(result(a).version()).isEqualTo(10);
     assertThat(stream.unconsumed()).isZero();
   }
@@ -321,9 +321,9 @@ class RetryTest {
     CompletableFuture<PutResult> put = client.put("k", "a");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
-    stream.say(applied(stream.takeBatch(), 10));
+    stream.reply(applied(stream.takeBatch(), 10));
     result(put);
-    stream.breakOff();
+    stream.disconnect();
 
     put = client.put("k", "b");
     ScriptedTransport.Session again = transport.welcome();
@@ -331,7 +331,7 @@ class RetryTest {
     Batch batch = again.takeBatch();
     assertThat(batch.getSession()).isEqualTo(2);
     assertThat(batch.getSequence()).isEqualTo(1);
-    again.say(applied(batch, 3));
+    again.reply(applied(batch, 3));
     assertThat(result(put).version()).isEqualTo(3);
   }
 
@@ -339,12 +339,12 @@ class RetryTest {
   @Test
   void whenTheClusterLosesASessionWritesInFlightHaveUnknownOutcomesAndLaterCallsSucceed() {
     ScriptedTransport.Session stream = twoBatches();
-    stream.say(applied(first, 10));
+    stream.reply(applied(first, 10));
     result(a);
-    stream.breakOff();
+    stream.disconnect();
 
     ScriptedTransport.Session again = transport.welcome();
-    again.say(refused(again.takeBatch(), Code.OUT_OF_ORDER));
+    again.reply(refused(again.takeBatch(), Code.OUT_OF_ORDER));
     again.open(2);
     SessionExpiredException failure = failure(b, SessionExpiredException.class);
     assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
@@ -352,7 +352,7 @@ class RetryTest {
 
     CompletableFuture<PutResult> next = client.put("k", "c");
     again.open(3);
-    again.say(applied(again.takeBatch(), 4));
+    again.reply(applied(again.takeBatch(), 4));
     assertThat(result(next).version()).isEqualTo(4);
   }
 
@@ -360,16 +360,16 @@ class RetryTest {
   @Test
   void aClientOpensANewSessionIfTheClusterHasLostItsAppliedBatches() {
     ScriptedTransport.Session stream = twoBatches();
-    stream.say(applied(first, 10));
+    stream.reply(applied(first, 10));
     result(a);
-    stream.say(refused(second, Code.OUT_OF_ORDER));
+    stream.reply(refused(second, Code.OUT_OF_ORDER));
     stream.open(9);
-    stream.say(refused(stream.takeBatch(), Code.OUT_OF_ORDER));
+    stream.reply(refused(stream.takeBatch(), Code.OUT_OF_ORDER));
     assertThat(failure(b, SessionExpiredException.class).outcome()).isEqualTo(Outcome.UNKNOWN);
 
     CompletableFuture<PutResult> next = client.put("k", "c");
     stream.open(10);
-    stream.say(applied(stream.takeBatch(), 4));
+    stream.reply(applied(stream.takeBatch(), 4));
     assertThat(result(next).version()).isEqualTo(4);
   }
 }

@@ -58,7 +58,7 @@ class ScanFaultsTest {
   private ServerEnd<ScanRequest, ScanReply> acceptLargeScan() {
     ServerEnd<ScanRequest, ScanReply> shared = transport.acceptScan();
     assertThat(shared.isAlone()).isFalse();
-    shared.say(page("too much"));
+    shared.reply(page("too much"));
     assertThat(shared.isCancelled()).isTrue();
     assertThat(shared.unconsumed()).isZero();
     ServerEnd<ScanRequest, ScanReply> own = transport.acceptScan();
@@ -74,9 +74,9 @@ class ScanFaultsTest {
   void aScanConsumesRepliesOnlyAsFastAsItsReader() {
     try (Stream<Entry> entries = client.scan(KeyRange.all())) {
       ServerEnd<ScanRequest, ScanReply> server = acceptLargeScan();
-      server.say(page("a", "b"));
-      server.say(page("c"));
-      server.say(LAST);
+      server.reply(page("a", "b"));
+      server.reply(page("c"));
+      server.reply(LAST);
       assertThat(server.unconsumed()).isEqualTo(3);
       Iterator<Entry> reader = entries.iterator();
       assertThat(reader.next().keyAsString()).isEqualTo("a");
@@ -92,7 +92,7 @@ class ScanFaultsTest {
   void closingAScanEarlyCancelsItOnTheServer() {
     Stream<Entry> entries = client.scan(KeyRange.all());
     ServerEnd<ScanRequest, ScanReply> server = acceptLargeScan();
-    server.say(page("a", "b"));
+    server.reply(page("a", "b"));
     Iterator<Entry> reader = entries.iterator();
     reader.next();
     assertThat(server.isCancelled()).isFalse();
@@ -106,8 +106,8 @@ class ScanFaultsTest {
   void aScanThatLosesItsConnectionReportsHowManyEntriesItReceived() {
     try (Stream<Entry> entries = client.scan(KeyRange.all())) {
       ServerEnd<ScanRequest, ScanReply> server = acceptLargeScan();
-      server.say(page("a", "b"));
-      server.breakOff();
+      server.reply(page("a", "b"));
+      server.disconnect();
       Iterator<Entry> reader = entries.iterator();
       reader.next();
       assertThat(reader.next().keyAsString()).isEqualTo("b");
@@ -123,13 +123,13 @@ class ScanFaultsTest {
     CompletableFuture<Long> count = client.async().count(KeyRange.all());
     ServerEnd<ScanRequest, ScanReply> first = transport.acceptScan();
     assertThat(first.endpoint()).hasToString("h1:1");
-    transport.leader().breakOff();
-    first.breakOff();
+    transport.leader().disconnect();
+    first.disconnect();
     ServerEnd<ScanRequest, ScanReply> second = transport.acceptScan();
     assertThat(second.endpoint()).hasToString("h2:2");
-    second.say(refusal(Refusal.newBuilder().setCode(Code.OVERLOADED)));
+    second.reply(refusal(Refusal.newBuilder().setCode(Code.OVERLOADED)));
     ServerEnd<ScanRequest, ScanReply> third = transport.acceptScan();
-    third.say(
+    third.reply(
         refusal(
             Refusal.newBuilder()
                 .setCode(Code.NOT_LEADER)
@@ -141,8 +141,8 @@ class ScanFaultsTest {
     await().until(third::isCancelled);
     assertThat(leader.take()).isEqualTo(first.take());
     // Late replies to earlier attempts are ignored.
-    second.say(LAST.toBuilder().setCount(8).build());
-    leader.say(LAST.toBuilder().setCount(7).build());
+    second.reply(LAST.toBuilder().setCount(8).build());
+    leader.reply(LAST.toBuilder().setCount(7).build());
     assertThat(result(count)).isEqualTo(7);
   }
 
@@ -151,7 +151,7 @@ class ScanFaultsTest {
     try (KvClient hasty = Harness.scripted(transport).tuning(Harness.SHORT_TIMEOUTS).build()) {
       CompletableFuture<Long> count = hasty.async().count(KeyRange.all());
       ServerEnd<ScanRequest, ScanReply> silent = transport.acceptScan();
-      transport.acceptScan().say(LAST);
+      transport.acceptScan().reply(LAST);
       await().until(silent::isCancelled);
       assertThat(result(count)).isZero();
     }
@@ -160,7 +160,7 @@ class ScanFaultsTest {
   @Test
   void aPermanentRejectionFailsAScan() {
     CompletableFuture<Long> count = client.async().count(KeyRange.all());
-    transport.acceptScan().say(refusal(Refusal.newBuilder().setCode(Code.DENIED)));
+    transport.acceptScan().reply(refusal(Refusal.newBuilder().setCode(Code.DENIED)));
     failure(count, AccessDeniedException.class);
   }
 
@@ -175,7 +175,7 @@ class ScanFaultsTest {
 
     Collector collector = new Collector(Long.MAX_VALUE);
     hasty.async().scan(KeyRange.all()).subscribe(collector);
-    acceptLargeScan().say(page("a"));
+    acceptLargeScan().reply(page("a"));
     assertThat(failure(collector.end(), DeadlineExceededException.class))
         .hasMessageContaining(
             "after 1 entries: timed out after 100 ms; last error: h1:1 stopped sending");
@@ -226,9 +226,9 @@ class ScanFaultsTest {
     Collector collector = new Collector(0);
     client.async().scan(KeyRange.all()).subscribe(collector);
     ServerEnd<ScanRequest, ScanReply> server = acceptLargeScan();
-    server.say(page("a", "b", "c"));
-    server.say(page("d"));
-    server.say(LAST);
+    server.reply(page("a", "b", "c"));
+    server.reply(page("d"));
+    server.reply(LAST);
     assertThat(collector.keys()).isEmpty();
     collector.subscription().request(2);
     assertThat(collector.keys()).containsExactly("a", "b");
@@ -244,7 +244,7 @@ class ScanFaultsTest {
     Collector collector = new Collector(1);
     client.async().scan(KeyRange.all()).subscribe(collector);
     ServerEnd<ScanRequest, ScanReply> server = acceptLargeScan();
-    server.say(page("a", "b"));
+    server.reply(page("a", "b"));
     collector.subscription().cancel();
     collector.subscription().request(1);
     assertThat(server.isCancelled()).isTrue();
@@ -257,8 +257,8 @@ class ScanFaultsTest {
     Collector collector = new Collector(1);
     client.async().scan(KeyRange.all()).subscribe(collector);
     ServerEnd<ScanRequest, ScanReply> server = acceptLargeScan();
-    server.say(page("a", "b"));
-    server.breakOff();
+    server.reply(page("a", "b"));
+    server.disconnect();
     assertThat(collector.end()).isNotDone();
     collector.subscription().request(1);
     assertThat(collector.keys()).containsExactly("a", "b");
@@ -306,7 +306,7 @@ class ScanFaultsTest {
   @Test
   void aParallelReaderDoesNotWaitForTheWholeScan() {
     try (Stream<Entry> entries = client.scan(KeyRange.all())) {
-      acceptLargeScan().say(page("k ".repeat(2000).split(" ")));
+      acceptLargeScan().reply(page("k ".repeat(2000).split(" ")));
       List<Entry> firstPart = new ArrayList<>();
       entries.parallel().spliterator().trySplit().forEachRemaining(firstPart::add);
       assertThat(firstPart).hasSizeBetween(1, 1999);
@@ -325,10 +325,10 @@ class ScanFaultsTest {
             },
             task -> new Thread(task, "reader").start());
     ServerEnd<ScanRequest, ScanReply> server = acceptLargeScan();
-    server.say(page("a", "b"));
+    server.reply(page("a", "b"));
     await().until(() -> server.unconsumed() == 0);
-    server.say(page("c"));
-    server.say(LAST);
+    server.reply(page("c"));
+    server.reply(LAST);
     assertThat(result(read)).isEqualTo(3);
   }
 }

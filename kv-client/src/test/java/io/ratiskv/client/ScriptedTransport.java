@@ -99,7 +99,7 @@ final class ScriptedTransport implements Transport {
   void lead(KvClient client) {
     CompletableFuture<GetResult> get = client.async().get("k");
     leader = welcome();
-    leader.say(Messages.found(leader.takeRead(), 0, List.of("v")));
+    leader.reply(Messages.found(leader.takeRead(), 0, List.of("v")));
     Harness.result(get);
   }
 
@@ -111,14 +111,14 @@ final class ScriptedTransport implements Transport {
   /** Accepts the next stream, and responds as the leader. */
   Session welcome() {
     Session session = accept();
-    session.say(Messages.welcome());
+    session.reply(Messages.welcome());
     return session;
   }
 
   /** Accepts the next stream, and responds as the leader in the given epoch. */
   Session welcome(long epoch) {
     Session session = accept();
-    session.say(Messages.welcome(epoch));
+    session.reply(Messages.welcome(epoch));
     return session;
   }
 
@@ -182,16 +182,16 @@ final class ScriptedTransport implements Transport {
     }
 
     /** Delivers a message to the client, and returns when the client has handled it. */
-    void say(A message) {
+    void reply(A message) {
       unconsumed.incrementAndGet();
       listener.onMessage(message, unconsumed::decrementAndGet);
     }
 
-    void breakOff() {
-      breakOff(new Failure(Failure.Kind.UNAVAILABLE, "broken off by the test"));
+    void disconnect() {
+      disconnect(new Failure(Failure.Kind.UNAVAILABLE, "broken off by the test"));
     }
 
-    void breakOff(Failure why) {
+    void disconnect(Failure why) {
       listener.onClosed(why);
     }
 
@@ -231,7 +231,7 @@ final class ScriptedTransport implements Transport {
     }
 
     void open(long session) {
-      say(Messages.opened(takeOpen().getNonce(), session));
+      reply(Messages.opened(takeOpen().getNonce(), session));
     }
   }
 }

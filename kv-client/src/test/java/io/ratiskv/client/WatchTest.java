@@ -82,9 +82,9 @@ class WatchTest {
     assertThat(request.getFrom().toStringUtf8()).isEqualTo("a");
     assertThat(request.getAfterVersion()).isZero();
     assertThat(watch.version()).isZero();
-    server.say(state(5, "a1", "a2"));
-    server.say(changes(6, "a3"));
-    server.say(changes(9));
+    server.reply(state(5, "a1", "a2"));
+    server.reply(changes(6, "a3"));
+    server.reply(changes(9));
     assertThat(recorder.calls)
         .containsExactly("state a1 a2", "reached 5", "changed a3", "reached 6", "reached 9");
     assertThat(watch.version()).isEqualTo(9);
@@ -101,7 +101,7 @@ class WatchTest {
     WatchReply.Builder reply = changes(6, "a1", "-a2").toBuilder();
     reply.getChangesBuilder(1).setPreviousVersion(4);
     reply.getChangesBuilder(1).setPreviousValue(ByteString.copyFromUtf8("old"));
-    server.say(reply.build());
+    server.reply(reply.build());
     assertThat(changes.get(0).previous().found()).isFalse();
     assertThat(changes.get(1).previous().valueAsString()).isEqualTo("old");
     assertThat(changes.get(1).previous().version()).isEqualTo(4);
@@ -109,7 +109,7 @@ class WatchTest {
     client.watch(RANGE, recorder);
     server = transport.acceptWatch();
     assertThat(server.take().getWithPrevious()).isFalse();
-    server.say(reply.build());
+    server.reply(reply.build());
     assertThatThrownBy(() -> changes.get(2).previous()).isInstanceOf(IllegalStateException.class);
   }
 
@@ -119,13 +119,13 @@ class WatchTest {
     assertThat(first.position()).isEmpty();
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
     assertThat(server.take().getStart()).isEqualTo(WatchRequest.Start.NEXT_CHANGE);
-    server.say(changes(0));
-    server.breakOff();
+    server.reply(changes(0));
+    server.disconnect();
     server = transport.acceptWatch();
     WatchRequest again = server.take();
     assertThat(again.getStart()).as("it began already").isEqualTo(WatchRequest.Start.CHANGES);
     assertThat(again.getAfterVersion()).isZero();
-    server.say(changes(6, "a1"));
+    server.reply(changes(6, "a1"));
     assertThat(first.position()).isEqualTo("7-6");
 
     client.watchChanges(RANGE, first.position(), recorder);
@@ -134,7 +134,7 @@ class WatchTest {
     assertThat(later.getStart()).isEqualTo(WatchRequest.Start.CHANGES);
     assertThat(later.getAfterVersion()).isEqualTo(6);
     assertThat(later.getEpoch()).isEqualTo(7);
-    server.say(refusal(Code.CHANGES_FORGOTTEN));
+    server.reply(refusal(Code.CHANGES_FORGOTTEN));
     assertThat(recorder.calls)
         .containsExactly("reached 0", "changed a1", "reached 6", "ended RefusedException");
     assertThatThrownBy(() -> client.watchChanges(RANGE, "6", recorder))
@@ -144,7 +144,7 @@ class WatchTest {
   @Test
   void theEmptyStateOfANewClusterIsDeliveredAtVersionZero() {
     client.watch(RANGE, recorder);
-    transport.acceptWatch().say(state(0));
+    transport.acceptWatch().reply(state(0));
     assertThat(recorder.calls).containsExactly("state ", "reached 0");
   }
 
@@ -152,13 +152,13 @@ class WatchTest {
   void changesOfOneTransactionAreDeliveredTogether() {
     client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
-    server.say(state(0, "a1"));
-    server.say(state(5, "a2"));
-    server.say(changes(0, "a3"));
-    server.say(changes(0, "-a1"));
+    server.reply(state(0, "a1"));
+    server.reply(state(5, "a2"));
+    server.reply(changes(0, "a3"));
+    server.reply(changes(0, "-a1"));
     assertThat(recorder.calls).containsExactly("state a1 a2", "reached 5");
     assertThat(server.unconsumed()).isZero();
-    server.say(changes(6, "a4"));
+    server.reply(changes(6, "a4"));
     assertThat(recorder.calls).endsWith("changed a3 -a1 a4", "reached 6");
   }
 
@@ -166,20 +166,20 @@ class WatchTest {
   void aWatchResumesOnAnotherServerAfterTheLastCompleteVersion() {
     client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> first = transport.acceptWatch();
-    first.say(state(5));
-    first.say(changes(6, "a1"));
-    first.say(changes(0, "a2"));
-    transport.leader().breakOff();
-    first.breakOff();
+    first.reply(state(5));
+    first.reply(changes(6, "a1"));
+    first.reply(changes(0, "a2"));
+    transport.leader().disconnect();
+    first.disconnect();
     ServerEnd<WatchRequest, WatchReply> second = transport.acceptWatch();
     assertThat(second.endpoint()).isNotEqualTo(first.endpoint());
     WatchRequest request = second.take();
     assertThat(request.getAfterVersion()).isEqualTo(6);
     assertThat(request.getEpoch()).isEqualTo(7);
     // A late reply from the first server is ignored.
-    first.say(changes(7, "a2", "a3"));
-    second.say(changes(7, "a2", "a3"));
-    second.say(refusal(Code.NOT_LEADER));
+    first.reply(changes(7, "a2", "a3"));
+    second.reply(changes(7, "a2", "a3"));
+    second.reply(refusal(Code.NOT_LEADER));
     ServerEnd<WatchRequest, WatchReply> third = transport.acceptWatch();
     assertThat(third.take().getAfterVersion()).isEqualTo(7);
     assertThat(second.isCancelled()).isTrue();
@@ -192,9 +192,9 @@ class WatchTest {
   void aNewStateSupersedesPartiallyReceivedChanges() {
     client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
-    server.say(state(5));
-    server.say(changes(0, "a1"));
-    server.say(state(9, "a9"));
+    server.reply(state(5));
+    server.reply(changes(0, "a1"));
+    server.reply(state(9, "a9"));
     assertThat(recorder.calls).containsExactly("state ", "reached 5", "state a9", "reached 9");
   }
 
@@ -222,7 +222,7 @@ class WatchTest {
       slow.watch(RANGE, recorder);
       ServerEnd<WatchRequest, WatchReply> first = transport.acceptWatch();
       sendUntilCancelled(first);
-      transport.leader().breakOff();
+      transport.leader().disconnect();
       Endpoint leader = transport.welcome().endpoint();
       assertThat(leader).isNotEqualTo(first.endpoint());
       callbacks.remove().run();
@@ -232,12 +232,12 @@ class WatchTest {
 
   /** Sends changes until the client cancels the stream. Returns the version of the last change. */
   private static int sendUntilCancelled(ServerEnd<WatchRequest, WatchReply> server) {
-    server.say(state(5));
+    server.reply(state(5));
     int version = 5;
     while (!server.isCancelled()) {
       version++;
       assertThat(version).as("2,000 changes of a KiB are too much").isLessThan(2_000);
-      server.say(changes(version, "a" + "1".repeat(1024)));
+      server.reply(changes(version, "a" + "1".repeat(1024)));
     }
     assertThat(version).isGreaterThan(500);
     return version;
@@ -249,10 +249,10 @@ class WatchTest {
     recorder.onChange = () -> watch.join().close();
     watch.complete(client.watch(RANGE, recorder));
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
-    server.say(state(5));
-    server.say(changes(6, "a1"));
+    server.reply(state(5));
+    server.reply(changes(6, "a1"));
     assertThat(server.isCancelled()).isTrue();
-    server.say(changes(7, "a2"));
+    server.reply(changes(7, "a2"));
     watch.join().close();
     assertThat(recorder.calls)
         .containsExactly(
@@ -267,8 +267,8 @@ class WatchTest {
         };
     client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
-    server.say(state(5));
-    server.say(changes(6, "a1"));
+    server.reply(state(5));
+    server.reply(changes(6, "a1"));
     assertThat(server.isCancelled()).isTrue();
     assertThat(recorder.calls).endsWith("changed a1", "ended ListenerFailedException");
     assertThat(recorder.end)
@@ -281,8 +281,8 @@ class WatchTest {
   void aPermanentRejectionTerminatesAWatch() {
     client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
-    server.say(state(5));
-    server.say(refusal(Code.DENIED));
+    server.reply(state(5));
+    server.reply(refusal(Code.DENIED));
     assertThat(recorder.calls)
         .containsExactly("state ", "reached 5", "ended AccessDeniedException");
   }
@@ -304,7 +304,7 @@ class WatchTest {
     try (KvClient other = Harness.scripted(transport).tuning(Harness.SHORT_TIMEOUTS).build()) {
       other.watch(RANGE, recorder);
       ServerEnd<WatchRequest, WatchReply> frozen = transport.acceptWatch();
-      frozen.say(state(5));
+      frozen.reply(state(5));
       ScriptedTransport.Session leader = transport.leader();
       assertThat(leader.takeRead().getKeysCount()).as("a question").isOne();
       ServerEnd<WatchRequest, WatchReply> next = transport.acceptWatch();
@@ -323,10 +323,10 @@ class WatchTest {
         Harness.scripted(transport).endpoints("balancer:1").tuning(patient).build()) {
       WatchCall call = other.async().calls().engine().watch(WatchRequest.newBuilder(), 1L << 60);
       ServerEnd<WatchRequest, WatchReply> partitioned = transport.acceptWatch();
-      partitioned.say(state(5));
+      partitioned.reply(state(5));
       assertThat(call.poll()).isNotNull();
-      transport.leader().breakOff();
-      transport.accept().say(Messages.welcome("c", "n2", Messages.leader("n2", "h2:2")));
+      transport.leader().disconnect();
+      transport.accept().reply(Messages.welcome("c", "n2", Messages.leader("n2", "h2:2")));
 
       call.tick(System.nanoTime() + 2 * silence);
 
@@ -339,13 +339,13 @@ class WatchTest {
   void aWatchKeepsItsStreamWhenTheClientReconnectsToTheSameLeader() {
     client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
-    server.say(state(5));
-    transport.leader().breakOff();
+    server.reply(state(5));
+    transport.leader().disconnect();
     ScriptedTransport.Session follower = transport.accept();
     assertThat(follower.endpoint()).isNotEqualTo(server.endpoint());
-    follower.say(Messages.welcome("c", "n2", Messages.leader("n1", "h1:1")));
+    follower.reply(Messages.welcome("c", "n2", Messages.leader("n1", "h1:1")));
     assertThat(transport.welcome().endpoint()).isEqualTo(server.endpoint());
-    server.say(changes(6, "a1"));
+    server.reply(changes(6, "a1"));
     assertThat(server.isCancelled()).isFalse();
     assertThat(recorder.calls).endsWith("changed a1", "reached 6");
   }
@@ -356,7 +356,7 @@ class WatchTest {
     try (KvClient other = Harness.scripted(transport).tuning(hasty).build()) {
       other.watch(RANGE, recorder);
       ServerEnd<WatchRequest, WatchReply> silent = transport.acceptWatch();
-      silent.say(state(5));
+      silent.reply(state(5));
       assertThat(transport.acceptWatch().take().getAfterVersion()).isEqualTo(5);
       assertThat(silent.isCancelled()).isTrue();
     }

@@ -19,9 +19,9 @@ import org.apache.ratis.thirdparty.io.grpc.StatusOr;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the addresses of servers for gRPC. gRPC's own resolver refuses names with an underscore,
- * remembers addresses for half a minute, logs the stack trace of each failure, and takes the way
- * through a proxy that the JVM has for web pages.
+ * A gRPC name resolver for server addresses. gRPC's default resolver rejects names with an
+ * underscore, caches addresses for 30 seconds, logs a stack trace for each failure, and connects
+ * through the JVM's HTTP proxy.
  */
 public final class ServerNames {
   private static final String SCHEME = "ratiskv";
@@ -44,16 +44,18 @@ public final class ServerNames {
   }
 
   /**
-   * Returns what gRPC's channel builders take for a target.
+   * Returns the gRPC target string for an endpoint.
    *
-   * @param endpoint {@code host:port}; an IPv6 address stands in brackets
-   * @throws IllegalArgumentException if it is anything else
+   * @param endpoint {@code host:port}; an IPv6 address must be in brackets
+   * @throws IllegalArgumentException if the endpoint has another form
    */
   public static String target(String endpoint) {
     return target(SCHEME, endpoint);
   }
 
-  /** Like {@link #target(String)}, for a {@linkplain #register registered} scheme. */
+  /**
+   * Returns the gRPC target string for an endpoint and a {@linkplain #register registered} scheme.
+   */
   public static String target(String scheme, String endpoint) {
     try {
       if (!ENDPOINT.matcher(endpoint).matches()) {
@@ -101,11 +103,13 @@ public final class ServerNames {
     private final String endpoint;
     private final Executor executor;
     private final ResolutionResult result;
-    private final AtomicBoolean asks = new AtomicBoolean();
+    private final AtomicBoolean isResolving = new AtomicBoolean();
     private @Nullable Listener2 listener;
 
     /**
-     * @param result what is to be found, but for the addresses
+     * Creates a resolver for one endpoint.
+     *
+     * @param result the resolution result, apart from the addresses
      */
     Resolver(String endpoint, Executor executor, ResolutionResult result) {
       this.endpoint = endpoint;
@@ -127,11 +131,11 @@ public final class ServerNames {
     @Override
     public void refresh() {
       Listener2 out = Objects.requireNonNull(listener, "not started");
-      if (asks.compareAndSet(false, true)) {
+      if (isResolving.compareAndSet(false, true)) {
         executor.execute(
             () -> {
               StatusOr<List<EquivalentAddressGroup>> found = find();
-              asks.set(false);
+              isResolving.set(false);
               out.onResult(result.toBuilder().setAddressesOrError(found).build());
             });
       }

@@ -17,14 +17,14 @@ class ServerNamesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "host", "host:", ":1", "host:port", "host:123456"})
-  void anEndpointWithoutAHostOrAPortIsRefused(String endpoint) {
+  void anEndpointWithoutAHostOrAPortIsRejected(String endpoint) {
     assertThatThrownBy(() -> ServerNames.target(endpoint))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("not host:port: " + endpoint);
   }
 
   @Test
-  void anAddressInBracketsIsFoundWithItsPort() throws IOException {
+  void aBracketedIpv6AddressResolvesWithItsPort() throws IOException {
     assertThat(HostNames.addresses("[::1]:7001"))
         .singleElement()
         .extracting(InetSocketAddress::getPort)
@@ -32,7 +32,7 @@ class ServerNamesTest {
   }
 
   @Test
-  void anUnknownHostIsNamed() {
+  void theErrorForAnUnknownHostNamesTheHost() {
     assertThatThrownBy(() -> HostNames.addresses("no_host.invalid:1"))
         .hasMessage("cannot resolve the host name no_host.invalid");
   }

@@ -21,7 +21,7 @@ public record Failure(
     DENIED,
     FENCED,
     INTERRUPTED,
-    LATE,
+    TIMED_OUT,
     LEASE_ENDED,
     LIMIT,
     NOT_A_NUMBER,
@@ -50,9 +50,9 @@ public record Failure(
    *
    * @param last the last error before the timeout
    */
-  public static Failure late(long timeoutNanos, Failure last) {
+  public static Failure timedOut(long timeoutNanos, Failure last) {
     String text = "timed out after " + timeoutNanos / 1_000_000 + " ms; last error: " + last.text;
-    return new Failure(Kind.LATE, text, last.cause);
+    return new Failure(Kind.TIMED_OUT, text, last.cause);
   }
 
   /** Returns this failure with an unknown outcome. */

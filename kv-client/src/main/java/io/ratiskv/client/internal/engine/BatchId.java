@@ -6,10 +6,13 @@ import io.ratiskv.protocol.v1.Fence;
 /** Identifies a batch on the servers. */
 public record BatchId(long epoch, long session, long sequence) {
   /**
-   * Asks for the batch's reply if it was applied, and else prevents it for good.
+   * Returns a fence request: the servers return the batch's reply if it was applied, and otherwise
+   * guarantee that it never will be.
    *
-   * @param firstUnanswered of the session; the servers drop the replies below it; 0 if not known
-   * @param fingerprint of its operations, to tell it from another batch; 0 if not known
+   * @param firstUnanswered the session's lowest sequence number without a reply, below which the
+   *     servers discard their replies; 0 if unknown
+   * @param fingerprint a hash of the batch's operations, which distinguishes it from another batch
+   *     with the same number; 0 if unknown
    */
   ClientMessage fence(long firstUnanswered, long fingerprint) {
     return ClientMessage.newBuilder()

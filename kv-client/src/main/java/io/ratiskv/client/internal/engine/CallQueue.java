@@ -8,18 +8,21 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The writes, or the reads, that wait to be sent, in call order. They leave in batches, when {@link
- * Pacing} says that one is due. Guarded by the engine's lock.
+ * The writes, or the reads, that wait to be sent, in call order. They are sent in batches, when
+ * {@link Pacing} decides that one is due. Guarded by the engine's lock.
  */
 final class CallQueue<C extends PendingCall<?>> {
-  /** Two batches are unpaced: one is being committed, and one waits for the leader's next entry. */
+  /**
+   * Two batches may be in flight without pacing: one is being committed, and one waits for the
+   * leader's next log entry.
+   */
   private static final Pacing PACING = new Pacing(Limits.SESSION_WINDOW, 2);
 
   private final ArrayDeque<C> calls = new ArrayDeque<>();
   private long operations;
   private long bytes;
 
-  /** When the last batch was taken. */
+  /** When the last batch was removed from the queue. */
   private long takenNanos = System.nanoTime();
 
   /** When the next batch is due, as of the last call of {@link #isDue}. */

@@ -51,7 +51,7 @@ public final class ClientThreads implements Executor {
   /** Stops the idle threads, and waits for the others until {@code endNanos} at the latest. */
   void close(long endNanos) {
     pool.shutdown();
-    NetworkThreads.awaitEnd(
+    NetworkThreads.awaitExit(
         threads.stream().filter(thread -> thread != Thread.currentThread()).toList(), endNanos);
   }
 }

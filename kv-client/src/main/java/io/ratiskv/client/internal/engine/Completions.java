@@ -15,9 +15,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settles calls under the engine's lock, and tells their callers without it. Those of the
- * synchronous client are told at once, since that only wakes a thread; all others of one step are
- * told by one task of the callback executor.
+ * Settles calls (records their results) under the engine's lock, and completes their futures
+ * outside it. Synchronous calls are completed immediately, since that only wakes a thread. All
+ * other calls of one engine step are completed by one task on the callback executor.
  */
 public final class Completions {
   /** Ample time for a thread that only has to complete a future. */
@@ -29,7 +29,10 @@ public final class Completions {
   private final long maxBytes;
   private final AtomicInteger operations = new AtomicInteger();
 
-  /** Counted apart, so that they work when everything else is stuck. */
+  /**
+   * Counted separately from other calls, so that resolve still works when the client is at its
+   * limit.
+   */
   private final AtomicInteger resolves = new AtomicInteger();
 
   private final AtomicLong bytes = new AtomicLong();
@@ -47,24 +50,27 @@ public final class Completions {
   /** Bytes of values that were read and wait for the callback executor. */
   private final AtomicLong undeliveredBytes = new AtomicLong();
 
-  /** Run after callbacks, to send the calls that they made. */
+  /** Runs after a group of callbacks, to send the calls that they submitted. */
   private final Runnable delivered;
 
   /** Set in threads that are running callbacks. */
   private final ThreadLocal<Boolean> delivering = new ThreadLocal<>();
 
-  /** Those that still have callers to tell. */
+  /** The deliveries that still have futures to complete. */
   private final Set<Delivery> deliveries = ConcurrentHashMap.newKeySet();
 
-  /** Settled in this step. Guarded by the engine's lock. */
+  /** The calls settled in this step. Guarded by the engine's lock. */
   private List<PendingCall<?>> settled = new ArrayList<>();
 
   /** Accepted calls that aren't settled. Guarded by the engine's lock. */
   private int unsettled;
 
   /**
-   * @param maxOperations bounds the calls that wait until their callers are told, as does the next
-   * @param delivered run by each thread that has run callbacks, without the lock
+   * Creates the completion stage of one client.
+   *
+   * @param maxOperations the limit on calls whose futures are not yet completed
+   * @param maxBytes the limit on the total size of those calls
+   * @param delivered run without the lock by each thread that has run callbacks
    */
   Completions(int maxOperations, long maxBytes, Executor executor, Runnable delivered) {
     this.maxOperations = maxOperations;
@@ -75,11 +81,12 @@ public final class Completions {
     this.delivered = delivered;
   }
 
-  /** Takes room for a call, without the lock. Returns the failure if there is none. */
+  /** Reserves capacity for a call, without the lock. Returns a failure if a limit is exceeded. */
   @Nullable Failure acquire(PendingCall<?> call) {
     int count = occupy(call, 1);
-    // What takes no bytes doesn't mind another call that holds too many until it is refused.
-    long total = call.isVital() || call.bytes() == 0 ? 0 : bytes.get();
+    // A call of zero bytes skips the byte limit, which another call may exceed briefly before it is
+    // rejected.
+    long total = call.bypassesLimits() || call.bytes() == 0 ? 0 : bytes.get();
     if (count <= maxOperations && total <= maxBytes) {
       return null;
     }
@@ -97,16 +104,18 @@ public final class Completions {
     return new Failure(Failure.Kind.OVERLOADED, what);
   }
 
-  /** Takes room for a call, or gives it back. Returns how many calls there are. */
+  /** Reserves (sign 1) or releases (sign -1) a call's capacity. Returns the new call count. */
   private int occupy(PendingCall<?> call, int sign) {
-    if (call.isVital()) {
+    if (call.bypassesLimits()) {
       return 0;
     }
     bytes.addAndGet((long) sign * call.bytes());
     return (call instanceof PendingResolve ? resolves : operations).addAndGet(sign);
   }
 
-  /** Whether the current thread is running callbacks; it runs {@code delivered} afterwards. */
+  /**
+   * Returns whether the current thread is running callbacks; it runs {@code delivered} afterwards.
+   */
   boolean isDelivering() {
     return delivering.get() != null;
   }
@@ -119,19 +128,19 @@ public final class Completions {
     return unsettled;
   }
 
-  /** Whether some callers of settled calls have yet to be told. */
-  boolean areDue() {
+  /** Returns whether any settled call still waits for its future to be completed. */
+  boolean hasUndelivered() {
     return !deliveries.isEmpty();
   }
 
   /**
    * Settles a call; does nothing if it was settled before.
    *
-   * @param failure null if it has its answer
+   * @param failure null if the call succeeded
    */
-  <A> void settle(PendingCall<A> call, @Nullable A answer, @Nullable Failure failure) {
+  <A> void settle(PendingCall<A> call, @Nullable A response, @Nullable Failure failure) {
     if (!call.isSettled()) {
-      call.settle(answer, failure);
+      call.settle(response, failure);
       unsettled--;
       settled.add(call);
     }
@@ -141,14 +150,14 @@ public final class Completions {
     settle(call, null, failure);
   }
 
-  /** As {@link #fail}, for a call whose answer may still come. */
+  /** Fails a call that may still be in flight; its outcome is unknown if it can take effect. */
   void giveUp(PendingCall<?> call, Failure why) {
     if (!call.isSettled()) {
       fail(call, call.giveUp() ? why.asUnknown() : why);
     }
   }
 
-  /** Removes and returns the calls that were settled since the last time. */
+  /** Removes and returns the calls that were settled since the last invocation. */
   List<PendingCall<?>> take() {
     if (settled.isEmpty()) {
       return List.of();
@@ -159,7 +168,7 @@ public final class Completions {
   }
 
   /**
-   * Tells the callers. Called without the lock.
+   * Completes the futures of settled calls. Must be called without the lock.
    *
    * @param consumed lets the connection receive another message. It normally runs immediately, so
    *     that a busy callback executor delays neither synchronous calls nor lease renewals. Only if
@@ -169,7 +178,7 @@ public final class Completions {
     List<PendingCall<?>> indirect = new ArrayList<>();
     for (PendingCall<?> call : calls) {
       if (call.isDirect()) {
-        tell(call);
+        complete(call);
       } else {
         indirect.add(call);
       }
@@ -222,7 +231,7 @@ public final class Completions {
     long size = 0;
     for (PendingCall<?> call : calls) {
       if (call instanceof PendingRead read && read.failure() == null) {
-        for (var result : read.answer()) {
+        for (var result : read.response()) {
           size += result.getValue().size();
         }
       }
@@ -230,7 +239,7 @@ public final class Completions {
     return size;
   }
 
-  private void tell(PendingCall<?> call) {
+  private void complete(PendingCall<?> call) {
     occupy(call, -1);
     call.end();
   }
@@ -277,16 +286,16 @@ public final class Completions {
     threads.close(end);
   }
 
-  /** Tells the callers of some calls. Several threads may run it: they share the calls. */
+  /** Completes the futures of a group of calls. Several threads may run it and share the work. */
   private final class Delivery implements Runnable {
     private final List<PendingCall<?>> calls;
     private final Runnable allTaken;
     private final AtomicInteger next = new AtomicInteger();
 
-    /** Whether it waits in the queue of the shared pool. */
+    /** Whether this delivery waits in the queue of the shared pool. */
     private volatile boolean isQueued;
 
-    /** The progress at the last check and at the last rescue. Used by the ticker's thread alone. */
+    /** The progress at the last check and at the last rescue. Used by the ticker's thread only. */
     private int seen = -1;
 
     private int rescuedAt = -1;
@@ -301,35 +310,35 @@ public final class Completions {
       // A single callback has no others to share a batch with. Deliveries nest if the executor runs
       // tasks on the calling thread.
       if (calls.size() == 1 || isDelivering()) {
-        tellAll();
+        completeAll();
         return;
       }
       delivering.set(true);
       try {
-        tellAll();
+        completeAll();
       } finally {
         delivering.remove();
         delivered.run();
       }
     }
 
-    private void tellAll() {
+    private void completeAll() {
       int size = calls.size();
       for (int i = next.getAndIncrement(); i < size; i = next.getAndIncrement()) {
         boolean last = i == size - 1;
         if (last) {
           allTaken.run();
         }
-        tell(calls.get(i));
+        complete(calls.get(i));
         if (last) {
           deliveries.remove(this);
         }
       }
     }
 
-    /** Tells the remaining callers, and waits until other threads have told theirs. */
+    /** Completes the remaining futures, and waits for those that other threads are completing. */
     void finish(long endNanos) {
-      tellAll();
+      completeAll();
       for (PendingCall<?> call : calls) {
         while (!call.isDone() && endNanos - System.nanoTime() > 0) {
           LockSupport.parkNanos(this, POLL_NANOS);
@@ -338,8 +347,9 @@ public final class Completions {
     }
 
     /**
-     * Returns whether it has made no progress since the last check, although it has started or is
-     * in the shared pool. True only once for each position, so that a slow executor is not flooded.
+     * Returns whether this delivery has made no progress since the last check, although it has
+     * started or is in the shared pool. True only once for each position, so that a slow executor
+     * is not flooded.
      */
     boolean isStuck() {
       int now = next.get();

@@ -29,18 +29,22 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Everything happens in steps. A step begins with a call from a user's thread, a message from
  * the transport, or a tick of the {@link Ticker}. It changes the state and sends messages under one
- * lock, then tells callers without the lock. No step blocks; the transport encodes the messages.
+ * lock, then completes futures outside the lock. No step blocks; the transport encodes the
+ * messages.
  *
- * <p>The way of a put: {@link #submit} takes a {@link PendingWrite}, and {@link PendingCalls}
- * passes it to {@link Writes}, which gathers waiting writes into a {@link WriteBatch} and sends it
- * on the {@link Connection} to the leader. The answer comes back the same way, and {@link
- * Completions} tells the caller.
+ * <p>The path of a put: {@link #submit} takes a {@link PendingWrite}, and {@link PendingCalls}
+ * passes it to {@link Writes}, which groups queued writes into a {@link WriteBatch} and sends it on
+ * the {@link Connection} to the leader. The response returns along the same path, and {@link
+ * Completions} completes the caller's future.
  */
 public final class Engine implements Connection.Owner {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long SLEEP_NANOS = TimeUnit.HOURS.toNanos(1);
 
-  /** The sweeps between two ticks that only watch for a silent server or a blocked pool. */
+  /**
+   * The tick interval, in sweep intervals, while ticks only check for an unresponsive server or a
+   * blocked callback pool.
+   */
   private static final int QUIET_SWEEPS = 5;
 
   private static final long CLOSE_SESSION_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -56,19 +60,19 @@ public final class Engine implements Connection.Owner {
   private final PendingCalls calls;
   private final LeaderConnection leader;
 
-  /** The scans and watches that haven't ended, as of the last tick. */
+  /** The scans and watches that are still open, as of the last tick. */
   private final Set<StreamCall<?>> streams = ConcurrentHashMap.newKeySet();
 
-  /** What ends the leases. */
-  private final Set<Runnable> endings = ConcurrentHashMap.newKeySet();
+  /** Tasks that close the leases when the client closes. */
+  private final Set<Runnable> closeTasks = ConcurrentHashMap.newKeySet();
 
-  /** What reports the leases as lost. */
-  private final Set<Runnable> resets = ConcurrentHashMap.newKeySet();
+  /** Tasks that report the leases as lost when the cluster was replaced. */
+  private final Set<Runnable> resetTasks = ConcurrentHashMap.newKeySet();
 
-  /** New calls are refused. Written under the lock. */
+  /** Whether new calls are rejected. Written under the lock. */
   private volatile boolean closing;
 
-  /** Guarded by the lock, as the next one. */
+  /** Guarded by the lock, as is the next field. */
   private boolean closed;
 
   private long activeNanos = System.nanoTime();
@@ -90,7 +94,7 @@ public final class Engine implements Connection.Owner {
    * Accepts a call, which will be settled by its deadline. If nothing is in flight, the calling
    * thread sends it. Calls made by callbacks are sent together when those callbacks have run.
    *
-   * @return null; or why it isn't accepted, if the client holds too many calls or bytes
+   * @return null if the call is accepted, or a failure if too many calls or bytes are pending
    */
   public @Nullable Failure submit(PendingCall<?> call) {
     Failure full = completions.acquire(call);
@@ -100,7 +104,7 @@ public final class Engine implements Connection.Owner {
     step(
         now -> {
           completions.accepted();
-          if (closed || (closing && !call.isVital())) {
+          if (closed || (closing && !call.bypassesLimits())) {
             completions.giveUp(call, CLOSED);
           } else {
             calls.add(call);
@@ -130,46 +134,48 @@ public final class Engine implements Connection.Owner {
     return stream;
   }
 
-  /** Has a short task run when the client begins to close, or now if it has begun. */
-  public void atClose(Runnable task) {
-    endings.add(task);
+  /**
+   * Registers a short task to run when the client starts closing; runs it now if it already has.
+   */
+  public void onClose(Runnable task) {
+    closeTasks.add(task);
     if (closing) {
       task.run();
     }
   }
 
-  /** Has a short task run whenever the client finds that its cluster was replaced. */
-  public void atReset(Runnable task) {
-    resets.add(task);
+  /** Registers a short task to run whenever the client finds that its cluster was replaced. */
+  public void onReset(Runnable task) {
+    resetTasks.add(task);
   }
 
-  /** The tasks take locks of their own, so they do not run under the engine's. */
+  /** Schedules the reset tasks. They take other locks, so must not run under the engine's lock. */
   private void clusterReset() {
-    for (Runnable task : resets) {
+    for (Runnable task : resetTasks) {
       var unused = ticker.runAt(System.nanoTime(), task);
     }
   }
 
-  /** Takes back a task of {@link #atClose} or {@link #atReset}. */
-  public void forget(Runnable task) {
-    endings.remove(task);
-    resets.remove(task);
+  /** Unregisters a task of {@link #onClose} or {@link #onReset}. */
+  public void unregister(Runnable task) {
+    closeTasks.remove(task);
+    resetTasks.remove(task);
   }
 
   public void execute(Runnable callback) {
     completions.execute(callback);
   }
 
-  /** Runs a short task at that moment, unless the client is closed by then. */
+  /** Runs a short task at the given {@code nanoTime}, unless the client is closed by then. */
   public Future<?> runAt(long nanos, Runnable task) {
     return ticker.runAt(nanos, task);
   }
 
   /**
-   * The calling thread is about to wait for an answer. If it runs callbacks, it sends their calls
-   * before.
+   * Must be called before a thread blocks on a future. If the thread is running callbacks, this
+   * sends the calls that they have queued.
    */
-  public void awaited() {
+  public void beforeWait() {
     if (completions.isDelivering()) {
       step(now -> {});
     }
@@ -179,7 +185,7 @@ public final class Engine implements Connection.Owner {
     step(now -> calls.fail(each -> each == call ? why : null, leader.connection()));
   }
 
-  /** Gives a call up for its caller, who completes its future; false if it was settled before. */
+  /** Cancels a call, whose caller then completes the future. Returns false if already settled. */
   public boolean withdraw(PendingCall<?> call) {
     abandon(call, CANCELLED);
     Failure failure = call.failure();
@@ -226,21 +232,21 @@ public final class Engine implements Connection.Owner {
         now -> {
           failOverdue(now);
           leader.check(!streams.isEmpty(), now);
-          if (completions.areDue() && !closed) {
-            ticker.planBy(now + tuning.sweepNanos());
+          if (completions.hasUndelivered() && !closed) {
+            ticker.scheduleBy(now + tuning.sweepNanos());
           }
         });
   }
 
-  /** Fails the calls whose time is over, or that no server will answer. */
+  /** Fails the calls that have timed out, or that cannot succeed because of a fatal failure. */
   private void failOverdue(long now) {
     calls.fail(
         call -> {
-          Failure hopeless = leader.hopelessSince(call.madeNanos());
-          boolean isLate = now - call.madeNanos() >= call.timeoutNanos();
-          return hopeless == null && isLate
-              ? Failure.late(call.timeoutNanos(), leader.troubleSince(call.madeNanos()))
-              : hopeless;
+          Failure fatal = leader.fatalFailureSince(call.createdNanos());
+          boolean isTimedOut = now - call.createdNanos() >= call.timeoutNanos();
+          return fatal == null && isTimedOut
+              ? Failure.timedOut(call.timeoutNanos(), leader.lastFailureSince(call.createdNanos()))
+              : fatal;
         },
         leader.connection());
   }
@@ -250,21 +256,24 @@ public final class Engine implements Connection.Owner {
   }
 
   /**
-   * @param waits whether to send waiting calls only if there are many
-   * @param consumed run once the callers of all settled calls are being told
+   * Runs one step: applies the change and sends due messages under the lock, then completes
+   * futures.
+   *
+   * @param deferSend whether to send queued calls only if they fill a batch
+   * @param consumed lets the connection receive another message; see {@link Completions#deliver}
    */
-  private void step(LongConsumer change, boolean waits, Runnable consumed) {
+  private void step(LongConsumer change, boolean deferSend, Runnable consumed) {
     List<PendingCall<?>> settled;
     lock.lock();
     try {
       long now = System.nanoTime();
       change.accept(now);
-      if (!closed && (!waits || calls.hasFullBatch())) {
+      if (!closed && (!deferSend || calls.hasFullBatch())) {
         pump(now);
       }
       settled = completions.take();
       if (!closed) {
-        ticker.planBy(nextTick(settled.size() > 1, now));
+        ticker.scheduleBy(nextTick(settled.size() > 1, now));
       }
       if (closing) {
         changed.signalAll();
@@ -299,8 +308,8 @@ public final class Engine implements Connection.Owner {
    */
   private long nextTick(boolean hasSeveralResults, long now) {
     Connection connection = leader.connection();
-    boolean isAnswerDue = connection != null && connection.isAnswerDue();
-    if (isAnswerDue || !calls.isEmpty() || completions.areDue()) {
+    boolean isResponsePending = connection != null && connection.isResponsePending();
+    if (isResponsePending || !calls.isEmpty() || completions.hasUndelivered()) {
       activeNanos = now;
     }
     boolean isActive = now - activeNanos < IDLE_NANOS;
@@ -313,24 +322,24 @@ public final class Engine implements Connection.Owner {
     }
     long next = now + wait;
     if (connection != null) {
-      return connection.isReady() ? calls.pauseEndOr(next, now) : next;
+      return connection.isReady() ? calls.backoffEndOr(next, now) : next;
     }
     return needsConnection() ? leader.connectAtOr(next) : next;
   }
 
   /**
-   * Refuses new calls, waits for pending calls, and ends the session unless it has unknown
-   * outcomes. Calls that aren't settled in time fail. When this returns, every caller is told.
+   * Rejects new calls, waits for pending calls, and closes the session unless it has unknown
+   * outcomes. Calls that are not settled in time fail. All futures are complete on return.
    */
   public void close(long timeoutNanos) {
     long end = System.nanoTime() + timeoutNanos;
     step(now -> closing = true);
-    endings.forEach(Runnable::run);
-    Patience patience = new Patience(end);
-    if (await(() -> completions.unsettled() == 0, patience)) {
+    closeTasks.forEach(Runnable::run);
+    CloseDeadline deadline = new CloseDeadline(end);
+    if (await(() -> completions.unsettled() == 0, deadline)) {
       step(now -> calls.closeSession(leader.connection()));
-      patience.shorten();
-      await(calls::isSessionClosed, patience);
+      deadline.shorten();
+      await(calls::isSessionClosed, deadline);
     }
     step(
         now -> {
@@ -338,23 +347,23 @@ public final class Engine implements Connection.Owner {
           calls.fail(call -> CLOSED, leader.connection());
           leader.close();
         });
-    // The rest waits for threads, which an interrupt would cut short.
-    patience.wasInterrupted |= Thread.interrupted();
+    // Clear the interrupt: the remaining steps wait for threads to exit, and must not be cut short.
+    deadline.wasInterrupted |= Thread.interrupted();
     ticker.stop();
     streams.forEach(StreamCall::close);
     transport.close();
     completions.finish();
-    if (patience.wasInterrupted) {
+    if (deadline.wasInterrupted) {
       Thread.currentThread().interrupt();
     }
   }
 
   /** The deadline of a close. An interrupt only shortens it, so that leases are still released. */
-  private static final class Patience {
+  private static final class CloseDeadline {
     private long endNanos;
     private boolean wasInterrupted;
 
-    Patience(long endNanos) {
+    CloseDeadline(long endNanos) {
       this.endNanos = endNanos;
     }
 
@@ -364,19 +373,19 @@ public final class Engine implements Connection.Owner {
     }
   }
 
-  private boolean await(BooleanSupplier condition, Patience patience) {
+  private boolean await(BooleanSupplier condition, CloseDeadline deadline) {
     lock.lock();
     try {
       while (!closed && !condition.getAsBoolean()) {
-        long left = patience.endNanos - System.nanoTime();
+        long left = deadline.endNanos - System.nanoTime();
         if (left <= 0) {
           return false;
         }
         try {
           changed.awaitNanos(left);
         } catch (InterruptedException e) {
-          patience.wasInterrupted = true;
-          patience.shorten();
+          deadline.wasInterrupted = true;
+          deadline.shorten();
         }
       }
       return true;

@@ -7,36 +7,41 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that somebody has made. It is settled once, under the engine's lock; then its caller is
- * told, without the lock.
+ * A call submitted by the application. It is settled (given its result or failure) once, under the
+ * engine's lock; its future is then completed outside the lock.
  *
- * @param <A> its answer
+ * @param <A> the type of the response
  */
 public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve, PendingWrite {
-  private static final CompletableFuture<?> NOBODY = CompletableFuture.completedFuture(null);
+  private static final CompletableFuture<?> NO_CALLER = CompletableFuture.completedFuture(null);
 
-  private final long madeNanos = System.nanoTime();
+  private final long createdNanos = System.nanoTime();
   private final long timeoutNanos;
   private final boolean direct;
 
-  /** What its caller waits for. Written before the call is submitted, as the next one. */
-  private CompletableFuture<?> future = NOBODY;
+  /** The caller's future. Written before the call is submitted, as is the next field. */
+  private CompletableFuture<?> future = NO_CALLER;
 
   private Runnable end = () -> {};
 
-  /** Its place among the calls of the client. Guarded by the engine's lock, as all below. */
+  /**
+   * The call's position in the client's call order. Guarded by the engine's lock, as are all fields
+   * below.
+   */
   private long ticket;
 
   private boolean settled;
 
-  /** Written when it is settled, and read when its caller is told; as is the failure. */
-  private @Nullable A answer;
+  /** Written when the call is settled and read when its future is completed, as is the failure. */
+  private @Nullable A response;
 
   private @Nullable Failure failure;
 
   /**
-   * @param direct whether the end of the call runs no code of the user's, so that any thread may
-   *     tell its caller
+   * Creates a call whose timeout starts now.
+   *
+   * @param direct whether completing the call runs no application code, so that any thread may do
+   *     it
    */
   PendingCall(long timeoutNanos, boolean direct) {
     this.timeoutNanos = timeoutNanos;
@@ -44,37 +49,37 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
   }
 
   /**
-   * Says who is told of its end. To be called before it is submitted.
+   * Sets how the caller is notified. Must be called before the call is submitted.
    *
-   * @param awaited what the caller waits for. He may complete it himself, and be gone
-   * @param atEnd run once, by any thread; has to complete {@code awaited}
+   * @param awaited the caller's future. The caller may complete it early and stop waiting
+   * @param action run once, on any thread; must complete {@code awaited}
    */
-  public final void tell(CompletableFuture<?> awaited, Runnable atEnd) {
+  public final void onCompletion(CompletableFuture<?> awaited, Runnable action) {
     future = awaited;
-    end = atEnd;
+    end = action;
   }
 
-  /** Its size, for the limits of pending bytes and of requests. */
+  /** Returns the call's size, for the limits on pending bytes and on request size. */
   abstract int bytes();
 
-  /** For how many operations it counts in a request. */
+  /** Returns how many operations the call counts as in a request. */
   int weight() {
     return 1;
   }
 
-  /** Whether it has to get through, however much there is to do, and while the client closes. */
-  boolean isVital() {
+  /** Returns whether the call is accepted even if the client is overloaded or closing. */
+  boolean bypassesLimits() {
     return false;
   }
 
-  /** What identifies it on the servers; null if nothing does, or if it wasn't sent yet. */
+  /** Returns the write's ID on the servers; null for a read, or a write that was not sent yet. */
   public @Nullable WriteId id() {
     return null;
   }
 
   /**
-   * Its caller will not get the answer. Returns whether what he asked for may have happened, or may
-   * still happen.
+   * Records that the caller will not get the response. Returns whether the write may have taken
+   * effect, or still may.
    */
   boolean giveUp() {
     return false;
@@ -92,8 +97,8 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
     ticket = place;
   }
 
-  public final long madeNanos() {
-    return madeNanos;
+  public final long createdNanos() {
+    return createdNanos;
   }
 
   final long timeoutNanos() {
@@ -102,7 +107,7 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
 
   final void settle(@Nullable A with, @Nullable Failure why) {
     settled = true;
-    answer = with;
+    response = with;
     failure = why;
   }
 
@@ -110,22 +115,22 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
     return settled;
   }
 
-  /** Whether its caller waits for nothing any more. Any thread may ask. */
+  /** Returns whether the caller's future is complete. Thread-safe. */
   final boolean isDone() {
     return future.isDone();
   }
 
-  /** Null if it was answered. */
+  /** Returns the failure, or null if the call has not failed. */
   public final @Nullable Failure failure() {
     return failure;
   }
 
-  /** Known once it is settled without a failure. */
-  public final A answer() {
-    return requireNonNull(answer);
+  /** Returns the response. The call must have been settled without a failure. */
+  public final A response() {
+    return requireNonNull(response);
   }
 
-  /** Tells its caller. Called once, after it was settled. */
+  /** Completes the caller's future. Called once, after the call was settled. */
   final void end() {
     end.run();
   }

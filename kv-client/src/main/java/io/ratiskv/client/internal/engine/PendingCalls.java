@@ -14,11 +14,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All calls that aren't settled: writes, reads and resolves. Gives each of them what the leader
- * says of it. Guarded by the engine's lock.
+ * All calls that aren't settled: writes, reads and resolves. Dispatches the leader's responses to
+ * them. Guarded by the engine's lock.
  */
 final class PendingCalls {
-  /** Stands for any longer timeout, which could overflow the clock. */
+  /** Replaces any longer timeout, which could overflow the clock. */
   private static final long FAR_NANOS = TimeUnit.HOURS.toNanos(1);
 
   private final Completions completions;
@@ -47,7 +47,7 @@ final class PendingCalls {
       calls.remove();
     }
     calls.add(call);
-    includeDeadline(call, call.madeNanos());
+    includeDeadline(call, call.createdNanos());
     call.setTicket(++lastTicket);
     if (call instanceof PendingWrite write) {
       writes.add(write);
@@ -59,7 +59,7 @@ final class PendingCalls {
   }
 
   private void includeDeadline(PendingCall<?> call, long now) {
-    long left = call.timeoutNanos() - (now - call.madeNanos());
+    long left = call.timeoutNanos() - (now - call.createdNanos());
     deadlineNanos = now + Math.min(left, deadlineNanos - now);
   }
 
@@ -68,20 +68,20 @@ final class PendingCalls {
     return deadlineNanos;
   }
 
-  /** Whether there is nothing for the next tick to look at. */
+  /** Returns whether the next tick has no calls to check. */
   boolean isEmpty() {
     return calls.isEmpty();
   }
 
-  /** Whether there are calls to send, or a session to keep alive. */
+  /** Returns whether there are calls to send, or a session to keep alive. */
   boolean needConnection() {
     return completions.unsettled() > 0 || writes.hasSession();
   }
 
-  /** When the next pause ends; the given moment if that is earlier. */
-  long pauseEndOr(long moment, long now) {
+  /** Returns when the next backoff or pacing delay ends, or {@code moment} if that is earlier. */
+  long backoffEndOr(long moment, long now) {
     long paced = reads.queue.dueOr(writes.queue.dueOr(moment, now), now);
-    return resolves.pauseEndOr(reads.pause.endOr(writes.pause.endOr(paced)));
+    return resolves.backoffEndOr(reads.backoff.endOr(writes.backoff.endOr(paced)));
   }
 
   /** Returns whether the waiting writes or reads fill a batch. */
@@ -89,7 +89,7 @@ final class PendingCalls {
     return writes.queue.isFull() || reads.queue.isFull();
   }
 
-  /** There is a new stream to the leader: what was in flight has to be sent again. */
+  /** Handles a new stream to the leader, on which all in-flight requests must be resent. */
   void connected(Connection to) {
     resolves.connected(to);
     writes.connected(to);
@@ -103,10 +103,10 @@ final class PendingCalls {
   }
 
   /**
-   * Fails calls, and forgets those that are settled. Their requests go on.
+   * Fails the selected calls, and removes all settled calls. Requests already sent stay in flight.
    *
-   * @param reason null for a call that goes on
-   * @param on the present stream, if there is one
+   * @param reason returns a call's failure, or null to leave the call pending
+   * @param on the current connection, if there is one
    */
   void fail(Function<PendingCall<?>, @Nullable Failure> reason, @Nullable Connection on) {
     int before = completions.unsettled();
@@ -134,65 +134,67 @@ final class PendingCalls {
       case OPENED -> writes.opened(message.getOpened(), from);
       case APPLIED -> {
         BatchReply reply = message.getApplied();
-        answered(
+        onResponse(
             new BatchId(from.epoch(), reply.getSession(), reply.getSequence()),
-            new BatchAnswer(reply.getResult()),
+            new BatchResponse(reply.getResult()),
             from);
       }
       case FENCED -> {
         Fenced fenced = message.getFenced();
-        answered(
+        onResponse(
             new BatchId(from.epoch(), fenced.getSession(), fenced.getSequence()),
-            BatchAnswer.FENCED,
+            BatchResponse.FENCED,
             from);
       }
-      case READ -> reads.answered(message.getRead(), from);
+      case READ -> reads.onResponse(message.getRead(), from);
       case CLOSED -> sessionClosed = true;
-      case REFUSAL -> refused(message.getRefusal(), from, now);
+      case REFUSAL -> onRefusal(message.getRefusal(), from, now);
       case WELCOME, PROGRESS, KIND_NOT_SET -> {
-        // It is about no request, or of a kind that only a newer client knows.
+        // The message belongs to no request, or is of a kind that only a newer client knows.
       }
     }
   }
 
-  private void answered(BatchId batch, BatchAnswer answer, Connection by) {
-    writes.answered(batch, answer, by);
-    resolves.settle(batch, answer::fate, by);
+  private void onResponse(BatchId batch, BatchResponse response, Connection by) {
+    writes.onResponse(batch, response, by);
+    resolves.settle(batch, response::outcome, by);
   }
 
-  private void refused(Refusal refusal, Connection by, long now) {
+  private void onRefusal(Refusal refusal, Connection by, long now) {
     switch (refusal.getSubjectCase()) {
-      case NONCE -> writes.openRefused(refusal, by, now);
+      case NONCE -> writes.onOpenRefusal(refusal, by, now);
       case SEQUENCE, FENCE -> {
         long sequence = refusal.hasFence() ? refusal.getFence() : refusal.getSequence();
         BatchId batch = new BatchId(by.epoch(), refusal.getSession(), sequence);
         if (refusal.getCode() == Code.FENCED) {
-          answered(batch, BatchAnswer.FENCED, by);
+          onResponse(batch, BatchResponse.FENCED, by);
           return;
         }
         if (refusal.getCode() == Code.SESSION_EXPIRED) {
           writes.expire(refusal.getSession(), by);
         }
         if (refusal.hasFence()) {
-          resolves.refused(batch, refusal, by, now);
+          resolves.onRefusal(batch, refusal, by, now);
         } else {
-          writes.refused(batch, refusal, by, now);
+          writes.onRefusal(batch, refusal, by, now);
         }
       }
-      case READ -> reads.refused(refusal, writes, by, now);
+      case READ -> reads.onRefusal(refusal, writes, by, now);
       case CLOSING -> sessionClosed = true;
       case SUBJECT_NOT_SET -> {
-        // It was about the stream.
+        // The refusal concerns the whole stream, not a request.
       }
     }
   }
 
-  /** Ends the session, unless it has unknown outcomes. */
+  /** Closes the session, unless it has unknown outcomes. */
   void closeSession(@Nullable Connection to) {
     sessionClosed = to == null || !to.isReady() || !writes.close(to);
   }
 
-  /** Whether there is no answer to {@link #closeSession} to wait for. */
+  /**
+   * Returns whether {@link #closeSession} has finished: it was acknowledged, or sent no request.
+   */
   boolean isSessionClosed() {
     return sessionClosed;
   }

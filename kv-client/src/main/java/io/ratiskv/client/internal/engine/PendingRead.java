@@ -4,7 +4,7 @@ import io.ratiskv.protocol.v1.ReadResult;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** A get of one key, or of several at one point of the log. Its answer is for each key. */
+/** A read of one key, or of several at the same log position. It has one result per key. */
 public final class PendingRead extends PendingCall<List<ReadResult>> {
   private final List<ByteString> keys;
   private final int bytes;

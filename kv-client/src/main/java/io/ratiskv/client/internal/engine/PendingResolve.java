@@ -1,7 +1,7 @@
 package io.ratiskv.client.internal.engine;
 
-/** The question what became of a write. */
-public final class PendingResolve extends PendingCall<Fate> {
+/** A call that determines the outcome of an earlier write. */
+public final class PendingResolve extends PendingCall<WriteOutcome> {
   private final WriteId write;
 
   public PendingResolve(WriteId write, long timeoutNanos, boolean direct) {
@@ -19,7 +19,7 @@ public final class PendingResolve extends PendingCall<Fate> {
     return 0;
   }
 
-  /** The write that it asks about may have happened. */
+  /** Returns true, because the write being resolved may have taken effect. */
   @Override
   boolean giveUp() {
     return true;

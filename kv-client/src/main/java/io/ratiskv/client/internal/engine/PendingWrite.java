@@ -13,21 +13,21 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One write, or a transaction. Its answer is that of its batch. */
-public final class PendingWrite extends PendingCall<BatchAnswer> {
-  /** What a transaction may have for each operation that it counts as in a batch. */
+/** One write, or a transaction. Its response is the response to the whole batch. */
+public final class PendingWrite extends PendingCall<BatchResponse> {
+  /** The number of conditions and operations in a transaction that count as one unit of weight. */
   private static final int PARTS = Limits.MAX_TRANSACTION_PARTS / Limits.MAX_BATCH_OPERATIONS;
 
-  /** The same for the bytes that its selectors reserve in the reply. */
+  /** The reply bytes reserved by a transaction's selectors that count as one unit of weight. */
   private static final int SELECTOR_BYTES =
       Limits.MAX_TRANSACTION_READ_BYTES / Limits.MAX_BATCH_OPERATIONS;
 
-  /** What each of its {@link WorkSteps} counts as. */
+  /** The weight of each of an operation's {@link WorkSteps}. */
   private static final int STEP_WEIGHT = Limits.MAX_BATCH_OPERATIONS / WorkSteps.PER_BATCH;
 
   /**
    * An encoded {@code Operations} of this one operation. Concatenated encodings of a protobuf
-   * message are the encoding of the merged message, so a batch is made without encoding anything
+   * message are the encoding of the merged message, so a batch is built without encoding anything
    * twice.
    */
   private final byte[] encoded;
@@ -36,12 +36,15 @@ public final class PendingWrite extends PendingCall<BatchAnswer> {
   private final int weight;
   private final int featureLevel;
 
-  /** That of its session. Written before {@link #id}, as is the next one. */
+  /**
+   * The session's flag that keeps it open for resolves. Written before {@link #id}, as is the next
+   * field.
+   */
   private @Nullable AtomicBoolean resolvable;
 
   private long sentNanos;
 
-  /** Its place in the batch that it is sent in, which never changes; null as long as it waits. */
+  /** The write's batch and position, which never change once set; null until it is sent. */
   private volatile @Nullable WriteId id;
 
   /** Copies the operation. */
@@ -53,15 +56,15 @@ public final class PendingWrite extends PendingCall<BatchAnswer> {
     this.encoded = Operations.newBuilder().addOperation(operation).build().toByteArray();
   }
 
-  /** Returns its largest share of any budget of a batch, so that it never runs short of one. */
+  /** Returns the operation's largest share of any per-batch limit, so that no batch exceeds one. */
   private static int weight(Operation operation) {
     int work = Math.min(WorkSteps.of(operation) * STEP_WEIGHT, Limits.MAX_BATCH_OPERATIONS);
     return Math.max(work, operation.hasTransaction() ? weight(operation.getTransaction()) : 1);
   }
 
   private static int weight(Transaction transaction) {
-    // The servers want a transaction that reads alone in its batch. One that deletes ranges might
-    // otherwise be refused because of what its neighbours delete.
+    // The servers require a transaction that reads to be alone in its batch. A transaction that
+    // deletes ranges could otherwise be rejected because of other deletions in the batch.
     boolean isAlone =
         Stream.concat(transaction.getThenList().stream(), transaction.getOtherwiseList().stream())
             .map(Operation::getKind)
@@ -92,35 +95,36 @@ public final class PendingWrite extends PendingCall<BatchAnswer> {
     return featureLevel;
   }
 
-  /** Whether it goes before those that wait; the order must not matter. */
+  /** Returns whether the write skips the queue. Its order relative to others must not matter. */
   boolean isUrgent() {
     return kind == Operation.Kind.RENEW_LEASE;
   }
 
   @Override
-  boolean isVital() {
+  boolean bypassesLimits() {
     return isUrgent() || kind == Operation.Kind.CLOSE_LEASE;
   }
 
   /**
-   * It is about to be sent in that place for the first time.
+   * Assigns the write's ID, just before it is first sent.
    *
-   * @param inSession set when somebody may want to resolve a write of the session
+   * @param inSession the session's flag that is set when the application may resolve one of its
+   *     writes
    */
-  void numbered(WriteId as, AtomicBoolean inSession, long now) {
+  void assignId(WriteId as, AtomicBoolean inSession, long now) {
     resolvable = inSession;
     sentNanos = now;
     id = as;
   }
 
-  /** Null as long as it wasn't sent. Any thread may ask. */
+  /** Returns the write's ID, or null if it has not been sent. Thread-safe. */
   @Override
   public @Nullable WriteId id() {
     return id;
   }
 
-  /** As above, for a user who may resolve it at any time. */
-  public @Nullable WriteId idToKeep() {
+  /** Returns {@link #id()}, and keeps the session open so that the ID can be resolved later. */
+  public @Nullable WriteId idForResolve() {
     WriteId known = id;
     if (known != null) {
       requireNonNull(resolvable).set(true);
@@ -128,23 +132,23 @@ public final class PendingWrite extends PendingCall<BatchAnswer> {
     return known;
   }
 
-  /** Its place in the answer. */
+  /** Returns the write's position in its batch and in the response. */
   public int position() {
     return requireNonNull(id).position();
   }
 
-  /** A moment before it was sent for the first time. Known once it is answered. */
+  /** Returns a time just before the write was first sent. Valid once the response has arrived. */
   public long sentNanos() {
     return sentNanos;
   }
 
-  /** Whether its caller still waits for the answer. */
+  /** Returns whether the caller is still waiting for the response. */
   boolean isAwaited() {
     return !isSettled() && !isDone();
   }
 
   @Override
   boolean giveUp() {
-    return idToKeep() != null;
+    return idForResolve() != null;
   }
 }

@@ -19,15 +19,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the reads. A read waits until the writes called before it have been sent, and travels with
- * other waiting reads. If it isn't answered it is sent again under another id, since it has no
- * effect. Guarded by the engine's lock.
+ * Sends the reads. A read waits until the writes called before it have been sent, and is batched
+ * with other queued reads. A read without a response is retried under a new ID, which is safe
+ * because it has no side effects. Guarded by the engine's lock.
  */
 final class Reads {
   /**
    * Reads that were sent together.
    *
-   * @param results for the keys of all reads; null for those that are missing
+   * @param results one per key of all the reads; null until received
    */
   private record Request(
       long id,
@@ -37,17 +37,17 @@ final class Reads {
       List<@Nullable ReadResult> results) {}
 
   final CallQueue<PendingRead> queue = new CallQueue<>();
-  final Backoff pause;
+  final Backoff backoff;
 
-  /** By their ids. Also those of the last stream, until there is another. */
-  private final TreeMap<Long, Request> unanswered = new TreeMap<>();
+  /** The requests in flight, by ID. Those of a closed stream remain until the next stream opens. */
+  private final TreeMap<Long, Request> inFlight = new TreeMap<>();
 
   private final Completions completions;
   private long lastId;
 
   Reads(Completions completions, Tuning tuning) {
     this.completions = completions;
-    this.pause = new Backoff(tuning);
+    this.backoff = new Backoff(tuning);
   }
 
   void add(PendingRead read) {
@@ -58,16 +58,16 @@ final class Reads {
     }
   }
 
-  /** There is a new stream, on which nothing was sent yet. */
+  /** Requeues all in-flight reads, for a new stream. */
   void connected() {
-    pause.stop();
-    while (!unanswered.isEmpty()) {
-      putBack(unanswered.pollLastEntry().getValue());
+    backoff.stop();
+    while (!inFlight.isEmpty()) {
+      requeue(inFlight.pollLastEntry().getValue());
     }
   }
 
-  /** Puts its reads first: they were called before those that wait. */
-  private void putBack(Request request) {
+  /** Requeues a request's reads at the head, because they were called before the queued reads. */
+  private void requeue(Request request) {
     for (int i = request.reads.size() - 1; i >= 0; i--) {
       if (!request.reads.get(i).isSettled()) {
         queue.addFirst(request.reads.get(i));
@@ -75,12 +75,12 @@ final class Reads {
     }
   }
 
-  /** Called after {@link Writes#pump}. */
+  /** Sends the reads that are due. Must be called after {@link Writes#pump}. */
   void pump(Connection to, Writes writes, long now) {
-    while (!pause.isOn(now)
-        && queue.isDue(unanswered.size(), oldestSentNanos(now), to.latencyNanos(), now)
-        && writes.areUnderWay(to)) {
-      List<PendingRead> reads = queue.take(read -> !writes.holdBack(read), now);
+    while (!backoff.isOn(now)
+        && queue.isDue(inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)
+        && writes.areAllSent(to)) {
+      List<PendingRead> reads = queue.take(read -> !writes.mustPrecede(read), now);
       if (reads.isEmpty()) {
         return;
       }
@@ -89,16 +89,19 @@ final class Reads {
           new Request(
               ++lastId, writes.sessionForReads(), now, reads, Arrays.asList(new ReadResult[keys]));
       long after = request.session == 0 ? 0 : writes.lastSequence();
-      unanswered.put(request.id, request);
+      inFlight.put(request.id, request);
       to.send(request.id, now, () -> message(request, after));
     }
   }
 
   private long oldestSentNanos(long now) {
-    return unanswered.isEmpty() ? now : unanswered.firstEntry().getValue().sentNanos;
+    return inFlight.isEmpty() ? now : inFlight.firstEntry().getValue().sentNanos;
   }
 
-  /** Called by the transport without the lock: uses only what never changes. */
+  /**
+   * Builds the request. The transport calls this without the lock, so it reads only immutable
+   * state.
+   */
   private static ClientMessage message(Request request, long afterSequence) {
     Read.Builder read =
         Read.newBuilder()
@@ -110,17 +113,17 @@ final class Reads {
   }
 
   private void end(Request request, Connection by) {
-    unanswered.remove(request.id);
+    inFlight.remove(request.id);
     by.end(request.id);
   }
 
-  /** Takes a page of the results of a request. */
-  void answered(ReadReply reply, Connection by) {
-    Request request = unanswered.get(reply.getId());
+  /** Handles one page of a request's results. */
+  void onResponse(ReadReply reply, Connection by) {
+    Request request = inFlight.get(reply.getId());
     if (request == null) {
       return;
     }
-    pause.reset();
+    backoff.reset();
     int first = reply.getFirst();
     int size = request.results.size();
     if (first < 0 || first > size - reply.getResultsCount()) {
@@ -139,18 +142,20 @@ final class Reads {
     for (int i = 0; i < reply.getResultsCount(); i++) {
       request.results.set(first + i, reply.getResults(i));
     }
-    boolean isWhole = true;
+    boolean isComplete = true;
     int next = 0;
     for (PendingRead read : request.reads) {
-      isWhole &= settle(read, request.results, next);
+      isComplete &= settle(read, request.results, next);
       next += read.weight();
     }
-    if (isWhole) {
+    if (isComplete) {
       end(request, by);
     }
   }
 
-  /** Settles the read whose results begin there, if all have come. Returns whether they have. */
+  /**
+   * Settles a read if all its results, starting at {@code begin}, have arrived; else returns false.
+   */
   private boolean settle(PendingRead read, List<@Nullable ReadResult> results, int begin) {
     List<ReadResult> own = new ArrayList<>(read.weight());
     boolean isDenied = false;
@@ -171,8 +176,8 @@ final class Reads {
     request.reads.forEach(read -> completions.fail(read, why));
   }
 
-  void refused(Refusal refusal, Writes writes, Connection by, long now) {
-    Request request = unanswered.get(refusal.getRead());
+  void onRefusal(Refusal refusal, Writes writes, Connection by, long now) {
+    Request request = inFlight.get(refusal.getRead());
     if (request == null) {
       return;
     }
@@ -184,7 +189,7 @@ final class Reads {
       return;
     }
     end(request, by);
-    pause.start(now);
-    putBack(request);
+    backoff.start(now);
+    requeue(request);
   }
 }

@@ -16,19 +16,20 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settles resolves. If the write's batch is in flight in this client, a resolve waits for its
- * answer, and has the batch fenced once no caller waits for it. About any other batch it asks the
- * servers, with a fence. Guarded by the engine's lock.
+ * Determines the outcomes of writes. If this client has the write's batch in flight, a resolve
+ * waits for the response, and fences the batch only once no caller waits for it, because all
+ * operations of a batch share one outcome. For any other batch it sends a fence immediately.
+ * Guarded by the engine's lock.
  */
 final class Resolves {
-  private static final int MAX_KEPT = 1024;
+  private static final int MAX_CACHED = 1024;
 
   /** The resolves that wait for the fence of one batch. */
   private static final class Request {
     private final BatchId batch;
     private final List<PendingResolve> resolves = new ArrayList<>();
 
-    /** The earliest unsettled batch of the session, as a refusal said; 0 if not known. */
+    /** The earliest unsettled batch of the session, as reported by a refusal; 0 if not known. */
     private long blockedBy;
 
     Request(BatchId batch) {
@@ -36,25 +37,25 @@ final class Resolves {
     }
   }
 
-  /** Refused ones go to the end. */
+  /** The pending requests in sending order. A rejected request moves to the end. */
   private final Map<BatchId, Request> requests = new LinkedHashMap<>();
 
   /**
-   * The newest fates that no caller was told, for later resolves: the servers drop a reply once the
-   * client has it.
+   * The most recent outcomes that no caller received, cached for later resolves, because the
+   * servers discard a reply once the client has acknowledged it.
    */
-  private final Map<WriteId, Fate> kept = new LinkedHashMap<>();
+  private final Map<WriteId, WriteOutcome> cached = new LinkedHashMap<>();
 
   private final Completions completions;
-  private final Backoff pause;
+  private final Backoff backoff;
 
   Resolves(Completions completions, Tuning tuning) {
     this.completions = completions;
-    this.pause = new Backoff(tuning);
+    this.backoff = new Backoff(tuning);
   }
 
   void add(PendingResolve resolve) {
-    Fate known = kept.get(resolve.id());
+    WriteOutcome known = cached.get(resolve.id());
     if (known == null) {
       requests.computeIfAbsent(resolve.id().batch(), Request::new).resolves.add(resolve);
     } else {
@@ -62,25 +63,25 @@ final class Resolves {
     }
   }
 
-  /** Nobody can tell what became of a write. */
-  static Fate lost(String why) {
-    return Fate.of(new Failure(Kind.SESSION_EXPIRED, why));
+  /** Returns the result for a write whose outcome can no longer be determined. */
+  static WriteOutcome lost(String why) {
+    return WriteOutcome.of(new Failure(Kind.SESSION_EXPIRED, why));
   }
 
-  /** Ignores a lost one, which is no final answer. */
-  void remember(WriteId id, Fate fate) {
-    if (fate.failure() == null || fate.failure().kind() != Kind.SESSION_EXPIRED) {
-      kept.putIfAbsent(id, fate);
-      if (kept.size() > MAX_KEPT) {
-        kept.remove(kept.keySet().iterator().next());
+  /** Caches an outcome, unless it is {@linkplain #lost lost}, which is not a final result. */
+  void remember(WriteId id, WriteOutcome outcome) {
+    if (outcome.failure() == null || outcome.failure().kind() != Kind.SESSION_EXPIRED) {
+      cached.putIfAbsent(id, outcome);
+      if (cached.size() > MAX_CACHED) {
+        cached.remove(cached.keySet().iterator().next());
       }
     }
   }
 
   /**
-   * Also forgets the requests for which nobody waits any more.
+   * Removes the settled resolves, and the requests that have none left.
    *
-   * @param on the present stream, if there is one
+   * @param on the current connection, if there is one
    */
   void removeSettled(@Nullable Connection on) {
     for (Request request : List.copyOf(requests.values())) {
@@ -98,32 +99,32 @@ final class Resolves {
     }
   }
 
-  long pauseEndOr(long moment) {
-    // If nobody waits for the end any more, nothing happens then.
-    return requests.isEmpty() ? moment : pause.endOr(moment);
+  long backoffEndOr(long moment) {
+    // Without requests, the end of the backoff needs no tick.
+    return requests.isEmpty() ? moment : backoff.endOr(moment);
   }
 
-  /** There is a new stream, on which nothing was sent yet. */
+  /** Resets the backoff for a new stream, and drops the cached outcomes of other epochs. */
   void connected(Connection to) {
-    pause.stop();
-    // In another epoch, what was known may no longer be true.
-    kept.keySet().removeIf(id -> id.batch().epoch() != to.epoch());
+    backoff.stop();
+    // After a restore, a cached outcome may no longer be true.
+    cached.keySet().removeIf(id -> id.batch().epoch() != to.epoch());
   }
 
-  /** Called before {@link Writes#pump}. */
+  /** Sends the fences that are due. Must be called before {@link Writes#pump}. */
   void pump(Connection to, Writes writes, long now) {
     if (requests.isEmpty()) {
       return;
     }
-    boolean pausing = pause.isOn(now);
+    boolean isBackingOff = backoff.isOn(now);
     for (Request request : List.copyOf(requests.values())) {
       BatchId batch = request.batch;
       WriteBatch own = writes.find(batch);
       if (batch.epoch() != to.epoch()) {
         settle(batch, position -> lost("the write is " + epochs(batch.epoch(), to)), to);
-      } else if (writes.isYetToUse(batch)) {
+      } else if (writes.isUnsent(batch)) {
         settle(batch, position -> lost("this client has not sent such a request"), to);
-      } else if (!pausing && !to.awaits(request)) {
+      } else if (!isBackingOff && !to.awaits(request)) {
         if (own == null) {
           fence(request, to, now);
         } else if (!own.isAwaited()) {
@@ -142,14 +143,14 @@ final class Resolves {
 
   /**
    * Fences a batch of another client. If an earlier batch blocks it, that one is fenced too, but
-   * not before half of some caller's time is over: if the session's own client is alive, it settles
-   * the batch itself.
+   * only after half of a caller's timeout has passed: if the session's own client is alive, it
+   * settles the batch itself.
    */
   private static void fence(Request request, Connection to, long now) {
     BatchId batch = request.batch;
     if (request.blockedBy != 0
         && request.resolves.stream()
-            .anyMatch(resolve -> now - resolve.madeNanos() >= resolve.timeoutNanos() / 2)) {
+            .anyMatch(resolve -> now - resolve.createdNanos() >= resolve.timeoutNanos() / 2)) {
       BatchId earlier = new BatchId(batch.epoch(), batch.session(), request.blockedBy);
       to.send(() -> earlier.fence(0, 0));
     }
@@ -157,23 +158,23 @@ final class Resolves {
     request.blockedBy = 0;
   }
 
-  /** It is known what became of a batch, of this client or another. */
-  void settle(BatchId batch, IntFunction<Fate> byPosition, Connection by) {
+  /** Settles the resolves of a batch, of this client or another, whose outcome is now known. */
+  void settle(BatchId batch, IntFunction<WriteOutcome> byPosition, Connection by) {
     Request request = requests.get(batch);
     if (request == null) {
       return;
     }
     end(request, by);
-    pause.reset();
+    backoff.reset();
     for (PendingResolve resolve : request.resolves) {
-      Fate fate = byPosition.apply(resolve.id().position());
-      remember(resolve.id(), fate);
-      completions.settle(resolve, fate, null);
+      WriteOutcome outcome = byPosition.apply(resolve.id().position());
+      remember(resolve.id(), outcome);
+      completions.settle(resolve, outcome, null);
     }
   }
 
-  /** The fence of a batch was refused. */
-  void refused(BatchId batch, Refusal refusal, Connection by, long now) {
+  /** Handles the rejection of a batch's fence. */
+  void onRefusal(BatchId batch, Refusal refusal, Connection by, long now) {
     Request request = requests.get(batch);
     if (request == null) {
       return;
@@ -189,7 +190,7 @@ final class Resolves {
         long next = refusal.getCode() == Code.OUT_OF_ORDER ? refusal.getLimit() : 0;
         request.blockedBy = next < batch.sequence() ? next : 0;
         requests.put(batch, request);
-        pause.start(now);
+        backoff.start(now);
       } else {
         Failure failure = Refusals.failure(refusal);
         request.resolves.forEach(resolve -> completions.giveUp(resolve, failure));

@@ -57,7 +57,7 @@ final class SharedWorkers implements Executor {
       current = null;
     }
     workers.shutdown();
-    NetworkThreads.awaitEnd(
+    NetworkThreads.awaitExit(
         threads.stream().filter(thread -> thread != Thread.currentThread()).toList(), endNanos);
   }
 }

@@ -11,15 +11,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The client's one thread. It looks after deadlines, pauses and silent servers, and after leases.
- */
+/** The client's timer thread. It handles deadlines, backoffs, unresponsive servers and leases. */
 final class Ticker {
   private static final ClientLog LOG = ClientLog.of(Ticker.class);
   private static final long FOREVER_NANOS = Long.MAX_VALUE / 2;
   private static final long AFTER_FAILURE_NANOS = 100_000_000;
 
-  /** Ample time: a tick doesn't block. */
+  /** How long {@link #stop} waits for the thread. This is ample, because a tick never blocks. */
   private static final long END_NANOS = 1_000_000_000;
 
   private static final AtomicInteger COUNT = new AtomicInteger();
@@ -33,7 +31,7 @@ final class Ticker {
   /** The next tick. Guarded by the engine's lock. */
   private Future<?> next = CompletableFuture.completedFuture(null);
 
-  /** When it comes. Written under the engine's lock, and when a tick begins. */
+  /** When the next tick is due. Written under the engine's lock, and when a tick begins. */
   private volatile long nextNanos = System.nanoTime() + FOREVER_NANOS;
 
   Ticker(Runnable tick) {
@@ -43,14 +41,14 @@ final class Ticker {
   }
 
   private Thread newThread(Runnable work) {
-    Thread made = new Thread(work, "ratiskv-client-" + COUNT.incrementAndGet());
-    made.setDaemon(true);
-    thread = made;
-    return made;
+    Thread created = new Thread(work, "ratiskv-client-" + COUNT.incrementAndGet());
+    created.setDaemon(true);
+    thread = created;
+    return created;
   }
 
-  /** Plans the next tick for that moment at the latest. Called under the engine's lock. */
-  void planBy(long nanos) {
+  /** Schedules the next tick for {@code nanos} at the latest. Called under the engine's lock. */
+  void scheduleBy(long nanos) {
     if (nextNanos - nanos > 0) {
       nextNanos = nanos;
       next.cancel(false);
@@ -59,7 +57,7 @@ final class Ticker {
   }
 
   private void tick() {
-    // The tick itself plans the one after it.
+    // Each tick schedules its successor.
     nextNanos = System.nanoTime() + FOREVER_NANOS;
     try {
       tick.run();
@@ -69,17 +67,17 @@ final class Ticker {
     }
   }
 
-  /** Runs a short task at that moment, unless the client is closed by then. */
+  /** Runs a short task at the given {@code nanoTime}, unless the client is closed by then. */
   Future<?> runAt(long nanos, Runnable task) {
     return tasks.schedule(task, nanos - System.nanoTime(), TimeUnit.NANOSECONDS);
   }
 
-  /** Ends the thread, and waits for that unless the thread itself calls. */
+  /** Stops the thread and waits for it to exit, unless called from that thread. */
   void stop() {
     tasks.shutdown();
     Thread last = thread;
     if (last != null && last != Thread.currentThread()) {
-      NetworkThreads.awaitEnd(List.of(last), System.nanoTime() + END_NANOS);
+      NetworkThreads.awaitExit(List.of(last), System.nanoTime() + END_NANOS);
     }
   }
 }

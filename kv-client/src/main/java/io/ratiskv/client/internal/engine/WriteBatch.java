@@ -12,19 +12,19 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes that are sent together under one sequence number, always in the same bytes. Guarded by the
- * engine's lock.
+ * Writes that are sent together under one sequence number, with identical bytes on every retry.
+ * Guarded by the engine's lock.
  */
 final class WriteBatch {
   private final BatchId id;
   private final List<PendingWrite> writes;
 
-  /** How often it was sent, on all streams. */
+  /** How many times the batch was sent, on all streams. */
   private int sends;
 
   private long sentNanos;
 
-  /** Made when first sent. Two threads of the transport may do so at once, with the same result. */
+  /** Built on the first send. Two transport threads may race to build it, with the same result. */
   private @Nullable ByteString operations;
 
   WriteBatch(BatchId id, List<PendingWrite> writes) {
@@ -42,7 +42,7 @@ final class WriteBatch {
     to.send(this, now, () -> message(firstUnanswered));
   }
 
-  /** Returns when it was last sent. */
+  /** Returns when the batch was last sent. */
   long sentNanos() {
     return sentNanos;
   }
@@ -51,18 +51,18 @@ final class WriteBatch {
     return writes.stream().anyMatch(PendingWrite::isAwaited);
   }
 
-  /** Whether it may have been applied although it was refused. */
-  boolean wasRepeated() {
+  /** Returns whether the batch was resent, so that an earlier attempt may have been applied. */
+  boolean wasResent() {
     return sends > 1;
   }
 
   /**
    * Settles the writes.
    *
-   * @param resolves remembers what no caller is told
+   * @param resolves caches the outcomes of writes whose callers have stopped waiting
    */
-  void answered(BatchAnswer answer, Completions completions, Resolves resolves) {
-    Failure mismatch = answer.mismatch(writes.size());
+  void onResponse(BatchResponse response, Completions completions, Resolves resolves) {
+    Failure mismatch = response.mismatch(writes.size());
     if (mismatch != null) {
       fail(mismatch.asUnknown(), completions);
       return;
@@ -70,9 +70,9 @@ final class WriteBatch {
     for (int i = 0; i < writes.size(); i++) {
       PendingWrite write = writes.get(i);
       if (!write.isAwaited()) {
-        resolves.remember(new WriteId(id, i), answer.fate(i));
+        resolves.remember(new WriteId(id, i), response.outcome(i));
       }
-      completions.settle(write, answer, answer.failure(i));
+      completions.settle(write, response, response.failure(i));
     }
   }
 
@@ -92,7 +92,10 @@ final class WriteBatch {
         .build();
   }
 
-  /** As {@link BatchId#fence}. Called by the transport, without the lock. */
+  /**
+   * Returns this batch's {@linkplain BatchId#fence fence}. Called by the transport, without the
+   * lock.
+   */
   ClientMessage fence(long firstUnanswered) {
     return id.fence(firstUnanswered, Fingerprint.of(operations().asReadOnlyByteBuffer()));
   }

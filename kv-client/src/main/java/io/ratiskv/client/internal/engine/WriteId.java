@@ -1,4 +1,4 @@
 package io.ratiskv.client.internal.engine;
 
-/** Identifies a write on the servers, by its place in its batch. */
+/** Identifies a write on the servers, by its position in its batch. */
 public record WriteId(BatchId batch, int position) {}

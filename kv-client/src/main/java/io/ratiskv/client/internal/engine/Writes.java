@@ -23,35 +23,41 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the writes: gathers waiting ones into numbered batches of a session, and sends each batch
- * again until it is answered. Guarded by the engine's lock.
+ * Sends the writes: groups queued writes into the numbered batches of a session, and retries each
+ * batch until it gets a response. Guarded by the engine's lock.
  */
 final class Writes {
   private static final ClientLog LOG = ClientLog.of(Writes.class);
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** Numbers the batches, so that the servers recognize one that is sent again. */
+  /** A client session. It numbers the batches, so that the servers can deduplicate retries. */
   private static final class Session {
     private final ByteString nonce;
 
-    /** In the order of their numbers. */
-    private final ArrayDeque<WriteBatch> unanswered = new ArrayDeque<>();
+    /** The batches without a response, in sequence order. */
+    private final ArrayDeque<WriteBatch> inFlight = new ArrayDeque<>();
 
-    /** 0 until it is known. */
+    /** The session ID; 0 until the servers have assigned it. */
     private long id;
 
-    /** The epoch of the cluster in which it was opened. */
+    /** The epoch of the cluster in which the session was opened. */
     private long epoch;
 
     private long nextSequence = 1;
 
-    /** The servers have it, and it was in use since they said so. */
+    /**
+     * Whether the servers have confirmed the session, and it has not been idle across a reconnect
+     * since.
+     */
     private boolean isConfirmed;
 
-    /** It was opened again because the servers missed a batch; none was answered since. */
-    private boolean isDoubted;
+    /**
+     * Whether the session was reopened because the servers lacked an acknowledged batch, and no
+     * batch has completed since.
+     */
+    private boolean isSuspect;
 
-    /** Whether somebody may want to resolve a write of it. Written by any thread. */
+    /** Whether the application may resolve a write of this session. Written by any thread. */
     private final AtomicBoolean isResolvable = new AtomicBoolean();
 
     Session() {
@@ -61,13 +67,13 @@ final class Writes {
     }
 
     long firstUnanswered() {
-      WriteBatch first = unanswered.peek();
+      WriteBatch first = inFlight.peek();
       return first == null ? nextSequence : first.sequence();
     }
   }
 
   final CallQueue<PendingWrite> queue = new CallQueue<>();
-  final Backoff pause;
+  final Backoff backoff;
   private final Completions completions;
   private final Resolves resolves;
   private Session session = new Session();
@@ -75,12 +81,13 @@ final class Writes {
   Writes(Completions completions, Resolves resolves, Tuning tuning) {
     this.completions = completions;
     this.resolves = resolves;
-    this.pause = new Backoff(tuning);
+    this.backoff = new Backoff(tuning);
   }
 
   void add(PendingWrite write) {
     if (write.isUrgent()) {
-      // The first ticket says whether any write waits that a read has to follow.
+      // Reads check only the ticket at the head of the queue. Ticket 0 makes them wait, so that
+      // they cannot overtake the writes behind this one.
       write.setTicket(0);
       queue.addFirst(write);
     } else {
@@ -92,9 +99,9 @@ final class Writes {
     return session.id != 0;
   }
 
-  /** Whether all batches were sent on this stream. Reads must not overtake them. */
-  boolean areUnderWay(Connection on) {
-    for (WriteBatch batch : session.unanswered) {
+  /** Returns whether all pending batches were sent on this stream. Reads must not overtake them. */
+  boolean areAllSent(Connection on) {
+    for (WriteBatch batch : session.inFlight) {
       if (!on.awaits(batch)) {
         return false;
       }
@@ -102,12 +109,12 @@ final class Writes {
     return true;
   }
 
-  /** Whether a write that was called before still waits. */
-  boolean holdBack(PendingRead read) {
+  /** Returns whether a write that was called before the read is still queued. */
+  boolean mustPrecede(PendingRead read) {
     return queue.holdsUpTo(read.ticket());
   }
 
-  /** The session that reads have to name; 0 if there are no writes that a read could miss. */
+  /** Returns the session whose writes a read must observe; 0 if there are no such writes. */
   long sessionForReads() {
     return session.isConfirmed ? session.id : 0;
   }
@@ -116,37 +123,36 @@ final class Writes {
     return session.nextSequence - 1;
   }
 
-  /** There is a new stream, on which nothing was sent yet. */
+  /** Prepares the session for a new stream, or abandons it if the cluster's epoch has changed. */
   void connected(Connection to) {
-    pause.stop();
+    backoff.stop();
     if (session.id != 0 && session.epoch != to.epoch()) {
-      // Another session may have its number.
+      // In the new epoch, another session may have the same ID.
       String epochs = Resolves.epochs(session.epoch, to);
       abandon("the cluster was restored: session " + session.id + " is " + epochs, to);
     }
-    // An idle session may have expired. So it is opened once more, with the same nonce.
-    session.isConfirmed &= !session.unanswered.isEmpty();
+    // An idle session may have expired. Reopen it with the same nonce.
+    session.isConfirmed &= !session.inFlight.isEmpty();
   }
 
   void pump(Connection to, long now) {
-    if (pause.isOn(now)) {
+    if (backoff.isOn(now)) {
       return;
     }
     if (!session.isConfirmed) {
       open(to, now);
       return;
     }
-    // Refused batches are sent again, and all that follow one: the servers refuse those as out of
-    // order.
+    // Resend each rejected batch and all later ones, which the servers reject as out of order.
     boolean gap = false;
-    for (WriteBatch batch : session.unanswered) {
+    for (WriteBatch batch : session.inFlight) {
       gap |= !to.awaits(batch);
       if (gap) {
         batch.send(to, session.firstUnanswered(), now);
       }
     }
     while (session.nextSequence - session.firstUnanswered() < Limits.SESSION_WINDOW
-        && queue.isDue(session.unanswered.size(), oldestSentNanos(now), to.latencyNanos(), now)) {
+        && queue.isDue(session.inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)) {
       List<PendingWrite> writes = queue.take(write -> true, now);
       writes.removeIf(write -> failsBelow(to.featureLevel(), write));
       if (!writes.isEmpty()) {
@@ -156,7 +162,7 @@ final class Writes {
   }
 
   private long oldestSentNanos(long now) {
-    WriteBatch oldest = session.unanswered.peek();
+    WriteBatch oldest = session.inFlight.peek();
     return oldest == null ? now : oldest.sentNanos();
   }
 
@@ -167,7 +173,10 @@ final class Writes {
     }
   }
 
-  /** Fails a write that some server of the cluster doesn't know yet. */
+  /**
+   * Fails a write that needs a higher feature level than the cluster's. Returns whether the write
+   * is settled.
+   */
   private boolean failsBelow(int level, PendingWrite write) {
     if (write.featureLevel() > level) {
       completions.fail(write, Refusals.levelTooLow(level, write.featureLevel()));
@@ -178,34 +187,34 @@ final class Writes {
   private WriteBatch number(List<PendingWrite> writes, long now) {
     BatchId id = new BatchId(session.epoch, session.id, session.nextSequence++);
     for (int i = 0; i < writes.size(); i++) {
-      writes.get(i).numbered(new WriteId(id, i), session.isResolvable, now);
+      writes.get(i).assignId(new WriteId(id, i), session.isResolvable, now);
     }
     WriteBatch batch = new WriteBatch(id, writes);
-    session.unanswered.add(batch);
+    session.inFlight.add(batch);
     return batch;
   }
 
-  void opened(SessionOpened answer, Connection by) {
-    long id = answer.getSession();
+  void opened(SessionOpened response, Connection by) {
+    long id = response.getSession();
     boolean isLower = session.epoch == by.epoch() && Long.compareUnsigned(id, session.id) < 0;
-    if (!answer.getNonce().equals(session.nonce) || (isLower && !by.awaits(session))) {
-      // Ids ascend: a lower one is of an earlier session, which has ended, and comes late.
+    if (!response.getNonce().equals(session.nonce) || (isLower && !by.awaits(session))) {
+      // Session IDs increase, so a lower ID is a delayed response for an earlier, closed session.
       return;
     }
     by.end(session);
-    pause.reset();
+    backoff.reset();
     if (isLower) {
       LOG.warn(
           "The cluster has lost data: it had opened session {}, but now assigned the lower ID {}",
           session.id,
           id);
     }
-    if (id != session.id && !session.unanswered.isEmpty()) {
+    if (id != session.id && !session.inFlight.isEmpty()) {
       abandon(isLower ? lostData() : expired(), by);
       return;
     }
     if (id != session.id) {
-      // It had expired while it was idle.
+      // The session expired while it was idle.
       session.id = id;
       session.nextSequence = 1;
     }
@@ -213,13 +222,13 @@ final class Writes {
     session.isConfirmed = true;
   }
 
-  void openRefused(Refusal refusal, Connection by, long now) {
+  void onOpenRefusal(Refusal refusal, Connection by, long now) {
     if (!refusal.getNonce().equals(session.nonce)) {
       return;
     }
     by.end(session);
     if (Refusals.isRetryable(refusal.getCode())) {
-      pause.start(now);
+      backoff.start(now);
       return;
     }
     abandon("cannot reopen the session: " + Refusals.describe(refusal), by);
@@ -229,24 +238,24 @@ final class Writes {
     }
   }
 
-  void answered(BatchId id, BatchAnswer answer, Connection by) {
+  void onResponse(BatchId id, BatchResponse response, Connection by) {
     WriteBatch batch = find(id);
     if (batch != null) {
-      pause.reset();
+      backoff.reset();
       end(batch, by);
-      batch.answered(answer, completions, resolves);
+      batch.onResponse(response, completions, resolves);
     }
   }
 
   private void end(WriteBatch batch, Connection by) {
     by.end(batch);
-    session.isDoubted = false;
-    session.unanswered.remove(batch);
+    session.isSuspect = false;
+    session.inFlight.remove(batch);
   }
 
-  /** An unanswered batch; null if there is none with this id. */
+  /** Returns the in-flight batch; null if there is none with this id. */
   @Nullable WriteBatch find(BatchId id) {
-    for (WriteBatch batch : session.unanswered) {
+    for (WriteBatch batch : session.inFlight) {
       if (isOwn(id) && batch.sequence() == id.sequence()) {
         return batch;
       }
@@ -262,18 +271,18 @@ final class Writes {
     return session.firstUnanswered();
   }
 
-  /** Whether the id belongs to a batch that has yet to be sent. */
-  boolean isYetToUse(BatchId id) {
+  /** Returns whether the ID belongs to a batch that has yet to be sent. */
+  boolean isUnsent(BatchId id) {
     return isOwn(id) && id.sequence() >= session.nextSequence;
   }
 
-  void refused(BatchId id, Refusal refusal, Connection by, long now) {
+  void onRefusal(BatchId id, Refusal refusal, Connection by, long now) {
     WriteBatch batch = find(id);
     if (batch == null) {
       return;
     }
     if (!Refusals.isRetryable(refusal.getCode())) {
-      refusedForever(batch, refusal, by);
+      failPermanently(batch, refusal, by);
       return;
     }
     boolean isMissing =
@@ -281,23 +290,24 @@ final class Writes {
             && by.awaits(batch)
             && id.sequence() == session.firstUnanswered();
     by.end(batch);
-    pause.start(now);
-    if (isMissing && session.isDoubted) {
+    backoff.start(now);
+    if (isMissing && session.isSuspect) {
       abandon(lostData(), by);
     } else if (isMissing) {
-      // The servers miss a batch that they have answered. Perhaps this is another client's session.
-      session.isDoubted = true;
+      // The servers lack a batch that they acknowledged. The ID may now belong to another client's
+      // session, so reopen the session to check.
+      session.isSuspect = true;
       session.isConfirmed = false;
     }
   }
 
-  /** Ends the session, because nothing can follow a number that is missing. */
-  private void refusedForever(WriteBatch batch, Refusal refusal, Connection by) {
+  /** Fails the batch and abandons the session, because sequence numbers must have no gaps. */
+  private void failPermanently(WriteBatch batch, Refusal refusal, Connection by) {
     end(batch, by);
     Failure failure = Refusals.failure(refusal);
-    boolean isUnknown = refusal.getUnknown() || batch.wasRepeated();
+    boolean isUnknown = refusal.getUnknown() || batch.wasResent();
     batch.fail(isUnknown ? failure.asUnknown() : failure, completions);
-    if (!isUnknown && session.unanswered.isEmpty()) {
+    if (!isUnknown && session.inFlight.isEmpty()) {
       close(by);
     }
     abandon(
@@ -316,28 +326,31 @@ final class Writes {
     return "the cluster has lost data of session " + session.id;
   }
 
-  /** The servers don't know that session any more. */
+  /** Handles the servers' report that a session has expired. */
   void expire(long id, Connection by) {
     if (id == session.id) {
       abandon(expired(), by);
     }
   }
 
-  /** Sent writes fail, as unknown. Writes that wait go on in a new session. */
+  /**
+   * Replaces the session. Sent writes fail with an unknown outcome; queued writes use the new
+   * session.
+   */
   private void abandon(String why, Connection on) {
     Failure failure = new Failure(Kind.SESSION_EXPIRED, why).asUnknown();
     Session last = session;
     session = new Session();
     on.end(last);
-    for (WriteBatch batch : last.unanswered) {
+    for (WriteBatch batch : last.inFlight) {
       on.end(batch);
       batch.fail(failure, completions);
     }
   }
 
   /**
-   * Ends the session on the servers, unless somebody may need it to resolve an outcome. Returns
-   * whether there is an answer to wait for.
+   * Closes the session on the servers, unless it may be needed to resolve an outcome. Returns
+   * whether a request was sent.
    */
   boolean close(Connection to) {
     if (session.id == 0 || session.isResolvable.get()) {

@@ -1,6 +1,6 @@
 /**
- * What becomes of a call until its caller is told: it waits, travels with others, and is sent again
- * until it is answered. Begin with {@link io.ratiskv.client.internal.engine.Engine}. Not for users.
+ * The life cycle of a call: queueing, batching, retries and the completion of its future. Start
+ * with {@link io.ratiskv.client.internal.engine.Engine}. Not public API.
  */
 @NullMarked
 package io.ratiskv.client.internal.engine;

@@ -17,19 +17,19 @@ import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * One stream to a server, and the requests on it. The engine ignores messages of any but its
- * current connection.
+ * One stream to a server, and the requests on it. The engine ignores messages from all connections
+ * except its current one.
  */
 public final class Connection implements Transport.Listener<ServerMessage> {
-  /** Called on the transport's threads. */
+  /** Receives the connection's events, on the transport's threads. */
   public interface Owner {
     void received(Connection from, ServerMessage message, Runnable consumed);
 
     void closed(Connection which, Failure why);
   }
 
-  /** To hear whether a server still leads. It is about a key that hardly exists. */
-  private static final ClientMessage QUESTION =
+  /** A read that checks whether the server is still the leader. Its key is unlikely to exist. */
+  private static final ClientMessage PING =
       ClientMessage.newBuilder()
           .setRead(Read.newBuilder().addKeys(ByteString.copyFrom(new byte[1])))
           .build();
@@ -46,14 +46,14 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   /** When bytes of a large message last moved, in either direction. */
   private volatile long transferNanos;
 
-  /** A question was sent since the last message. */
-  private volatile boolean asked;
+  /** Whether a ping was sent since the last message arrived. */
+  private volatile boolean pinged;
 
   /**
-   * The requests that were neither answered nor refused since they were sent, and when that was;
-   * the oldest is the first. Guarded by the engine's lock, as all below.
+   * The requests awaiting a response, with their send times, oldest first. Guarded by the engine's
+   * lock, as are all fields below.
    */
-  private final Map<Object, Long> unanswered = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Object, Long> pending = new LinkedHashMap<>(16, 0.75f, true);
 
   private final RecentMinimum latency = new RecentMinimum(Duration.ofSeconds(2));
   private boolean ready;
@@ -71,7 +71,7 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     return endpoint;
   }
 
-  /** Whether the server has said that it is the leader. */
+  /** Returns whether the server has confirmed that it is the leader. */
   public boolean isReady() {
     return ready;
   }
@@ -89,12 +89,12 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     return Math.max(FeatureLevel.BASIC, welcome.getFeatureLevel());
   }
 
-  /** Sends a request, whose answer is due from now on. */
+  /** Sends a request, and tracks it as pending until {@link #end} is called. */
   public void send(Object request, long now, Supplier<ClientMessage> message) {
-    if (unanswered.isEmpty()) {
+    if (pending.isEmpty()) {
       receivedNanos = now;
     }
-    unanswered.put(request, now);
+    pending.put(request, now);
     send(message);
   }
 
@@ -102,51 +102,56 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     stream.send(message);
   }
 
-  /** Whether the request was sent, and is neither answered nor refused. */
+  /** Returns whether the request was sent on this stream and still awaits a response. */
   public boolean awaits(Object request) {
-    return unanswered.containsKey(request);
+    return pending.containsKey(request);
   }
 
-  /** The request was answered or refused, or nobody needs it any more. */
+  /**
+   * Stops tracking a request that got a response or is no longer needed, and records its latency.
+   */
   public void end(Object request) {
-    Long sentNanos = unanswered.remove(request);
+    Long sentNanos = pending.remove(request);
     if (sentNanos != null) {
       long now = System.nanoTime();
       latency.add(now - sentNanos, now);
     }
   }
 
-  /** How long the fastest recent requests took; 0 before the first. */
+  /** Returns the minimum recent response time; 0 before the first response. */
   public long latencyNanos() {
     return latency.get();
   }
 
-  /** Whether the server has to say something. */
-  public boolean isAnswerDue() {
-    return !ready || !unanswered.isEmpty();
+  /** Returns whether the handshake or any request awaits a response. */
+  public boolean isResponsePending() {
+    return !ready || !pending.isEmpty();
   }
 
-  /** For how long the oldest request is unanswered, not counting the time of slow transfers. */
+  /** Returns how long the oldest request has been pending, not counting slow transfers. */
   long stalledNanos(long now) {
-    return unanswered.isEmpty()
+    return pending.isEmpty()
         ? 0
-        : Math.min(now - unanswered.values().iterator().next(), now - transferNanos);
+        : Math.min(now - pending.values().iterator().next(), now - transferNanos);
   }
 
-  /** How long the server has been silent; 0 while the client is slow to consume its messages. */
+  /**
+   * Returns how long the server has been silent; 0 while the client is slow to consume its
+   * messages.
+   */
   long silentNanos(long now) {
     return unconsumed.get() > 0 ? 0 : now - receivedNanos;
   }
 
-  /** Asks something that only shows whether the server answers. */
-  void ask(long now) {
+  /** Sends a request whose only purpose is to check that the server responds. */
+  void ping(long now) {
     receivedNanos = now;
-    asked = true;
-    send(() -> QUESTION);
+    pinged = true;
+    send(() -> PING);
   }
 
-  boolean isAsked() {
-    return asked;
+  boolean isPinged() {
+    return pinged;
   }
 
   void close() {
@@ -156,7 +161,7 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   @Override
   public void onMessage(ServerMessage message, Runnable consumed) {
     receivedNanos = System.nanoTime();
-    asked = false;
+    pinged = false;
     if (message.getProgress().getReceiving()) {
       onProgress();
     }

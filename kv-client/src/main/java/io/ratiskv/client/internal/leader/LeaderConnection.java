@@ -119,7 +119,7 @@ public final class LeaderConnection {
   }
 
   /** Returns the last fatal failure since the given time, or null if calls may keep retrying. */
-  public @Nullable Failure hopelessSince(long nanos) {
+  public @Nullable Failure fatalFailureSince(long nanos) {
     return TimedFailure.since(nanos, fatalFailure);
   }
 
@@ -128,7 +128,7 @@ public final class LeaderConnection {
    * precedence, because it is more informative than what follows it, such as a redirect back to the
    * same server.
    */
-  public Failure troubleSince(long nanos) {
+  public Failure lastFailureSince(long nanos) {
     Failure refused = TimedFailure.since(nanos, refusal);
     return refused == null ? lastFailure : refused;
   }
@@ -396,10 +396,10 @@ public final class LeaderConnection {
       return;
     }
     long silent = connection.silentNanos(now);
-    if (!connection.isAnswerDue() && !connection.isAsked()) {
+    if (!connection.isResponsePending() && !connection.isPinged()) {
       if (isFollowed && (needsLeaderCheck || silent > tuning.silenceNanos() / 2)) {
         needsLeaderCheck = false;
-        connection.ask(now);
+        connection.ping(now);
       }
       return;
     }

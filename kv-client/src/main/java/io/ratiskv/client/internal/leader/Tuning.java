@@ -3,17 +3,17 @@ package io.ratiskv.client.internal.leader;
 import java.time.Duration;
 
 /**
- * Timeouts and pauses that no user needs to set.
+ * Internal timeouts and backoffs, which users cannot configure.
  *
- * @param silenceNanos a stream is dropped if the server says nothing for so long while an answer is
- *     due
- * @param stallNanos a stream is dropped if one request stays unanswered for so long
- * @param quietNanos a watch leaves a server that says nothing for so long; a server says something
- *     every 15 seconds
- * @param sweepNanos the maximum delay with which a call's deadline is noticed; five times as much
- *     for scans, watches and silent servers
- * @param minBackoffNanos the first pause after a failure
- * @param maxBackoffNanos the longest pause
+ * @param silenceNanos a stream is dropped if the server sends nothing for this long while a
+ *     response is pending
+ * @param stallNanos a stream is dropped if one request has no response for this long
+ * @param quietNanos a watch reconnects if the server sends nothing for this long; servers send a
+ *     heartbeat every 15 seconds
+ * @param sweepNanos the maximum delay in detecting a call's timeout; five times this for scans,
+ *     watches and unresponsive servers
+ * @param minBackoffNanos the first backoff after a failure
+ * @param maxBackoffNanos the maximum backoff
  */
 public record Tuning(
     long silenceNanos,
@@ -24,7 +24,7 @@ public record Tuning(
     long maxBackoffNanos) {
   private static final Duration QUIET = Duration.ofSeconds(45);
 
-  /** An isolated leader is silent, and an election takes about a second. */
+  /** The defaults. A partitioned leader sends nothing, and an election takes about a second. */
   public static final Tuning DEFAULT =
       of(
           Duration.ofSeconds(2),

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens connections to servers. Thread-safe.
  *
- * @param tls null for plain text
+ * @param tls null for plaintext
  */
 public record Channels(@Nullable TlsFiles tls) {
-  /** In plain text. */
+  /** Opens plaintext connections. */
   public static final Channels PLAIN = new Channels(null);
 
-  /** The least that gRPC allows; the server must permit it. */
+  /** The minimum that gRPC allows. The server must permit pings at this rate. */
   private static final long KEEP_ALIVE_SECONDS = 10;
 
   private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 5;
@@ -30,10 +30,11 @@ public record Channels(@Nullable TlsFiles tls) {
   }
 
   /**
-   * Opens a channel with a TCP connection of its own.
+   * Opens a channel with a dedicated TCP connection. Callers open a new channel for each
+   * connection, because a failed gRPC channel backs off for a second or more.
    *
-   * @param loop of the {@link NetworkThreads}
-   * @throws UncheckedIOException if a TLS file can't be used
+   * @param loop an event loop of the {@link NetworkThreads}
+   * @throws UncheckedIOException if a TLS file cannot be loaded
    */
   public ManagedChannel open(Endpoint endpoint, EventLoop loop) {
     NettyChannelBuilder builder =
@@ -41,7 +42,7 @@ public record Channels(@Nullable TlsFiles tls) {
             .directExecutor()
             .disableRetry()
             .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
-            // Fixed, because gRPC would otherwise measure it with a ping for each message.
+            // A fixed window, because gRPC would otherwise tune it with a ping for each message.
             .flowControlWindow(Limits.MAX_MESSAGE_BYTES)
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -50,9 +51,9 @@ public record Channels(@Nullable TlsFiles tls) {
   }
 
   /**
-   * Fails if gRPC can't find its own parts, rather than letting each call wait for its deadline.
+   * Fails if gRPC cannot find its service providers, instead of letting every call time out.
    *
-   * @throws IllegalStateException with the remedy
+   * @throws IllegalStateException with a message that explains the fix
    */
   public static void checkGrpc() {
     if (LoadBalancerRegistry.getDefaultRegistry().getProvider("pick_first") == null
@@ -64,14 +65,14 @@ public record Channels(@Nullable TlsFiles tls) {
     }
   }
 
-  /** Reads the files for TLS on this thread: later, that of a connection would do it. */
+  /** Loads the TLS files on the calling thread, so that a network thread does not have to. */
   void prepare() {
     try {
       if (tls != null) {
         var unused = tls.context();
       }
     } catch (UncheckedIOException e) {
-      // So will the first connection, and say why.
+      // The first connection will fail in the same way, and report the error.
     }
   }
 }

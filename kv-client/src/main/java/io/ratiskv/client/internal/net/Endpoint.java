@@ -11,7 +11,7 @@ import org.apache.ratis.thirdparty.io.grpc.Metadata;
  * @param isRelay whether that server is asked to relay calls if it is not the leader
  */
 public record Endpoint(String host, int port, boolean isRelay) {
-  /** An IPv6 address stands in brackets. */
+  /** An IPv6 address must be in brackets. */
   private static final Pattern HOST_AND_PORT =
       Pattern.compile(
           "(\\[[^\\p{javaWhitespace}/\\[\\]]+]|[^\\p{javaWhitespace}/\\[\\]:]+):\\d{1,5}");
@@ -42,9 +42,9 @@ public record Endpoint(String host, int port, boolean isRelay) {
   }
 
   /**
-   * Reads {@code host:port}, or {@code [v6]:port}, perhaps between blanks.
+   * Parses {@code host:port} or {@code [v6]:port}, ignoring surrounding whitespace.
    *
-   * @throws IllegalArgumentException if it is anything else
+   * @throws IllegalArgumentException if the text has another form
    */
   public static Endpoint parse(String typed) {
     String text = TypedText.clean("endpoint", typed);
@@ -59,8 +59,8 @@ public record Endpoint(String host, int port, boolean isRelay) {
         "endpoint must be host:port with a port from 1 to " + MAX_PORT + ", got \"" + text + "\"");
   }
 
-  // Java makes a record's own equals and hashCode at their first use. That takes each "kv get" some
-  // milliseconds.
+  // Handwritten, because a record's generated equals and hashCode are linked at first use, which
+  // adds several milliseconds to each "kv get".
 
   @Override
   public boolean equals(Object other) {

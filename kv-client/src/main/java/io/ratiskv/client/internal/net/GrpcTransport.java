@@ -30,28 +30,30 @@ import org.apache.ratis.thirdparty.io.netty.channel.EventLoop;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams over gRPC. The stream of a session has its own channel, and so its own TCP connection: a
- * new attempt never waits for an old channel's back-off, and never uses a half-open connection.
+ * The gRPC transport. Each session stream has a dedicated channel and TCP connection, so a
+ * reconnect never waits for an old channel's backoff, and never uses a half-open connection.
  *
- * <p>Small scans share a connection, and watches do: none ever leaves messages unread, so none
- * holds up the others. A large scan has one for itself, which the next one uses afterwards.
+ * <p>Small scans and watches share connections: they never leave messages unread, so they cannot
+ * block each other. A large scan gets a dedicated connection, which the next large scan reuses.
  *
- * <p>Everything happens on the network thread of the stream: messages are handled without a change
- * of thread, and gRPC and Netty leave nothing behind in the threads that call.
+ * <p>All work runs on the stream's network thread. Messages are handled without a thread handoff,
+ * and gRPC and Netty leave no thread-local state in the calling threads.
  */
 public final class GrpcTransport implements Transport {
-  /** Unhandled messages that a stream may have; the largest are a little over 1 MiB. */
+  /** The maximum number of unhandled messages per stream. The largest are a little over 1 MiB. */
   private static final int INBOUND_WINDOW = 16;
 
-  /** As many replies of a large scan wait for their reader; most are a quarter of a MiB. */
+  /** The maximum number of buffered replies of a large scan. Most are 256 KiB. */
   private static final int SCAN_WINDOW = 4;
 
   private final Channels channels;
 
-  /** For the streams of the session. Made at once, since the first one takes long. */
+  /**
+   * The event loop of the session streams. Created eagerly, because the first loop starts slowly.
+   */
   private final EventLoop sessionLoop;
 
-  /** Those that take further calls. Guarded by this object, as the next one. */
+  /** The connections that accept new calls. Guarded by this object, as is the next field. */
   private final List<Link> links = new ArrayList<>();
 
   private boolean closed;
@@ -84,13 +86,13 @@ public final class GrpcTransport implements Transport {
     return new GrpcStream<>(link, epoch, KvGrpc.getWatchMethod(), Integer.MAX_VALUE, listener);
   }
 
-  /** A {@link RelayCheck} needs one stream. */
+  /** Returns the maximum calls per shared connection, reserving one for a {@link RelayCheck}. */
   private static int sharedLimit(Endpoint endpoint) {
     return Limits.MAX_STREAMS_PER_CONNECTION - (endpoint.isRelay() ? 1 : 0);
   }
 
   /**
-   * A connection for one more call.
+   * Returns an existing or new connection for one more call.
    *
    * @param limit how many calls may use it at a time
    */
@@ -103,12 +105,12 @@ public final class GrpcTransport implements Transport {
         return link;
       }
     }
-    Link made = new Link(endpoint, limit, NetworkThreads.next());
-    links.add(made);
-    return made;
+    Link created = new Link(endpoint, limit, NetworkThreads.next());
+    links.add(created);
+    return created;
   }
 
-  /** The server of the newest connection to another one; null if there is none. */
+  /** Returns the most recently connected endpoint other than the given one, or null. */
   private @Nullable Endpoint otherThan(Endpoint endpoint) {
     Endpoint other = null;
     for (Link link : links) {
@@ -122,8 +124,11 @@ public final class GrpcTransport implements Transport {
     retire(link -> true);
   }
 
-  /** A call has ended. One unused connection of each kind stays open for the next. */
-  private synchronized void leave(Link left, boolean isSound) {
+  /**
+   * Releases a finished call's connection. One unused connection of each kind stays open for the
+   * next.
+   */
+  private synchronized void leave(Link left, boolean isReusable) {
     left.calls--;
     boolean isSpare =
         links.stream()
@@ -133,7 +138,7 @@ public final class GrpcTransport implements Transport {
                         && link.endpoint.equals(left.endpoint)
                         && link.limit == left.limit
                         && link.calls == 0);
-    if (closed || !isSound || (left.calls == 0 && isSpare)) {
+    if (closed || !isReusable || (left.calls == 0 && isSpare)) {
       links.remove(left);
     }
     if (!links.contains(left)) {
@@ -141,7 +146,9 @@ public final class GrpcTransport implements Transport {
     }
   }
 
-  /** These take no further calls, and close with their last one. */
+  /**
+   * Retires the matching connections: they accept no new calls, and close after their last call.
+   */
   private void retire(Predicate<Link> test) {
     links.stream().filter(test).forEach(Link::closeIfUnused);
     links.removeIf(test);
@@ -156,7 +163,7 @@ public final class GrpcTransport implements Transport {
       closed = true;
       retire(link -> true);
     }
-    // Waits for the network threads, on which streams end and need the lock.
+    // Outside the lock: this waits for the network threads, which take the lock to close streams.
     NetworkThreads.leave();
   }
 
@@ -196,13 +203,13 @@ public final class GrpcTransport implements Transport {
     /** Guarded by the transport. */
     private int calls = 1;
 
-    /** How many messages have come. Used by its thread alone. */
+    /** The number of messages received. Used only by the connection's network thread. */
     private long received;
 
-    /** Null until the first stream begins. */
+    /** Null until the first stream starts. */
     private volatile @Nullable ManagedChannel channel;
 
-    /** Null unless the connection is shared and may be relayed. Used by its thread alone. */
+    /** Null unless the connection is shared and may be relayed. Used only by its network thread. */
     private @Nullable RelayCheck relayCheck;
 
     Link(Endpoint endpoint, int limit, EventLoop loop) {
@@ -211,7 +218,9 @@ public final class GrpcTransport implements Transport {
       this.loop = loop;
     }
 
-    /** Called by its thread alone. */
+    /**
+     * Returns the channel, opening it if necessary. Called only by the connection's network thread.
+     */
     ManagedChannel channel() {
       ManagedChannel open = channel;
       if (open == null) {
@@ -230,7 +239,7 @@ public final class GrpcTransport implements Transport {
       }
     }
 
-    /** Data has arrived. Called by its thread alone. */
+    /** Records that data has arrived. Called only by the connection's network thread. */
     void active() {
       if (relayCheck != null) {
         relayCheck.received();
@@ -240,7 +249,7 @@ public final class GrpcTransport implements Transport {
     void closeIfUnused() {
       ManagedChannel open = channel;
       if (calls == 0 && open != null) {
-        // Not at once: it may tell a listener, and the caller has the lock.
+        // Deferred, because the shutdown may call a listener, and the caller holds the lock.
         loop.execute(open::shutdownNow);
       }
     }
@@ -251,12 +260,15 @@ public final class GrpcTransport implements Transport {
     private final MethodDescriptor<M, A> method;
     private final Listener<A> listener;
 
-    /** Used by its thread alone, as below. Null before it is open, and if it can't be opened. */
+    /**
+     * Null until the call has started, or if it failed to start. Used only by the network thread,
+     * as are the fields below.
+     */
     private @Nullable ClientCall<M, A> call;
 
     private boolean hasEnded;
 
-    /** What had come on the connection when this began. */
+    /** The connection's message count when this stream started. */
     private long receivedBefore;
 
     GrpcStream(
@@ -318,13 +330,15 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * @param isSound whether the connection may be used further: not if it broke, or if the server
-     *     hasn't said a word meanwhile
+     * Releases the stream's connection, once.
+     *
+     * @param isReusable false if the connection failed, or if the server sent nothing on it during
+     *     this stream
      */
-    private void end(boolean isSound) {
+    private void end(boolean isReusable) {
       if (!hasEnded) {
         hasEnded = true;
-        leave(link, isSound);
+        leave(link, isReusable);
       }
     }
 
@@ -341,7 +355,7 @@ public final class GrpcTransport implements Transport {
       try {
         link.loop.execute(() -> run(action));
       } catch (RejectedExecutionException e) {
-        // The threads have ended with the last client: nobody waits for this stream any more.
+        // The network threads stopped when the last client closed, so this stream has no reader.
       }
     }
 

@@ -18,35 +18,38 @@ import org.apache.ratis.thirdparty.io.netty.util.concurrent.DefaultThreadFactory
 import org.apache.ratis.thirdparty.io.netty.util.concurrent.FastThreadLocal;
 
 /**
- * The threads that send and receive for all clients of this process. They end with the last client,
- * whose close waits for them: afterwards the class loader of the clients may be closed.
+ * The network threads shared by all clients in this process. Closing the last client stops them and
+ * waits for them to exit, so that the clients' class loader can then be closed.
  *
- * <p>gRPC's own threads, and those of Netty's groups, would stay for another second or more.
+ * <p>gRPC's default threads, and those of Netty's event loop groups, would linger for a second or
+ * more.
  */
 public final class NetworkThreads {
-  /** The other half of the processors is for the program. */
+  /** Half of the cores; the other half is left to the application. */
   private static final int MAX_LOOPS = (Runtime.getRuntime().availableProcessors() + 1) / 2;
 
-  /** How long a close waits, if the machine is busy or a host name is being looked up. */
+  /** The maximum wait on close, which is reached on a busy machine or during a DNS lookup. */
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private static final ThreadFactory FACTORY = new DefaultThreadFactory("kv-net", true);
 
-  /** A field, because Java forgets the levels of loggers that nobody holds. */
+  /**
+   * A strong reference, because java.util.logging loses the level of a garbage-collected logger.
+   */
   private static final Logger TCP_METRICS =
       Logger.getLogger("org.apache.ratis.thirdparty.io.grpc.netty.TcpMetrics");
 
   static {
-    // At INFO it tells each program that there is epoll.
+    // At INFO, this logger reports in every application that epoll is available.
     TCP_METRICS.setLevel(Level.WARNING);
   }
 
-  /** Guarded by the class, as all below. */
+  /** Guarded by the class, as are all fields below. */
   private static int users;
 
   private static int opened;
 
-  /** What the present users have. */
+  /** The loops, channels and threads of the current users. */
   private static Resources resources = new Resources();
 
   private record Resources(
@@ -58,13 +61,13 @@ public final class NetworkThreads {
 
   private NetworkThreads() {}
 
-  /** Adds a user, which has to {@link #leave} once. */
+  /** Adds a user, which must call {@link #leave} once. */
   public static synchronized void join() {
     users++;
   }
 
   /**
-   * The thread for a new connection.
+   * Returns the event loop for a new connection.
    *
    * @throws IllegalStateException if all users have left meanwhile
    */
@@ -77,20 +80,23 @@ public final class NetworkThreads {
     return loops.get(opened++ % loops.size());
   }
 
-  /** A loop without its group, whose end would start a thread that stays for a second. */
+  /**
+   * Creates an event loop without a group, whose shutdown would start a thread that lingers for a
+   * second.
+   */
   private static EventLoop newLoop() {
-    List<EventLoop> made = new ArrayList<>();
+    List<EventLoop> created = new ArrayList<>();
     var unused =
         new NioEventLoopGroup(1, NetworkThreads::newThread) {
           @Override
           protected EventLoop newChild(Executor executor, Object... args) throws Exception {
-            made.add(super.newChild(executor, args));
+            created.add(super.newChild(executor, args));
             return new DefaultEventLoop();
           }
         };
-    // Starts the thread. Otherwise its end would start it, and nobody would wait for that.
-    made.get(0).execute(() -> {});
-    return made.get(0);
+    // Start the thread now. Otherwise the shutdown would start it, and close would not wait for it.
+    created.get(0).execute(() -> {});
+    return created.get(0);
   }
 
   private static void checkUsed(boolean used) {
@@ -107,7 +113,7 @@ public final class NetworkThreads {
   }
 
   /**
-   * Opens a channel on that thread.
+   * Opens a channel on the given event loop.
    *
    * @throws IllegalStateException if all users have left meanwhile
    */
@@ -117,7 +123,7 @@ public final class NetworkThreads {
         builder
             .eventLoopGroup(loop)
             .channelType(NioSocketChannel.class)
-            // It looks up host names, which blocks.
+            // This executor runs the blocking DNS lookups.
             .offloadExecutor(task -> newThread(task).start())
             .build();
     resources.channels.removeIf(ManagedChannel::isTerminated);
@@ -125,12 +131,12 @@ public final class NetworkThreads {
     return channel;
   }
 
-  /** For tests. */
+  /** Returns the number of users, for tests. */
   public static synchronized int users() {
     return users;
   }
 
-  /** Removes a user. The last one closes all open channels and ends the threads. */
+  /** Removes a user. The last one closes all open channels and stops the threads. */
   public static void leave() {
     Resources last;
     synchronized (NetworkThreads.class) {
@@ -150,16 +156,16 @@ public final class NetworkThreads {
       var unused = loop.shutdownGracefully(quietSeconds, 2 * quietSeconds, TimeUnit.SECONDS);
     }
     if (quietSeconds == 0) {
-      awaitEnd(last.threads, end);
+      awaitExit(last.threads, end);
     }
-    forgetThisThread();
+    clearThreadLocals();
   }
 
   /**
-   * Removes what Netty keeps for each thread that has used it. In a thread that outlives the
-   * clients, it would keep their class loader.
+   * Removes Netty's thread-local state from the calling thread. In a thread that outlives the
+   * clients, that state would leak their class loader.
    */
-  public static void forgetThisThread() {
+  public static void clearThreadLocals() {
     FastThreadLocal.removeAll();
   }
 
@@ -177,8 +183,8 @@ public final class NetworkThreads {
     }
   }
 
-  /** Waits for threads that are about to end. */
-  public static void awaitEnd(List<Thread> ending, long end) {
+  /** Waits for stopping threads to exit, until the {@code nanoTime} {@code end} at the latest. */
+  public static void awaitExit(List<Thread> ending, long end) {
     try {
       for (Thread thread : ending) {
         long left = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());

@@ -15,14 +15,14 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoop;
 
 /**
- * Closes a quiet connection of watches that no longer reaches the leader. Behind a load balancer it
- * may pass through another follower than the session does, so the session cannot notice that this
- * follower hangs or is partitioned. Used by the connection's network thread alone.
+ * Closes an idle watch connection that no longer reaches the leader. Behind a load balancer, it may
+ * pass through a different follower than the session does, so the session cannot detect that this
+ * follower hangs or is partitioned. Used only by the connection's network thread.
  */
 final class RelayCheck extends ClientCall.Listener<ServerMessage> {
   private static final long PERIOD_MILLIS = 250;
 
-  /** The same as for the session: it asks after one second, and waits for two. */
+  /** The same timing as for the session: ping after one idle second, then wait two seconds. */
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -35,11 +35,11 @@ final class RelayCheck extends ClientCall.Listener<ServerMessage> {
   private final EventLoop loop;
   private final BooleanSupplier isUsed;
 
-  /** When something last arrived, or the question was sent. */
+  /** When data last arrived, or the ping was sent. */
   private long activeNanos;
 
   private boolean isScheduled;
-  private boolean isAsking;
+  private boolean isPinging;
 
   /**
    * @param isUsed whether the connection has calls
@@ -51,7 +51,9 @@ final class RelayCheck extends ClientCall.Listener<ServerMessage> {
     this.isUsed = isUsed;
   }
 
-  /** Data has arrived on the connection. The checks run from now on, while it has calls. */
+  /**
+   * Records that data has arrived, and starts the checks, which run while the connection has calls.
+   */
   void received() {
     activeNanos = System.nanoTime();
     schedule();
@@ -70,16 +72,16 @@ final class RelayCheck extends ClientCall.Listener<ServerMessage> {
       return;
     }
     long quiet = System.nanoTime() - activeNanos;
-    if (isAsking && quiet > TIMEOUT_NANOS) {
+    if (isPinging && quiet > TIMEOUT_NANOS) {
       channel.shutdownNow();
-    } else if (!isAsking && quiet > QUIET_NANOS) {
-      ask();
+    } else if (!isPinging && quiet > QUIET_NANOS) {
+      ping();
     }
     schedule();
   }
 
-  private void ask() {
-    isAsking = true;
+  private void ping() {
+    isPinging = true;
     activeNanos = System.nanoTime();
     var call = channel.newCall(KvGrpc.getConnectMethod(), CallOptions.DEFAULT);
     call.start(this, endpoint.headers());
@@ -99,7 +101,7 @@ final class RelayCheck extends ClientCall.Listener<ServerMessage> {
 
   @Override
   public void onClose(Status status, Metadata trailers) {
-    isAsking = false;
+    isPinging = false;
     activeNanos = System.nanoTime();
     // Other errors, such as a quota, show that the leader responds.
     if (status.getCode() == Status.Code.UNAVAILABLE) {

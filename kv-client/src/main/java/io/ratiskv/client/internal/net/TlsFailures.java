@@ -7,11 +7,11 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.NotSslRecordException;
 import org.jspecify.annotations.Nullable;
 
-/** What the failures of a connection mean if they are about TLS. */
+/** Classifies and describes connection failures that are caused by TLS. */
 public final class TlsFailures {
   private TlsFailures() {}
 
-  /** Whether the next attempt would fail in the same way. */
+  /** Returns whether a retry would fail in the same way. */
   static boolean isFinal(@Nullable Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CertificateException
@@ -24,9 +24,9 @@ public final class TlsFailures {
   }
 
   /**
-   * Says that only one side uses TLS; null if the failure doesn't look like that.
+   * Returns an error message if the failure suggests that only one side uses TLS, else null.
    *
-   * @param hasTls whether the client does
+   * @param hasTls whether the client uses TLS
    */
   public static @Nullable String mismatch(Status status, boolean hasTls) {
     for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
@@ -34,19 +34,22 @@ public final class TlsFailures {
         return "the server uses plaintext, but this client is configured for TLS";
       }
     }
-    // A server with TLS hangs up without a word. But so does one that dies.
+    // A TLS server closes a plaintext connection without a response, but so does a crashing server.
     String text = status.getDescription() + " " + status.getCause();
     return !hasTls && (text.startsWith("Network closed") || text.contains("Connection reset"))
         ? "the server closed the connection. If it expects TLS, configure TLS for this client"
         : null;
   }
 
-  /** The server has ended the handshake: almost always because of the client's certificate. */
+  /**
+   * Returns whether the message reports a TLS alert, with which a server aborts the handshake. The
+   * cause is almost always the client's certificate.
+   */
   private static boolean isAlert(@Nullable String message) {
     return message != null && message.toUpperCase(Locale.ROOT).contains("ALERT");
   }
 
-  /** Adds the messages of all causes: the true reason is often the last one. */
+  /** Appends the messages of all causes, because the last one is often the real reason. */
   static String withReasons(String text, @Nullable Throwable failure) {
     String all = text;
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

@@ -12,21 +12,24 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** The client's files for TLS. What they say is used until one changes. Thread-safe. */
+/** The client's TLS files. The context built from them is cached until one changes. Thread-safe. */
 public final class TlsFiles {
   private final List<Path> authorities;
   private final @Nullable Path certificate;
   private final @Nullable Path key;
   private final List<Path> all;
 
-  /** Made of these texts. */
+  /** The cached context, built from the file contents in {@link #texts}. */
   private @Nullable SslContext context;
 
   private List<String> texts = List.of();
 
   /**
-   * @param authorities none for those that Java trusts
-   * @param certificate null for none, as the key
+   * Creates the configuration without reading the files.
+   *
+   * @param authorities the CA certificate files; empty for the JVM's default trust store
+   * @param certificate the client certificate; null for none
+   * @param key the certificate's private key; null for none
    */
   public TlsFiles(List<Path> authorities, @Nullable Path certificate, @Nullable Path key) {
     this.authorities = authorities;
@@ -39,9 +42,9 @@ public final class TlsFiles {
   }
 
   /**
-   * Returns what the files say.
+   * Returns the TLS context for the current contents of the files.
    *
-   * @throws UncheckedIOException if one can't be used
+   * @throws UncheckedIOException if a file cannot be loaded
    */
   synchronized SslContext context() {
     try {

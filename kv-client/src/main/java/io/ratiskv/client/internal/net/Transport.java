@@ -9,26 +9,26 @@ import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import java.util.function.Supplier;
 
-/** Streams to servers: over gRPC, or in tests over something that loses and repeats messages. */
+/** Opens streams to servers. Production uses gRPC; test transports drop and duplicate messages. */
 public interface Transport extends AutoCloseable {
   /**
-   * Opens a stream to one server, without blocking. The listener is told of later failures. It may
-   * be called on any thread, but never by two at once, and not by this call.
+   * Opens a stream to one server, without blocking. The listener is notified of later failures. It
+   * may be called on any thread, but never concurrently, and never from within this method.
    */
   Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener);
 
   /**
-   * As {@link #connect}, for one scan, which is to be sent as the only message.
+   * Opens a stream for one scan, like {@link #connect}. The scan request must be its only message.
    *
    * @param epoch a server of another epoch rejects the call; 0 for any
-   * @param alone whether it has a connection of its own. On a shared one, the number of its
-   *     unhandled messages isn't bounded: a slow reader would fill the window of the connection,
-   *     and hold up all others
+   * @param alone whether the scan gets a dedicated connection. On a shared connection its unhandled
+   *     messages are unbounded, because a slow reader would otherwise fill the flow control window
+   *     and block all other streams
    */
   Stream<ScanRequest> scan(
       Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener);
 
-  /** As {@link #connect}, for one watch. The number of its unhandled messages isn't bounded. */
+  /** Opens a stream for one watch, like {@link #connect}. Its unhandled messages are unbounded. */
   Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener);
 
   /** Makes later scans and watches use new connections, because the existing ones may be dead. */
@@ -37,19 +37,19 @@ public interface Transport extends AutoCloseable {
   @Override
   void close();
 
-  /** The client's end of a stream. Calls come one at a time. */
+  /** The client's end of a stream. Its methods must not be called concurrently. */
   interface Stream<M> {
     /**
-     * Sends a message, which is made when its turn comes, by any thread. Must not block. The
-     * client's windows bound what is unsent.
+     * Sends a message, which any thread may build later. Must not block. The client's limits on
+     * in-flight requests bound the unsent messages.
      */
     void send(Supplier<M> message);
 
-    /** Ends the stream, at any moment. The listener may still be called, and ignores it. */
+    /** Cancels the stream; allowed at any time. The listener must ignore any later calls. */
     void cancel();
 
     /**
-     * Cancels the stream because its server is of no use. Later streams do not use its connection,
+     * Cancels the stream because its server is unusable. Later streams do not use its connection,
      * so a load balancer can choose another server.
      */
     default void abandon() {
@@ -60,21 +60,21 @@ public interface Transport extends AutoCloseable {
   /** Receives what the server sends. */
   interface Listener<M> {
     /**
-     * A message was received.
+     * Handles a message.
      *
-     * @param consumed has to be run once, on any thread, when the message was handled; the
-     *     transport bounds the number of unhandled messages where a stream has its connection alone
+     * @param consumed must be run once, on any thread, after the message was handled. On a
+     *     dedicated connection, the transport uses it to bound the number of unhandled messages
      */
     void onMessage(M message, Runnable consumed);
 
-    /** More bytes of a message have arrived that is taking long. */
+    /** Reports that more bytes of a slowly arriving message were received. */
     default void onProgress() {}
 
     /**
-     * The stream has ended; this is the last call.
+     * Reports that the stream has closed. This is the last call to the listener.
      *
-     * @param why {@code DENIED} if the server refused this client; {@code UNTRUSTED} if the
-     *     certificates don't allow a connection: to try this server again won't help; else {@code
+     * @param why {@code DENIED} if the server rejected this client; {@code UNTRUSTED} if a
+     *     certificate was rejected, so that retrying this server is futile; otherwise {@code
      *     UNAVAILABLE}
      */
     void onClosed(Failure why);

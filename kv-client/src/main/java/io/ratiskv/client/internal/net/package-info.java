@@ -1,4 +1,4 @@
-/** Connections to servers, over gRPC. Not for users. */
+/** Connections to servers, over gRPC. Not public API. */
 @NullMarked
 package io.ratiskv.client.internal.net;
 

@@ -208,9 +208,9 @@ public abstract class StreamCall<A extends MessageLite> {
       }
       long waited = pages.isEmpty() ? now - waitingSinceNanos : 0;
       if (waited > timeoutNanos) {
-        end = late();
+        end = timedOut();
       } else if (attempt == null) {
-        end = leader.hopelessSince(nextAttemptNanos);
+        end = leader.fatalFailureSince(nextAttemptNanos);
       } else if (attempt.isSilent(now, waited)) {
         silent = attempt;
       }
@@ -226,14 +226,14 @@ public abstract class StreamCall<A extends MessageLite> {
     return false;
   }
 
-  private Failure late() {
+  private Failure timedOut() {
     Failure last = new Failure(Kind.UNAVAILABLE, lastFailure);
     if (!usesLeader() && attempt == null) {
       last = leader.stale().lastFailure();
     } else if (usesLeader() && (leader.route() == null || lastFailure.isEmpty())) {
-      last = leader.troubleSince(waitingSinceNanos);
+      last = leader.lastFailureSince(waitingSinceNanos);
     }
-    return Failure.late(timeoutNanos, last);
+    return Failure.timedOut(timeoutNanos, last);
   }
 
   /** Returns the next buffered reply without blocking, or null if there is none. */

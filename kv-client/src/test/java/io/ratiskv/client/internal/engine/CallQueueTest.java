@@ -31,14 +31,14 @@ class CallQueueTest {
   }
 
   @Test
-  void callsThatWaitForANearClusterNeedNoTimer() {
+  void queuedCallsNeedNoPacingTimerAtLowLatency() {
     sendOneOfTwo(NEAR);
 
     assertThat(queue.dueOr(sweep, start)).isEqualTo(sweep);
   }
 
   @Test
-  void callsThatAreHeldBackDoNotRestartTheTimerOfADistantCluster() {
+  void takingAnEmptyBatchDoesNotRestartThePacingTimer() {
     sendOneOfTwo(DISTANT);
     long due = start + DISTANT / 8;
     assertThat(queue.dueOr(sweep, start)).isEqualTo(due);

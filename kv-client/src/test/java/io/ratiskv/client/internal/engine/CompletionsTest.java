@@ -12,16 +12,16 @@ class CompletionsTest {
   private final Completions completions =
       new Completions(Integer.MAX_VALUE, 1, Runnable::run, () -> {});
 
-  /** It has to work when everything else is stuck. */
+  /** A resolve must be accepted even when the client is overloaded. */
   @Test
-  void aResolveFindsRoomWhileOtherCallsAskForTooManyBytes() {
+  void aResolveIsAcceptedWhileOtherCallsExceedTheByteLimit() {
     PendingRead tooLarge = new PendingRead(List.of(ByteString.copyFromUtf8("long")), 1, true);
     PendingResolve resolve = new PendingResolve(new WriteId(new BatchId(0, 5, 7), 0), 1, true);
-    AtomicBoolean over = new AtomicBoolean();
+    AtomicBoolean done = new AtomicBoolean();
     CompletableFuture<Void> refused =
         CompletableFuture.runAsync(
             () -> {
-              while (!over.get()) {
+              while (!done.get()) {
                 assertThat(completions.acquire(tooLarge)).isNotNull();
               }
             },
@@ -31,7 +31,7 @@ class CompletionsTest {
         assertThat(completions.acquire(resolve)).isNull();
       }
     } finally {
-      over.set(true);
+      done.set(true);
     }
     refused.join();
   }

@@ -12,7 +12,9 @@ import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** How a client completes its futures while another client's callbacks block the shared pool. */
+/**
+ * Tests how a client completes its futures while another client's callbacks block the shared pool.
+ */
 class SharedWorkersTest {
   private final Semaphore gate = new Semaphore(0);
   private final SharedWorkers other = SharedWorkers.join();
@@ -46,7 +48,7 @@ class SharedWorkersTest {
   private CompletableFuture<Thread> deliver() {
     CompletableFuture<Thread> thread = new CompletableFuture<>();
     PendingRead read = new PendingRead(List.of(), 1, false);
-    read.tell(thread, () -> thread.complete(Thread.currentThread()));
+    read.onCompletion(thread, () -> thread.complete(Thread.currentThread()));
     completions.settle(read, List.of(), null);
     completions.deliver(completions.take(), () -> {});
     return thread;

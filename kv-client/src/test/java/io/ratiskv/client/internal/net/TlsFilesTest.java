@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class TlsFilesTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
-  /** To read them takes longer than a connection. */
+  /** The context is cached because building it takes longer than connecting. */
   @Test
-  void theFilesForTlsAreReadAgainOnlyWhenOneHasChanged() throws Exception {
-    Path file = Files.writeString(folder.resolve("ca.crt"), certificate());
+  void theTlsContextIsRebuiltOnlyWhenAFileChanges() throws Exception {
+    Path file = Files.writeString(directory.resolve("ca.crt"), certificate());
     TlsFiles tls = new TlsFiles(List.of(file), null, null);
     SslContext first = tls.context();
     assertThat(tls.context()).isSameAs(first);
@@ -32,7 +32,7 @@ class TlsFilesTest {
     assertThat(tls.context()).isNotSameAs(first);
   }
 
-  /** One that Java trusts. */
+  /** Returns a certificate from the JVM's default trust store, in PEM format. */
   private static String certificate() throws Exception {
     Path cacerts = Path.of(System.getProperty("java.home"), "lib", "security", "cacerts");
     KeyStore trusted = KeyStore.getInstance(cacerts.toFile(), (char[]) null);

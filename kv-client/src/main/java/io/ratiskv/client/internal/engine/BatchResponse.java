@@ -10,23 +10,23 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The results of a batch, by the positions of its writes. Immutable. */
-public final class BatchAnswer {
-  /** A fence came before the batch, which will never be applied. */
-  static final BatchAnswer FENCED =
-      new BatchAnswer(BatchResult.newBuilder().setFenced(true).build());
+/** The results of a batch, indexed by the position of each write. Immutable. */
+public final class BatchResponse {
+  /** The response for a batch that was fenced before it arrived, and so will never be applied. */
+  static final BatchResponse FENCED =
+      new BatchResponse(BatchResult.newBuilder().setFenced(true).build());
 
   private final BatchResult result;
   private final Map<Integer, OperationRefusal> refusals = new HashMap<>();
   private final Map<Integer, TransactionResult> transactions = new HashMap<>();
 
-  BatchAnswer(BatchResult result) {
+  BatchResponse(BatchResult result) {
     this.result = result;
     result.getRefusalsList().forEach(refusal -> refusals.put(refusal.getPosition(), refusal));
     result.getTransactionsList().forEach(each -> transactions.put(each.getPosition(), each));
   }
 
-  /** Why it can't belong to a batch of so many writes; null if it does. */
+  /** Returns a protocol failure if the number of results differs from {@code writes}, else null. */
   @Nullable Failure mismatch(int writes) {
     int results = result.getNumbersCount();
     return result.getFenced() || results == writes
@@ -36,7 +36,7 @@ public final class BatchAnswer {
             "the server returned %d results for %d operations".formatted(results, writes));
   }
 
-  /** Null if the write was executed. */
+  /** Returns the write's failure, or null if the write was executed. */
   @Nullable Failure failure(int position) {
     if (result.getFenced()) {
       return new Failure(
@@ -46,27 +46,27 @@ public final class BatchAnswer {
     return refusal == null ? null : Refusals.failure(refusal);
   }
 
-  /** That of the write, whether or not it changed anything. */
+  /** Returns the version assigned to the write, even if it changed nothing. */
   public long version(int position) {
     return result.getVersion() + position;
   }
 
-  /** Empty if the write is no transaction. */
+  /** Returns the transaction's result, which is empty if the write is not a transaction. */
   public TransactionResult transaction(int position) {
     return transactions.getOrDefault(position, TransactionResult.getDefaultInstance());
   }
 
-  /** Whether the write's conditions held; true if it has none. */
+  /** Returns whether the write's conditions held; true if it has none. */
   public boolean isApplied(int position) {
     return !transactions.containsKey(position) || result.getNumbers(position) == 1;
   }
 
-  /** The version of the written key, which is older if a condition didn't hold. */
+  /** Returns the key's version after the write; its existing version if a condition failed. */
   public long keyVersion(int position) {
     return isApplied(position) ? version(position) : transaction(position).getFailedVersion();
   }
 
-  /** The number of a single write, which is in a transaction if it has conditions. */
+  /** Returns the numeric result of a single write. A conditional write is sent as a transaction. */
   public long number(int position) {
     TransactionResult inner = transactions.get(position);
     if (inner == null) {
@@ -75,20 +75,20 @@ public final class BatchAnswer {
     return inner.getNumbersCount() == 0 ? 0 : inner.getNumbers(0);
   }
 
-  /** Whether a range deletion has left keys. */
+  /** Returns whether a range deletion stopped before it had deleted all keys. */
   public boolean isUnfinished(int position) {
     return result.getUnfinishedList().contains(position);
   }
 
-  Fate fate(int position) {
+  WriteOutcome outcome(int position) {
     Failure failure = failure(position);
     if (failure != null) {
-      return Fate.of(failure);
+      return WriteOutcome.of(failure);
     }
     if (result.getShortened()) {
       return result.getWithoutEffectList().contains(position)
-          ? Fate.NEVER_APPLIED
-          : new Fate(null, 0, 0);
+          ? WriteOutcome.NEVER_APPLIED
+          : new WriteOutcome(null, 0, 0);
     }
     int size = result.getNumbersCount();
     if (position >= size) {
@@ -96,7 +96,7 @@ public final class BatchAnswer {
     }
     boolean nothingDone = !isApplied(position) && transaction(position).getNumbersCount() == 0;
     return nothingDone
-        ? Fate.NEVER_APPLIED
-        : new Fate(null, version(position), result.getNumbers(position));
+        ? WriteOutcome.NEVER_APPLIED
+        : new WriteOutcome(null, version(position), result.getNumbers(position));
   }
 }
