@@ -65,6 +65,6 @@ class PublicApiTest {
     assertThat(names).isNotEmpty().noneMatch(name -> name.contains("io.grpc"));
     assertThat(names).noneMatch(name -> name.contains("com.google"));
     assertThat(names).noneMatch(name -> name.contains("io.ratiskv.protocol"));
-    assertThat(names).noneMatch(name -> name.contains("io.ratiskv.client.Transport"));
+    assertThat(names).noneMatch(name -> name.contains("io.ratiskv.client.internal"));
   }
 }
