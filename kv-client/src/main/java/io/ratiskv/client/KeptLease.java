@@ -34,7 +34,10 @@ final class KeptLease implements Lease {
   private final long millis;
   private final LongSupplier clock;
 
-  /** A random ID. It is never 0, which means "no lease" in the protocol. */
+  /**
+   * A random ID. The version of the opening write would not do: it could recur after a restore, and
+   * one client would then renew another's lease. Never 0, which means "no lease" in the protocol.
+   */
   private final long id = RANDOM.nextLong() | 1;
 
   private final CompletableFuture<Void> lost = new CompletableFuture<>();

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Chooses between the two ways in which Jackson writes a value whose class is not the declared
  * type. Neither always survives a round trip: the declared type drops the properties of subclasses,
- * and the actual class can lack a type ID or have properties that the reader rejects.
+ * and the actual class can lack a type ID or have properties that the reader rejects. The declared
+ * type is preferred, so that values that were stored correctly keep their bytes.
  *
  * <p>The functions throw {@link IllegalArgumentException} if they fail.
  *

@@ -267,6 +267,9 @@ public final class KvStateMachine extends BaseStateMachine {
   /**
    * Accepts only entries submitted by the service in this process, so clients that connect directly
    * to the Ratis ports cannot write.
+   *
+   * <p>The content is not validated here, because a rejection would affect every client in the
+   * entry. The service validates each request on arrival.
    */
   @Override
   public TransactionContext startTransaction(RaftClientRequest request) {

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Ratis 3.3.0 lowers the flush index only once the log on disk has been truncated. Until then
  * the index counts the replaced entries, so the new entries at those indices appear durable: a
  * leader counts itself in their quorum, and a follower acknowledges, applies and snapshots them.
- * This class corrects the index itself, so every reader of it gets the right value.
+ * This class corrects the index itself, so every reader of it gets the right value. It uses
+ * reflection because Ratis offers no hook, and guarding each use of the index would leave gaps.
  *
  * <p>A state machine returns this object from {@link StateMachine#data}. Thread-safe.
  */

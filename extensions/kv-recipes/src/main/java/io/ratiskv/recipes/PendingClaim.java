@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A claim on a job that no worker has received yet. The claim itself counts the attempt, so that a
- * crash is counted. Unless the claim is kept, closing this object reverts that count and then
- * releases the job. Not thread-safe.
+ * crash is counted; counting after delivery would also cost every job another round trip. Unless
+ * the claim is kept, closing this object reverts that count and then releases the job. Not
+ * thread-safe.
  */
 final class PendingClaim implements AutoCloseable {
   private static final ClientLog LOG = ClientLog.of(PendingClaim.class);

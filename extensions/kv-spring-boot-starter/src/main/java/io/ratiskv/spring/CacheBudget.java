@@ -23,7 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enforces a size limit on all caches of an application, across all its instances. Thread-safe.
+ * Enforces a size limit on all caches of an application, across all its instances, so that caches
+ * cannot starve sessions, locks and other data. Thread-safe.
  *
  * <p>Every write adds its size to a counter in the store, and applies only if the counter stays
  * within the budget. Expiry and eviction subtract nothing, so the counter is an upper bound. When

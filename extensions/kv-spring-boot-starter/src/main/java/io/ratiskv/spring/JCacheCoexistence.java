@@ -8,7 +8,8 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 /**
  * Defines our {@code cacheManager} after Spring Boot's cache configuration has run, replacing
  * Spring Boot's bean. That configuration also provides the {@code javax.cache.CacheManager}, which
- * Hibernate's second-level cache uses, but only if it finds no Spring cache manager.
+ * Hibernate's second-level cache uses, but only if it finds no Spring cache manager. Keeping Spring
+ * Boot's bean instead would silently make shared caches local.
  */
 final class JCacheCoexistence implements BeanDefinitionRegistryPostProcessor {
   private static final String NAME = "cacheManager";

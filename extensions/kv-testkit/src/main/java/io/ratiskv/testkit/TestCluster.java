@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+// Starts real servers, because a MiniRaftCluster needs four test jars, old JUnit parts and Mockito.
 /**
  * A cluster of three real servers in this JVM, on free ports of the loopback interface, with data
  * in a temporary directory.
@@ -174,6 +175,7 @@ public final class TestCluster implements AutoCloseable {
     KvServer server = running.remove(id);
     try {
       if (server != null) {
+        // A graceful stop would transfer leadership and hide the failure.
         server.kill();
       }
     } catch (IOException e) {

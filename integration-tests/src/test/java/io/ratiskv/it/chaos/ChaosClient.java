@@ -146,6 +146,10 @@ final class ChaosClient implements AutoCloseable {
     return Ended.FAILED;
   }
 
+  /**
+   * Resolves a call whose outcome is unknown. The call stays open in the history until then, so the
+   * resolution is checked like any other response.
+   */
   private CompletableFuture<Void> resolve(
       Call call, RequestId id, Function<Resolution.Applied, Output> output) {
     return kv.withTimeout(RESOLVE_TIMEOUT)

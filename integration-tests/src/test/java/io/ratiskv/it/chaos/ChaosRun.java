@@ -71,7 +71,8 @@ final class ChaosRun {
   }
 
   /**
-   * Executes the run on a new cluster.
+   * Executes the run on a new cluster. A run that covers too little fails, because it would
+   * otherwise keep passing after a change disabled the faults.
    *
    * @throws AssertionError with the seed, schedule and files, if a guarantee was violated or the
    *     run covered too little

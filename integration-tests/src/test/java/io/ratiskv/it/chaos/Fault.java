@@ -4,7 +4,8 @@ import java.util.Random;
 
 /**
  * One kind of fault. A run injects one at a time: {@link #strike}, and after a while {@link #heal},
- * on the same thread.
+ * on the same thread. Because faults do not overlap, the schedule identifies the cause of a
+ * failure.
  */
 interface Fault {
   /** Returns the name for the schedule and the counters, such as {@code isolate-leader}. */

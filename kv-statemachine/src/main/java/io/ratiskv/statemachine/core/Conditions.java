@@ -33,7 +33,10 @@ final class Conditions {
     return value == null ? 0 : value.version();
   }
 
-  /** Returns the value as an integer: 0 for a missing key, empty if it is not an integer. */
+  /**
+   * Returns the value as an integer: 0 for a missing key, empty if it is not an integer. A
+   * non-integer fails a numeric condition; unlike for an increment, that is not an error.
+   */
   static OptionalLong number(@Nullable Value value) {
     return value == null ? OptionalLong.of(0) : value.number();
   }

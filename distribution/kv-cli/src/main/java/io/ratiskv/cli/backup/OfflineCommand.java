@@ -124,7 +124,11 @@ public final class OfflineCommand {
     }
   }
 
-  /** Returns the survivor with the most up-to-date log, and prints each survivor's last entry. */
+  /**
+   * Returns the survivor with the most up-to-date log, and prints each survivor's last entry. As in
+   * an election, the highest last term wins, then the highest index. The whole log counts, because
+   * no quorum is left to determine which entries were committed.
+   */
   private Survivor mostAdvanced(List<Path> directories) throws IOException {
     List<Survivor> survivors = new ArrayList<>();
     for (Path path : directories) {

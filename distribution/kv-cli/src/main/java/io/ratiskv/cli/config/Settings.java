@@ -236,7 +236,8 @@ public final class Settings implements IDefaultValueProvider {
 
   /**
    * Rejects an unreadable settings file, values that contain comments or invisible characters, and
-   * names that are not a setting of any command.
+   * names that are not a setting of any command. A misspelled setting would otherwise silently keep
+   * its default.
    *
    * @param command the invoked command
    * @param all supplies the full command tree, which is slow to build

@@ -176,6 +176,9 @@ public final class LockCommand extends DataCommand {
    * The running command and all its descendants. On Linux, descendants are found by the mark in
    * their environment, even if they were orphaned. Elsewhere an orphan is known only if it was seen
    * before its parent exited.
+   *
+   * <p>An environment variable survives reparenting and new sessions. A process group would not
+   * work, because scripts create their own, and cgroups need privileges.
    */
   private final class Running {
     private final KvLock.Held held;

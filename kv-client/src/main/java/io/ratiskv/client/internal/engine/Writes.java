@@ -349,8 +349,9 @@ final class Writes {
   }
 
   /**
-   * Closes the session on the servers, unless it may be needed to resolve an outcome. Returns
-   * whether a request was sent.
+   * Closes the session on the servers, unless it may be needed to resolve an outcome: with
+   * try-with-resources, close runs before the catch block that resolves the write. Returns whether
+   * a request was sent.
    */
   boolean close(Connection to) {
     if (session.id == 0 || session.isResolvable.get()) {
