@@ -58,7 +58,8 @@
     <maven.compiler.release>17</maven.compiler.release>
     <!-- True in the modules of tests and examples, which are neither published nor signed. -->
     <maven.deploy.skip>false</maven.deploy.skip>
-    <!-- The Automatic-Module-Name of a jar; each library sets its own. -->
+    <!-- The Automatic-Module-Name of a jar; each library sets its own. There are no module descriptors: they would
+         force Ratis's shaded jar onto the module path, where it conflicts with JSpecify. -->
     <module.name>io.ratiskv.unpublished</module.name>
     <!-- Only a release has a public address, so other builds remove the links from the standalone poms. -->
     <pom.links>remove</pom.links>
@@ -70,7 +71,7 @@
     <excludedGroups>slow,on-request</excludedGroups>
     <forkCount>${test.forks}</forkCount>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
-    <!-- When Error Prone checks the tests, which takes over a minute. It always checks the main code. -->
+    <!-- The phase in which Error Prone checks the tests, which takes over a minute. It always checks the main code. -->
     <test.checks.phase>none</test.checks.phase>
     <test.coverage.agent/>
     <!-- How many of a module's test classes run concurrently, in each level. Waits overlap, but each JVM costs seconds. -->
@@ -83,7 +84,7 @@
     <test.timeout.mode>enabled</test.timeout.mode>
     <test.timeout.seconds>2400</test.timeout.seconds>
 
-    <!-- Every version of the build is here and nowhere else, sorted by name. -->
+    <!-- All dependency and plugin versions, sorted by name. -->
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
@@ -91,9 +92,9 @@
     <doxia-module-markdown.version>2.1.0</doxia-module-markdown.version>
     <!-- The last Error Prone that runs on JDK 17. -->
     <errorprone.version>2.42.0</errorprone.version>
-    <!-- The last that runs on Maven 3.8. -->
+    <!-- The last version that runs on Maven 3.8. -->
     <flatten-maven-plugin.version>1.8.0</flatten-maven-plugin.version>
-    <!-- The last that runs on JDK 17; the profile jdk21 names a newer one. -->
+    <!-- The last version that runs on JDK 17; the jdk21 profile selects a newer one. -->
     <google-java-format.version>1.28.0</google-java-format.version>
     <!-- This and protobuf.version match Ratis's shaded copies. -->
     <grpc.version>1.82.1</grpc.version>
@@ -131,7 +132,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
     <prometheus.version>1.10.0</prometheus.version>
-    <!-- The last of the line that runs on Maven 3.8; 4.0 wants 3.9. -->
+    <!-- The last version that runs on Maven 3.8; 4.0 requires Maven 3.9. -->
     <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
     <protobuf.version>3.25.9</protobuf.version>
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>
@@ -651,7 +652,7 @@
         </dependencies>
       </plugin>
       <plugin>
-        <!-- With the Javadoc in them, which an IDE shows. -->
+        <!-- Source jars, from which an IDE shows the Javadoc. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
         <version>${maven-source-plugin.version}</version>
@@ -696,7 +697,7 @@
         <version>${maven-javadoc-plugin.version}</version>
         <inherited>false</inherited>
         <configuration>
-          <!-- What users import. -->
+          <!-- Documents only the public API. -->
           <excludePackageNames>*.internal,*.internal.*</excludePackageNames>
           <skippedModules>kv-protocol,kv-statemachine,kv-ratis,kv-service,kv-redis,kv-cli,integration-tests,test-support,kv-dist,kv-examples,kv-spring-boot-example,kv-spring-boot-4-test</skippedModules>
           <doclint>none</doclint>
@@ -767,8 +768,8 @@
               <showWarnings>true</showWarnings>
               <showDeprecation>true</showDeprecation>
               <compilerArgs combine.children="append">
-                <!-- processing: reports annotations that no processor claims, which is all of them. classfile: those that
-                     Ratis's copy of gRPC names and nobody needs. -->
+                <!-- Two lints are off. "processing" reports annotations that no processor claims, which is all of them.
+                     "classfile" reports missing annotation classes that Ratis's shaded gRPC refers to. -->
                 <arg>-Xlint:all,-processing,-classfile</arg>
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
@@ -806,8 +807,9 @@
                 <configuration>
                   <outputDirectory>${project.build.directory}/checked-test-classes</outputDirectory>
                   <compilerArgs combine.children="append">
-                    <!-- Tests pass null on purpose, and JUnit fills fields that NullAway holds for unset. LockNotBeforeTry wants
-                         each lock released in a finally block; the tests of locks do it step by step. -->
+                    <!-- Tests pass null on purpose, and JUnit injects fields that NullAway considers uninitialized.
+                         LockNotBeforeTry requires a finally block for each lock, but the lock tests release theirs step
+                         by step. -->
                     <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF -Xep:LockNotBeforeTry:OFF</arg>
                   </compilerArgs>
                 </configuration>
@@ -818,7 +820,8 @@
       </build>
     </profile>
     <profile>
-      <!-- What a public repository also requires: Javadoc, signatures and links. See "Releasing" in CONTRIBUTING.md. -->
+      <!-- Adds what a public Maven repository requires: Javadoc, signatures and links. See "Releasing" in
+           CONTRIBUTING.md. -->
       <id>release</id>
       <properties>
         <pom.links>expand</pom.links>
@@ -933,7 +936,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Spotless wants google-java-format 1.30 or newer on recent JDKs, and 1.29 dropped JDK 17. -->
+      <!-- Spotless requires google-java-format 1.30 or newer on recent JDKs, and 1.29 dropped JDK 17. -->
       <id>jdk21</id>
       <activation>
         <jdk>[21,)</jdk>

@@ -5,7 +5,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{0} - %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- -Dtest.log.level=INFO shows what Ratis does, also in a cluster of the test kit, which else logs nothing. -->
+  <!-- -Dtest.log.level=INFO enables Ratis's log, even in a test kit cluster, which is otherwise silent. -->
   <logger name="org.apache.ratis" level="${test.log.level:-WARN}"/>
   <logger name="io.ratiskv" level="${test.log.level:-WARN}"/>
   <root level="${test.log.level:-WARN}">

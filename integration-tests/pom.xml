@@ -48,7 +48,7 @@
       <artifactId>kv-statemachine</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Only to be looked at: PublicApiTest reads their classes. -->
+    <!-- Only for inspection: PublicApiTest reads their classes. -->
     <dependency>
       <groupId>io.ratiskv</groupId>
       <artifactId>kv-client-micrometer</artifactId>
@@ -190,7 +190,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Unlike the integration tests, these only compute. -->
+          <!-- Unlike the integration tests, these tests are CPU-bound. -->
           <forkCount>2</forkCount>
         </configuration>
       </plugin>

@@ -73,7 +73,7 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- The servers of the tests have the real state, which needs no Ratis. -->
+      <!-- The tests' fake servers use the real state machine core, which does not need Ratis. -->
       <groupId>io.ratiskv</groupId>
       <artifactId>kv-statemachine</artifactId>
       <scope>test</scope>
@@ -143,7 +143,7 @@
                   </excludes>
                   <includes>
                     <include>io.ratiskv:kv-statemachine:*:jar:test</include>
-                    <!-- gRPC and protobuf alone -->
+                    <!-- Only the shaded gRPC and protobuf. -->
                     <include>org.apache.ratis:ratis-thirdparty-misc</include>
                   </includes>
                 </bannedDependencies>

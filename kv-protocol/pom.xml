@@ -58,7 +58,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- What protoc generates names gRPC and protobuf by their own names. -->
+        <!-- Rewrites the generated code to use the shaded gRPC and protobuf packages. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
@@ -83,7 +83,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Generated code is compiled by itself, first, and held to no rule of ours. -->
+            <!-- Generated code is compiled first, separately, and without our static checks. -->
             <id>compile-generated</id>
             <phase>process-sources</phase>
             <goals>

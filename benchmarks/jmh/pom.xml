@@ -17,7 +17,7 @@
   <description>The codec, apply, the store and snapshots, each by itself</description>
 
   <properties>
-    <!-- Shipped to nobody. -->
+    <!-- This module is not published, so the dependency rules do not apply. -->
     <enforcer.skip>true</enforcer.skip>
   </properties>
 
@@ -51,7 +51,7 @@
           <execution>
             <id>default-compile</id>
             <configuration>
-              <!-- JMH fills fields that NullAway holds for unset, and what it generates is not ours. -->
+              <!-- No Error Prone or NullAway: JMH injects fields that look uninitialized, and generates code. -->
               <compilerArgs combine.self="override">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
@@ -61,7 +61,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- What benchmarks/jmh.sh runs: target/classes and target/lib. -->
+      <!-- Builds the class path of benchmarks/jmh.sh: target/classes and target/lib. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -7,7 +7,7 @@
   <packaging>pom</packaging>
   <name>Side-by-side benchmark of replicated key-value stores</name>
 
-  <!-- One module for each peer, so that their client libraries never meet on one classpath. -->
+  <!-- One module per compared store, so that their client libraries never share a class path. -->
   <modules>
     <module>core</module>
     <module>peers/etcd</module>

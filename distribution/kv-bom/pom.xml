@@ -79,7 +79,7 @@
 
   <build>
     <plugins>
-      <!-- Without the parent: its versions of other libraries are not for those who import this. -->
+      <!-- Publishes the BOM without its parent, so that importers do not inherit our third-party versions. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>

@@ -151,7 +151,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- Last: the launcher takes this jar for the sign that the layout is whole. -->
+            <!-- Must be last: the launcher treats this jar as the sign that the build is complete. -->
             <id>copy-own-jar</id>
             <phase>package</phase>
             <goals>

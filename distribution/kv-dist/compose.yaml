@@ -21,7 +21,7 @@ services:
     <<: *server
     environment: {<<: *settings, KV_ID: kv-1}
     volumes: ["kv-1:/data"]
-    # The page for browsers.
+    # The status page.
     ports: ["127.0.0.1:7201:7201"]
   kv-2:
     <<: *server

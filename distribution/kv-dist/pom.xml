@@ -28,7 +28,7 @@
       <groupId>io.ratiskv</groupId>
       <artifactId>kv-cli</artifactId>
     </dependency>
-    <!-- For programs, as the other libraries beside it. -->
+    <!-- A library for applications, shipped in the archive with the others. -->
     <dependency>
       <groupId>io.ratiskv</groupId>
       <artifactId>kv-embedded</artifactId>

@@ -41,13 +41,13 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-    <!-- Only to keep Ratis quiet, where an application has it. -->
+    <!-- Optional: used only to lower Ratis's log level if the application uses Logback. -->
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <optional>true</optional>
     </dependency>
-    <!-- For its certificates. -->
+    <!-- The tests use its certificate generator. -->
     <dependency>
       <groupId>io.ratiskv</groupId>
       <artifactId>kv-cli</artifactId>

@@ -16,7 +16,7 @@
   <name>Ratis KV: Redis</name>
   <description>A port that speaks the protocol of Redis, on the Java client</description>
 
-  <!-- Here alone: gRPC and Ratis bring their own Netty, shaded. -->
+  <!-- Only this module uses unshaded Netty; gRPC and Ratis use a shaded copy. -->
   <properties>
     <module.name>io.ratiskv.redis</module.name>
   </properties>

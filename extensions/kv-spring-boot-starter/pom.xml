@@ -18,8 +18,8 @@
 
   <properties>
     <module.name>io.ratiskv.spring</module.name>
-    <!-- Here and in the tests, libraries have Spring Boot's versions, as in a user's application. The parent names
-         these three itself, which goes before Spring Boot's list. -->
+    <!-- This module and its tests use Spring Boot's library versions, as an application would. These three are repeated
+         because the parent's versions take precedence over Spring Boot's BOM. -->
     <logback.version>1.5.34</logback.version>
     <micrometer.version>1.15.12</micrometer.version>
     <prometheus.version>1.3.10</prometheus.version>
@@ -82,7 +82,7 @@
       <artifactId>spring-session-core</artifactId>
       <optional>true</optional>
     </dependency>
-    <!-- The health of Spring Boot 4, which an application of that version brings itself. -->
+    <!-- Spring Boot 4's health API, which a Spring Boot 4 application provides. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-health</artifactId>
@@ -95,7 +95,7 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- What web sessions are made for. -->
+    <!-- The web stack that the web session support integrates with. -->
     <dependency>
       <groupId>jakarta.servlet</groupId>
       <artifactId>jakarta.servlet-api</artifactId>
@@ -212,7 +212,7 @@
               <rules>
                 <requireUpperBoundDeps>
                   <excludes>
-                    <!-- Spring Boot's are older than those that our modules are built with. -->
+                    <!-- Spring Boot's versions of these are older than the ones our modules are built with. -->
                     <exclude>com.google.code.gson:gson</exclude>
                     <exclude>io.micrometer:micrometer-core</exclude>
                   </excludes>

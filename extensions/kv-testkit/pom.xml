@@ -34,13 +34,13 @@
       <groupId>io.ratiskv</groupId>
       <artifactId>kv-statemachine</artifactId>
     </dependency>
-    <!-- Not passed on: it would displace the version that the user's test engine needs. -->
+    <!-- Not transitive: it would override the version that the user's test engine needs. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
       <scope>provided</scope>
     </dependency>
-    <!-- Only to keep it quiet, where a test has it. -->
+    <!-- Optional: used only to silence the servers' logs if the tests use Logback. -->
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>

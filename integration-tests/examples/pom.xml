@@ -77,7 +77,7 @@
 
   <profiles>
     <profile>
-      <!-- As in the parent. -->
+      <!-- Mirrors the parent's profile of the same name. -->
       <id>checks</id>
       <activation>
         <file>

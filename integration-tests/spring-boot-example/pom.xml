@@ -17,7 +17,7 @@
   <description>Compiles, checks and runs examples/spring-boot, whose own pom is standalone</description>
 
   <properties>
-    <!-- The parent names these itself, which goes before Spring Boot's list. -->
+    <!-- Repeated here because the parent's versions take precedence over Spring Boot's BOM. -->
     <logback.version>1.6.6</logback.version>
     <micrometer.version>1.18.0</micrometer.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -91,7 +91,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- Spring finds the parts of a path by the names of parameters. -->
+          <!-- Spring binds path variables by parameter name. -->
           <parameters>true</parameters>
         </configuration>
       </plugin>

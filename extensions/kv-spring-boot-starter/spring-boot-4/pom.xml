@@ -17,7 +17,7 @@
   <description>An application of Spring Boot 4 that uses the starter</description>
 
   <properties>
-    <!-- The parent names these itself, which goes before Spring Boot's list. -->
+    <!-- Repeated here because the parent's versions take precedence over Spring Boot's BOM. -->
     <logback.version>1.6.6</logback.version>
     <micrometer.version>1.18.0</micrometer.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -88,7 +88,7 @@
       <artifactId>spring-boot-test</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Two that bring gRPC and protobuf. -->
+    <!-- Two libraries that depend on unshaded gRPC and protobuf. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-grpc-server</artifactId>

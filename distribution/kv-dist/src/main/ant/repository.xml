@@ -2,7 +2,7 @@
 <!-- Lays out the libraries as a Maven repository, and zips it. The deploy plugin could do that too, but it fails offline
      and leaves metadata in the user's local repository. The pom passes: root, version, repository, zip, timestamp. -->
 <project name="repository" default="zip" xmlns:if="ant:if">
-  <!-- The files of a snapshot are named by the time of the build. Otherwise Maven would never replace those that it has. -->
+  <!-- Snapshot files are named with the build's timestamp. Otherwise Maven would never replace its cached copies. -->
   <tstamp>
     <format property="built" pattern="yyyyMMdd.HHmmss" timezone="UTC" locale="en,US"/>
     <format property="updated" pattern="yyyyMMddHHmmss" timezone="UTC" locale="en,US"/>
@@ -57,7 +57,7 @@
     <delete dir="${repository}"/>
     <delete file="${zip}"/>
 
-    <!-- The BOM and all that it names; MavenRepositoryIT compares them. -->
+    <!-- The BOM and all artifacts that it lists; MavenRepositoryIT compares them. -->
     <pom name="kv-bom" in="distribution"/>
     <library name="kv-client"/>
     <library name="kv-protocol"/>

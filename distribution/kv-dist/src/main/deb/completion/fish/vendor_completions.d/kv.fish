@@ -1,2 +1,2 @@
-# fish reads this when somebody first completes a kv command.
+# fish reads this on the first completion of a kv command.
 kv completion fish | source
