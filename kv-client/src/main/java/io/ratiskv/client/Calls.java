@@ -263,9 +263,9 @@ final class Calls {
   private <A, R> KvFuture<R> submit(Kind kind, PendingCall<A> call, Function<A, R> result) {
     KvFuture<R> future = new KvFuture<>(engine, call);
     call.onCompletion(future, () -> end(kind, call, result, future));
-    Failure onRefusal = engine.submit(call);
-    if (onRefusal != null) {
-      future.completeExceptionally(exception(kind, onRefusal, call));
+    Failure rejection = engine.submit(call);
+    if (rejection != null) {
+      future.completeExceptionally(exception(kind, rejection, call));
     }
     return future;
   }

@@ -21,7 +21,7 @@ record LeaseStep(KeptLease lease, boolean opens, boolean ifApplied, int position
    *
    * @param executed the number of operations of the branch that were executed
    */
-  void answered(PendingWrite call, boolean applied, int executed) {
+  void onResponse(PendingWrite call, boolean applied, int executed) {
     boolean wasExecuted = applied == ifApplied && position < executed;
     if (opens && wasExecuted) {
       lease.opened(call.sentNanos());

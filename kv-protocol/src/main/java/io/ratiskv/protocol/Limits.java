@@ -86,7 +86,10 @@ public final class Limits {
   /** The maximum number of sessions in a cluster. */
   public static final int MAX_SESSIONS = 10_000;
 
-  /** The maximum number of sessions per principal. It does not apply to anonymous clients. */
+  /**
+   * The maximum number of sessions per principal. The anonymous principal is exempt, because
+   * without authentication all clients share it.
+   */
   public static final int MAX_SESSIONS_PER_PRINCIPAL = 1_000;
 
   /** The default time after which an idle session expires, in milliseconds. */

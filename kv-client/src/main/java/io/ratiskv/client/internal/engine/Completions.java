@@ -66,7 +66,7 @@ public final class Completions {
   private int unsettled;
 
   /**
-   * Creates the completion stage of one client.
+   * Creates the completions of one client.
    *
    * @param maxOperations the limit on calls whose futures are not yet completed
    * @param maxBytes the limit on the total size of those calls
