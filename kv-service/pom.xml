@@ -35,6 +35,11 @@
       <artifactId>kv-statemachine</artifactId>
     </dependency>
     <dependency>
+      <!-- Only for the HTTP data API, which is a client of the cluster. -->
+      <groupId>io.ratiskv</groupId>
+      <artifactId>kv-client</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.prometheus</groupId>
       <artifactId>prometheus-metrics-core</artifactId>
     </dependency>

@@ -58,11 +58,11 @@ class ArchitectureTest {
           .add("protocol")
           .add("statemachine", "protocol")
           .add("ratis", "statemachine")
-          .add("service", "ratis")
           // Three packages of kv-client.
           .add("internal")
           .add("client", "protocol", "internal")
           .add("json", "client")
+          .add("service", "ratis", "client")
           .add("recipes", "client")
           .add("redis", "client")
           .add("micrometer", "client")
@@ -84,6 +84,17 @@ class ArchitectureTest {
           .layer("admin", "http")
           .layer(PackageOrder.ROOT)
           .rule();
+
+  @ArchTest
+  static final ArchRule onlyTheServicesHttpPackageUsesTheClient =
+      noClasses()
+          .that()
+          .resideInAPackage("io.ratiskv.service..")
+          .and()
+          .resideOutsideOfPackage("io.ratiskv.service.http")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("io.ratiskv.client..");
 
   @ArchTest
   static final ArchRule theAdaptersPackagesDependOnlyOnLowerLayers =

@@ -2,9 +2,9 @@
  * The HTTP port: connections, TLS, access control, limits and routes. Start at {@link
  * io.ratiskv.service.http.HttpServer}.
  *
- * <p>Every server, embedded or not, serves the monitoring routes. Requests below {@code /kv/} go to
- * a handler that {@code kv server} plugs in ({@code DataApi}), because that handler uses the Java
- * client, on which this module does not depend.
+ * <p>Every server, embedded or not, serves the monitoring routes. {@code kv server} also enables
+ * {@link io.ratiskv.service.http.DataApi} for {@code /kv/}, which calls the cluster through the Java
+ * client. No other package of the service uses the client.
  */
 @NullMarked
 package io.ratiskv.service.http;

@@ -2,13 +2,13 @@ package io.ratiskv.cli.server;
 
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
-import io.ratiskv.cli.http.DataApi;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.Tls;
 import io.ratiskv.redis.RedisServer;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.service.http.DataApi;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.service.security.TlsFiles;
 import java.io.IOException;

@@ -1,8 +1,7 @@
-package io.ratiskv.cli.http;
+package io.ratiskv.service.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.client.Change;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.GetResult;
@@ -117,7 +116,12 @@ public final class DataApi implements HttpData, AutoCloseable {
         ? "outcome unknown: the write may have been applied. If the request had an"
             + " Idempotency-Key, retry with the same key; it is applied at most once. "
             + e.getMessage()
-        : "not applied: " + CommandException.reason(e);
+        : "not applied: " + reason(e);
+  }
+
+  /** Returns the failure's message without its outcome suffix, such as {@code [NOT_APPLIED]}. */
+  private static String reason(KvException failure) {
+    return String.valueOf(failure.getMessage()).replaceFirst(" \\[" + failure.outcome() + "]$", "");
   }
 
   private Answer get(DataRequest request) {
@@ -289,7 +293,7 @@ public final class DataApi implements HttpData, AutoCloseable {
                 "the change history no longer reaches back to this event ID: list the keys again"
                     + " and start a stream without Last-Event-ID"));
       } else {
-        call.answer(Answer.text(503, "cannot open the stream: " + CommandException.reason(why)));
+        call.answer(Answer.text(503, "cannot open the stream: " + reason(why)));
       }
     }
   }

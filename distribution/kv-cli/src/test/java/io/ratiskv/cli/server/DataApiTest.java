@@ -1,10 +1,11 @@
-package io.ratiskv.cli.http;
+package io.ratiskv.cli.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.service.http.DataApi;
 import io.ratiskv.service.http.HttpServer;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SecurityConfig;

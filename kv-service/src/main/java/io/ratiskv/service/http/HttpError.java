@@ -1,4 +1,4 @@
-package io.ratiskv.cli.http;
+package io.ratiskv.service.http;
 
 import io.ratiskv.service.monitor.Answer;
 
