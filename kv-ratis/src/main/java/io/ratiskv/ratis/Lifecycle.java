@@ -1,14 +1,14 @@
 package io.ratiskv.ratis;
 
 /**
- * Whether a server has state that it may answer or decide from. Only {@link #SERVING} has: the
- * service rejects every request in the other phases.
+ * Whether a server's state may be used for responses and decisions. It may only in {@link
+ * #SERVING}: the service rejects every request in the other phases.
  */
 public enum Lifecycle {
   /** A joining server before its first snapshot. The state is a placeholder. */
   EMPTY("this server has not received the data yet"),
 
-  /** A snapshot from the leader replaces the state, which is a placeholder meanwhile. */
+  /** A snapshot from the leader is being installed. The state is a placeholder meanwhile. */
   LOADING("this server is loading a snapshot"),
 
   /**

@@ -5,17 +5,20 @@ import java.net.SocketTimeoutException;
 import java.security.cert.CertificateException;
 import java.util.Locale;
 
-/** Tells a person why another server didn't answer a call. */
+/** Explains to an operator why another server did not respond to a call. */
 public final class NoAnswer {
   private NoAnswer() {}
 
-  /** In a few words. The failure is mostly a {@code StatusRuntimeException}. */
+  /**
+   * Returns a short description of a failure, which is usually a {@code StatusRuntimeException}.
+   */
   public static String reason(Throwable failure) {
     if (failure instanceof SocketTimeoutException
         || String.valueOf(failure.getMessage()).startsWith("DEADLINE_EXCEEDED")) {
       return "timed out: the server may be overloaded or behind a firewall";
     }
-    // The last cause says most. But a socket's exception names the address, and its cause doesn't.
+    // The root cause is the most specific. Stop at a SocketException, though: it names the address,
+    // and its cause does not.
     String about = "";
     Throwable last = failure;
     while (last.getCause() != null && !(last instanceof SocketException)) {
@@ -35,7 +38,7 @@ public final class NoAnswer {
     if (words.toUpperCase(Locale.ROOT).contains("ALERT")) {
       return "it rejected this server's certificate: " + words;
     }
-    // Without gRPC's code, and without the name of a function of Netty's.
+    // Strip the gRPC status code and the name of Netty's native function.
     return about
         + words
             .replaceFirst("^[A-Z_]+: ", "")

@@ -24,7 +24,7 @@ public record Peer(String id, String client, String raft) {
         .build();
   }
 
-  /** Returns the format of the {@code servers} setting. */
+  /** Returns this server in the format of the {@code servers} setting. */
   @Override
   public String toString() {
     return id + "=" + client + "/" + raft;

@@ -12,14 +12,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Raft as the service uses it: the log, and what this server has applied of it. Thread-safe. */
+/** The service's view of Raft: the log, and the state that this server has applied. Thread-safe. */
 public interface Raft {
   /** Returns whether this server believes that it is the leader. */
   boolean isLeader();
 
   long term();
 
-  /** Null while no leader is known. */
+  /** Returns the current leader, or null while none is known. */
   @Nullable Leader leader();
 
   /** Returns the rejection that a follower sends. It names the leader, if one is known. */
@@ -32,37 +32,39 @@ public interface Raft {
   }
 
   /**
-   * Submits an entry. Returns once it has its place in the log, or is rejected.
+   * Submits an entry. Returns once the entry has its position in the log, or is rejected.
    *
-   * @return empty when the entry is applied; else why this server won't apply it as the leader. It
-   *     may never complete if the leadership is lost meanwhile
+   * @return a future that is empty once the entry is applied, or else holds the reason why this
+   *     server will not apply it as the leader. It may never complete if leadership is lost
    */
   CompletableFuture<Optional<Refusal.Builder>> submit(EntryMessage entry);
 
   /** Returns whether {@link #state} may be used for responses and decisions. Does not block. */
   Lifecycle lifecycle();
 
-  /** See {@link KvStateMachine#state}. */
+  /** Returns the applied state; see {@link KvStateMachine#state}. */
   KvState state();
 
-  /** The term of the last entry applied. The state has at least that entry. */
+  /** Returns the term of the last applied entry. The state includes at least that entry. */
   long appliedTerm();
 
-  /** See {@link KvStateMachine#appliedNanos}. */
+  /** Returns when the state last advanced; see {@link KvStateMachine#appliedNanos}. */
   long appliedNanos();
 
-  /** See {@link KvStateMachine#readAt}. */
+  /** Reads the state at exactly this log index; see {@link KvStateMachine#readAt}. */
   boolean readAt(long index, Consumer<KvState> reader);
 
-  /** The number of voting members. */
+  /** Returns the number of voting members. */
   int size();
 
-  /** The members' addresses for clients, by id. */
+  /** Returns the members' client addresses, by id. */
   SortedMap<String, String> endpoints();
 
-  /** Whether this server is the leader, and a quorum responded within the election timeout. */
+  /**
+   * Returns whether this server is the leader, and a quorum responded within the election timeout.
+   */
   boolean hasQuorum();
 
-  /** The recent network round-trip time from this leader to a quorum; 0 if it is not known. */
+  /** Returns the recent network round-trip time from this leader to a quorum, or 0 if unknown. */
   long roundTripNanos();
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param self this server, with its advertised addresses
  * @param members the configured members, including this server
- * @param peerPort the port for the other servers. Its credentials also authenticate this server's
+ * @param peerPort the port that peers connect to. Its credentials also authenticate this server's
  *     connections to them
  * @param adminPort the port for Ratis's own tools; null: none. All servers of a cluster need the
  *     same port number, each on the host of its peer port. With TLS it accepts only the admin role
@@ -24,13 +24,13 @@ public record RaftConfig(
     Duration electionTimeout,
     SnapshotPolicy snapshots,
     long segmentBytes) {
-  /** Survives a pause of the leader of up to 0.9 s. */
+  /** The default election timeout, which tolerates a leader pause of up to 0.9 s. */
   public static final Duration DEFAULT_ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
   /**
    * An address to listen on.
    *
-   * @param tls null for plain text
+   * @param tls null for plaintext
    */
   public record Port(String host, int number, @Nullable PortTls tls) {
     @Override

@@ -3,16 +3,16 @@ package io.ratiskv.ratis;
 import java.util.regex.Pattern;
 
 /**
- * The names by which a server is known: its cluster's, and its own within the cluster. Each has 1
- * to 255 visible ASCII characters other than the backslash.
+ * A server's cluster name and server id. Each has 1 to 255 visible ASCII characters other than the
+ * backslash.
  */
 public record ServerIdentity(String cluster, String server) {
   private static final Pattern NAME = Pattern.compile("[!-\\[\\]-~]{1,255}");
 
   /**
-   * Checks the names.
+   * Validates both names.
    *
-   * @throws IllegalArgumentException naming the one that is wrong
+   * @throws IllegalArgumentException if a name is invalid; the message says which
    */
   public ServerIdentity {
     check("cluster", cluster);

@@ -7,14 +7,14 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Says which other servers a server waits for: in its status, and in the log if it's new. */
+/** Reports which peers a server is waiting for: in its status, and in the log when that changes. */
 public final class Waiting {
   private static final Logger LOG = LoggerFactory.getLogger(Waiting.class);
   private static final Duration BETWEEN_LINES = Duration.ofSeconds(10);
 
   private final Consumer<String> status;
 
-  /** Mostly the others start within a second. */
+  /** The earliest time for the next log line. Peers usually start within the first second. */
   private long nextLineNanos = System.nanoTime() + Duration.ofSeconds(1).toNanos();
 
   private String last = "";
@@ -24,9 +24,9 @@ public final class Waiting {
   }
 
   /**
-   * To be called after each round of questions.
+   * Updates the status and, at most every ten seconds, the log. Call it after each polling round.
    *
-   * @param reasons why the others don't answer, by their ids or endpoints
+   * @param reasons why each peer does not respond, by id or endpoint
    */
   public void say(String what, Map<String, String> reasons, String advice) {
     String line = what + " " + list(reasons) + advice;
@@ -38,7 +38,7 @@ public final class Waiting {
     }
   }
 
-  /** Each server with its reason in brackets. */
+  /** Returns a comma-separated list of the servers, each with its reason in parentheses. */
   public static String list(Map<String, String> reasons) {
     return reasons.entrySet().stream()
         .map(reason -> reason.getKey() + " (" + reason.getValue() + ")")

@@ -8,7 +8,7 @@ import javax.net.ssl.SSLHandshakeException;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.Test;
 
-/** With the failures of Ratis's gRPC; PeerAdminClientTest has those of ours. */
+/** Covers failures of Ratis's gRPC transport; PeerAdminClientTest covers those of our own calls. */
 class NoAnswerTest {
   private static String reason(Throwable cause) {
     return NoAnswer.reason(

@@ -42,19 +42,19 @@ import org.apache.ratis.util.RefCountingMap;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Ratis's metrics, kept in Prometheus's types. Ratis loads this class as a service and asks it for
- * a registry for each part of each server in the JVM. Any thread may call.
+ * Stores Ratis's metrics in Prometheus types. Ratis loads this class as a service provider, and
+ * requests a registry for each component of each server in the JVM. Thread-safe.
  */
 public final class RatisRegistries extends MetricRegistries {
   private static final String PREFIX = "io.prometheus.metrics.";
 
   /**
    * The settings of every metric, including the service's. Native histograms and exemplars are off:
-   * they make an update twice as dear, and the text format doesn't show them.
+   * they double the cost of an update, and the text format doesn't show them.
    */
   public static final PrometheusProperties PROPERTIES =
-      // Also in the old version that Spring Boot 3.5 gives to the test kit; that has no builder for
-      // them.
+      // The loader also works in the old Prometheus version that Spring Boot 3.5 selects for the
+      // test kit, which has no builder for these properties.
       PrometheusPropertiesLoader.load(
           new HashMap<>(
               Map.of(
@@ -62,7 +62,7 @@ public final class RatisRegistries extends MetricRegistries {
                   "false",
                   PREFIX + "histogramClassicOnly",
                   "true",
-                  // Seconds: from an fsync of a fast disk to an outage.
+                  // Buckets in seconds, ranging from an fsync on a fast disk to an outage.
                   PREFIX + "histogramClassicUpperBounds",
                   "5e-5, 1e-4, 2.5e-4, 5e-4, 1e-3, 2.5e-3, 5e-3, 0.01, 0.025, 0.05, 0.1, 0.25,"
                       + " 0.5, 1, 2.5, 5, 10")));
@@ -71,9 +71,10 @@ public final class RatisRegistries extends MetricRegistries {
       new RefCountingMap<>();
 
   /**
-   * Ratis's metrics of one server. Those of several peers have one name, and differ in a label.
+   * Returns a collector of one server's Ratis metrics. Per-peer metrics share a name and differ in
+   * a label.
    *
-   * @param member its name in its Raft group, as Ratis writes it: {@code n1@group-…}
+   * @param member the server's Ratis member id, such as {@code n1@group-…}
    */
   public static MultiCollector of(String member) {
     return () ->
@@ -89,7 +90,10 @@ public final class RatisRegistries extends MetricRegistries {
                 .toList());
   }
 
-  /** The older Prometheus libraries that Spring Boot brings reject two snapshots with one name. */
+  /**
+   * Merges metric snapshots with the same name, because the older Prometheus libraries in Spring
+   * Boot reject duplicates.
+   */
   private static MetricSnapshot merge(List<MetricSnapshot> sameName) {
     MetricSnapshot first = sameName.get(0);
     if (first instanceof CounterSnapshot) {
@@ -142,7 +146,7 @@ public final class RatisRegistries extends MetricRegistries {
     registries.clear();
   }
 
-  /** Nothing is reported elsewhere. */
+  /** Does nothing: metrics are exported only to Prometheus. */
   @Override
   public void addReporterRegistration(
       Consumer<RatisMetricRegistry> reporterRegistration,
@@ -154,7 +158,7 @@ public final class RatisRegistries extends MetricRegistries {
   @Override
   public void enableConsoleReporter(TimeDuration consoleReportRate) {}
 
-  /** The metrics of one part of a Ratis server, by Ratis's names. */
+  /** The metrics of one component of a Ratis server, keyed by their Ratis names. */
   private static final class Registry implements RatisMetricRegistry {
     private final MetricRegistryInfo info;
     private final Map<String, Collector> metrics = new ConcurrentHashMap<>();
@@ -208,14 +212,14 @@ public final class RatisRegistries extends MetricRegistries {
           });
     }
 
-    /** A gauge that can't be read, as its owner has just stopped, has no value. */
+    /** Reports a gauge's value, or nothing if reading fails because its owner has just stopped. */
     private static void read(Supplier<?> value, GaugeWithCallback.Callback callback) {
       try {
         if (value.get() instanceof Number number) {
           callback.call(number.doubleValue());
         }
       } catch (RuntimeException e) {
-        // The next reading tries again.
+        // The next scrape retries.
       }
     }
 
@@ -236,7 +240,7 @@ public final class RatisRegistries extends MetricRegistries {
       counter.inc(n);
     }
 
-    /** Ratis 3.3.0 never does this. */
+    /** Always throws. Ratis 3.3.0 never decrements a counter. */
     @Override
     public void dec(long n) {
       throw new UnsupportedOperationException("a counter cannot be decremented");
@@ -249,10 +253,10 @@ public final class RatisRegistries extends MetricRegistries {
   }
 
   /**
-   * Prometheus's name for one of Ratis's metrics. Ratis writes peers into its names: {@code
+   * The Prometheus name of a Ratis metric. Ratis embeds peer ids in metric names: {@code
    * n2_peerCommitIndex} becomes {@code peer_commit_index} with the label {@code peer="n2"}.
    *
-   * @param text without a unit
+   * @param text the name without a unit suffix
    */
   record Name(String text, Labels labels) {
     private static final Pattern OF_FOLLOWER =
@@ -276,12 +280,12 @@ public final class RatisRegistries extends MetricRegistries {
           : new Name(prefix + stem(name), Labels.EMPTY);
     }
 
-    /** Ratis's gRPC calls a follower {@code n1@group-…->n2}. */
+    /** Returns the peer label. Ratis's gRPC metrics name a follower {@code n1@group-…->n2}. */
     private static Labels peer(String peer) {
       return Labels.of("peer", peer.replaceFirst(".*->", ""));
     }
 
-    /** In snake case, without the words that Prometheus's suffixes say. */
+    /** Converts a name to snake case, and drops the words that Prometheus suffixes replace. */
     private static String stem(String name) {
       return name.replaceAll("([a-z0-9])([A-Z])", "$1_$2")
           .replaceAll("[^A-Za-z0-9_]", "_")

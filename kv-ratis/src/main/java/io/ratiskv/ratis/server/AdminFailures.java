@@ -9,18 +9,22 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The status of a failed answer to an operator. It tells whether a change was made: {@code
- * FAILED_PRECONDITION} and {@code ABORTED}: no; {@code UNAVAILABLE}: perhaps, wholly or in part.
+ * Creates the gRPC errors of admin operations. The status code gives the outcome: {@code
+ * FAILED_PRECONDITION} and {@code ABORTED} mean that nothing changed; {@code UNAVAILABLE} means
+ * that the change may have been applied, fully or in part.
  */
 public final class AdminFailures {
   private AdminFailures() {}
 
-  /** Not made; the same request fails again until something else changes. */
+  /** Returns a non-retryable error: nothing changed, and the request's precondition is not met. */
   public static StatusRuntimeException refused(String why) {
     return Status.FAILED_PRECONDITION.withDescription(why).asRuntimeException();
   }
 
-  /** Not made; the same request may succeed later, or at another server. */
+  /**
+   * Returns a retryable error: nothing changed, and the request may succeed later or on another
+   * server.
+   */
   public static StatusRuntimeException notNow(String why) {
     return Status.ABORTED.withDescription(why).asRuntimeException();
   }
@@ -29,7 +33,7 @@ public final class AdminFailures {
     return Status.UNAVAILABLE.withDescription(why).asRuntimeException();
   }
 
-  /** The failure of a change of members in Ratis. */
+  /** Converts the failure of a Ratis membership change to a gRPC error. */
   static StatusRuntimeException ofChange(@Nullable Throwable failure) {
     @Nullable Throwable cause =
         failure instanceof CompletionException ? failure.getCause() : failure;
@@ -45,7 +49,7 @@ public final class AdminFailures {
     return unknown("the leader changed or stopped during the operation: retry (" + cause + ")");
   }
 
-  /** Any failure as a status, with a description. */
+  /** Converts any failure to a gRPC error with a description. */
   public static StatusRuntimeException asStatus(Throwable failure) {
     @Nullable Throwable cause =
         failure instanceof CompletionException ? failure.getCause() : failure;
@@ -54,7 +58,7 @@ public final class AdminFailures {
         : Status.INTERNAL.withDescription("failed: " + cause).asRuntimeException();
   }
 
-  /** What a failure says. */
+  /** Returns the description of a failure. */
   public static String why(Throwable failure) {
     return String.valueOf(asStatus(failure).getStatus().getDescription());
   }

@@ -17,14 +17,13 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Allows Ratis's tools to show the group and transfer the leadership. They may not change the
- * members or the group: use {@code kv member} for that, because it never reuses an id. Nor may they
- * take snapshots: the state machine writes them on a thread of its own, and Ratis would report
- * success before one is begun.
+ * Restricts the admin port: Ratis's tools may only show the group and transfer leadership. They may
+ * not change the membership or the group; {@code kv member} does that, and never reuses an id. Nor
+ * may they take snapshots: the state machine writes those on a dedicated thread, so Ratis would
+ * report success before the snapshot has started.
  *
- * <p>Ratis's tools ask one server for the members, and then connect to each of them. Ratis only
- * knows the addresses for other servers, so this class adds the addresses of the admin ports to the
- * answer.
+ * <p>Ratis's tools ask one server for the members, and then connect to each member. Ratis knows
+ * only the peer addresses, so this class adds the admin addresses to the response.
  */
 record AdminInterceptor(RaftConfig.Port port, RaftServer server) implements ServerInterceptor {
   private static final Set<MethodDescriptor<?, ?>> ALLOWED =
@@ -50,7 +49,7 @@ record AdminInterceptor(RaftConfig.Port port, RaftServer server) implements Serv
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {
           @Override
-          @SuppressWarnings("unchecked") // It is of the same class.
+          @SuppressWarnings("unchecked") // The new message has the same class.
           public void sendMessage(A message) {
             super.sendMessage(
                 message instanceof GroupInfoReplyProto info ? (A) complete(info) : message);
@@ -59,7 +58,9 @@ record AdminInterceptor(RaftConfig.Port port, RaftServer server) implements Serv
         headers);
   }
 
-  /** Ends a call, whose messages are ignored. */
+  /**
+   * Fails a call with {@code PERMISSION_DENIED}, and returns a listener that ignores its messages.
+   */
   static <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, String reason) {
     call.close(Status.PERMISSION_DENIED.withDescription(reason), new Metadata());
     return new ServerCall.Listener<>() {};

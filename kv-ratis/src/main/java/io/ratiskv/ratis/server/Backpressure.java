@@ -18,7 +18,7 @@ import org.apache.ratis.server.RaftServer;
  * <p>One object serves all streams of a server. Thread-safe.
  */
 final class Backpressure {
-  /** The largest backlog, plus the messages that are not committed yet. */
+  /** The maximum size of the backlog. Messages that are not committed yet may exceed it. */
   static final long MAX_BYTES = 2 * RaftSettings.WINDOW_BYTES;
 
   /** How soon a waiting request notices a closed stream or a new term. */

@@ -22,33 +22,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts an election as soon as the leader's process has ended: its streams end, and its port
- * refuses connections. Ratis 3.3.0 alone takes one to two election timeouts, because it checks only
- * once per timeout whether the leader is silent ({@code FollowerState}).
+ * Starts an election as soon as the leader's process has exited, that is, when its streams close
+ * and its port refuses connections. Ratis 3.3.0 alone takes one to two election timeouts, because
+ * it checks only once per timeout whether the leader is silent ({@code FollowerState}).
  *
- * <p>Each follower asks the others where their logs end. The one with the most advanced log stands
- * for election, as if the leader had transferred its leadership to it (Raft thesis, section 3.10).
- * Between equal logs the first name decides. If this follower isn't elected, the others stand after
- * their usual timeouts.
+ * <p>Each follower asks the others for their last log entry. The follower with the most up-to-date
+ * log becomes a candidate, as if the leader had transferred leadership to it (Raft thesis, section
+ * 3.10). The lowest id breaks a tie. If that follower is not elected, the others start elections
+ * after their usual timeouts.
  *
- * <p>If only the network broke the stream and refuses a new connection, a running leader may lose
- * its leadership once. That is safe, because the election follows Raft's rules.
+ * <p>If a network fault breaks the stream and also refuses a new connection, a running leader may
+ * lose its leadership once. That is safe, because the election follows Raft's rules.
  */
 final class FastFailover {
   private static final Logger LOG = LoggerFactory.getLogger(FastFailover.class);
 
-  /** Before each check. During the first one, the others read what the leader had sent them. */
+  /** The delay before each check. The first one lets followers read the leader's last messages. */
   private static final int PAUSE_MILLIS = 50;
 
-  /** A server that stops ends its streams shortly before it closes its port. */
+  /** How often the port is checked: a stopping server closes its streams before its port. */
   private static final int CHECKS = 10;
 
-  /** Longer than a machine takes to refuse a connection. */
+  /** The connect timeout, which is longer than a host takes to refuse a connection. */
   private static final int CONNECT_MILLIS = 500;
 
   private final PeerGate gate;
 
-  /** Whether a thread checks a leader. Each has two streams, which end at the same time. */
+  /** Whether a thread is checking the leader. A leader's two streams close at the same time. */
   private final AtomicBoolean busy = new AtomicBoolean();
 
   /** Creates a failover that never replaces a leader that the gate blocks. */
@@ -56,7 +56,7 @@ final class FastFailover {
     this.gate = gate;
   }
 
-  /** To be called when a stream ends on which a leader sent its log. Returns at once. */
+  /** Checks the leader in the background. Call it when a replication stream from it closes. */
   void streamEnded(RaftPeerId leader, RaftServer.Division division) {
     if (busy.compareAndSet(false, true)) {
       DaemonThreads.named(division.getId() + "-failover")
@@ -72,7 +72,7 @@ final class FastFailover {
     }
   }
 
-  /** Stands for election if the leader has ended and this server is the best candidate. */
+  /** Starts an election if the leader has exited and this server is the best candidate. */
   void replace(RaftPeerId leader, RaftServer.Division division) {
     try {
       for (int i = 0; i < CHECKS && follows(division, leader); i++) {
@@ -98,14 +98,16 @@ final class FastFailover {
     return info.isFollower() && leader.equals(info.getLeaderId()) && gate.allows(leader.toString());
   }
 
-  /** The end of this server's log, or of the snapshot in its place; null if it has neither. */
+  /**
+   * Returns the position of the last log entry, or else of the snapshot; null if there is neither.
+   */
   static @Nullable TermIndex lastOf(RaftServer.Division division) {
     TermIndex last = division.getRaftLog().getLastEntryTermIndex();
     SnapshotInfo snapshot = division.getStateMachine().getLatestSnapshot();
     return last != null || snapshot == null ? last : snapshot.getTermIndex();
   }
 
-  /** Whether the leader's machine refuses connections to its port. */
+  /** Returns whether the leader's host refuses connections to its peer port. */
   private static boolean hasEnded(@Nullable RaftPeer leader) {
     try {
       if (leader != null) {
@@ -117,10 +119,10 @@ final class FastFailover {
     }
   }
 
-  /** Whether this server reaches a majority, and is the best candidate in it. */
+  /** Returns whether this server reaches a quorum, and is the best candidate in that quorum. */
   private static boolean isFirst(RaftServer.Division division, RaftPeerId leader, TermIndex last) {
     RaftConfiguration members = division.getRaftConf();
-    // While the members change, an election needs two majorities.
+    // During a membership change, an election needs both the old and the new majority.
     if (!members.getPreviousPeers().isEmpty() || members.getPeer(division.getId()) == null) {
       return false;
     }
@@ -149,9 +151,8 @@ final class FastFailover {
   }
 
   /**
-   * Asks another server for its term and the end of its log. The question is a request for a
-   * pre-vote, which changes no term. It names an empty log, so only a server with an empty log
-   * grants it.
+   * Asks a peer for its term and last log entry. Uses a pre-vote request, which changes no term.
+   * The request claims an empty log, so only a server with an empty log grants it.
    */
   static RequestVoteReplyProto ask(RaftServer.Division division, RaftPeerId other)
       throws IOException {

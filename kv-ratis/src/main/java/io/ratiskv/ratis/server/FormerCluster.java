@@ -49,13 +49,13 @@ public record FormerCluster(String sender, List<Peer> members, UUID group) {
   /** Covers several connection attempts of a leader or a candidate. */
   private static final Duration LISTENING_TIME = Duration.ofSeconds(3);
 
-  /** What the sender replies when it is asked about its claim. */
+  /** The result of verifying the claim with its sender. */
   public enum Verdict {
     /** A cluster with this server's cluster name has a quorum, and lists it as a member. */
     CONFIRMED,
     /** The cluster has another name, or no such member. */
     REFUTED,
-    /** The sender cannot be asked, or has no quorum. */
+    /** The sender is unreachable, or has no quorum. */
     UNKNOWN
   }
 

@@ -30,10 +30,12 @@ import org.slf4j.LoggerFactory;
 public final class LeadershipTransfer {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
 
-  /** An election takes a hundredth of this if the servers are connected. */
+  /** The timeout of a transfer. An election among connected servers takes about 1% of it. */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** A follower that answered within this time can lead; heartbeats are at most 250 ms apart. */
+  /**
+   * A transfer target must have responded within this time. Heartbeats are at most 250 ms apart.
+   */
   private static final Duration PRESENT = Duration.ofSeconds(1);
 
   private final ClientId clientId = ClientId.randomId();
@@ -46,8 +48,9 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Transfers leadership to a member. Fails with {@code FAILED_PRECONDITION} if it isn't a member
-   * or doesn't answer, and with {@code ABORTED} if it didn't take over or this server doesn't lead.
+   * Transfers leadership to a member. Fails with {@code FAILED_PRECONDITION} if the target is not a
+   * member or does not respond, and with {@code ABORTED} if it did not take over or this server is
+   * not the leader.
    *
    * <p>Clients have to wait during a failed transfer too, so callers shouldn't retry automatically.
    */
@@ -75,7 +78,7 @@ public final class LeadershipTransfer {
    * Transfers leadership to the most advanced follower before this server stops. Waits four seconds
    * at most. If it fails, the others elect a leader after an election timeout.
    *
-   * @return the new leader's id; empty if this server doesn't lead, or the transfer failed
+   * @return the new leader's id; empty if this server is not the leader, or the transfer failed
    */
   public Optional<String> beforeStop() {
     if (!raft.isLeader()) {
@@ -125,16 +128,16 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Whether Ratis 3.3.0 could not start the transfer, but keeps it pending for ever. The leader
-   * accepts no writes then.
+   * Returns whether Ratis 3.3.0 failed to start the transfer but keeps it pending forever. In that
+   * state the leader accepts no writes.
    */
   private static boolean isAbandoned(@Nullable Throwable failure) {
-    // The text of a transfer's result. Refusals to start a transfer have another one.
+    // Only the result of an accepted transfer has this text; an outright rejection does not.
     return failure instanceof TransferLeadershipException
         && String.valueOf(failure.getMessage()).contains("the current leader is");
   }
 
-  /** Asks Ratis for a transfer; null: this server only steps down. */
+  /** Requests a transfer from Ratis. If {@code next} is null, this server only steps down. */
   private CompletableFuture<RaftClientReply> ask(@Nullable RaftPeerId next) {
     try {
       return division

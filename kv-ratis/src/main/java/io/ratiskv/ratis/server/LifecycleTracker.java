@@ -11,7 +11,7 @@ final class LifecycleTracker {
   private final RaftServer.Division division;
   private final Replay replay;
 
-  /** Must be created when the server has just started. */
+  /** Creates the tracker. The server must have just started. */
   LifecycleTracker(RatisRaft raft) {
     this.raft = raft;
     this.division = raft.division;
@@ -32,7 +32,8 @@ final class LifecycleTracker {
   private boolean isReplaying(KvStateMachine machine) {
     TermIndex applied = machine.getLastAppliedTermIndex();
     if (raft.isLeader()) {
-      // Each term begins with an entry. Once that is applied, all earlier ones are.
+      // A leader appends an entry at the start of its term. Once that entry is applied, so are all
+      // earlier ones.
       return applied.getTerm() != raft.term();
     }
     // Even a suspended replay must not present a cluster that has data as an empty one.

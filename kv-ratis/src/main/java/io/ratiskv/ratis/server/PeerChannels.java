@@ -21,8 +21,8 @@ import org.apache.ratis.util.PeerProxyMap;
 import org.apache.ratis.util.function.CheckedFunction;
 
 /**
- * Gives a server's channels to its peers our name resolver ({@link ServerNames}) and our
- * interceptor ({@link ReplicationCalls}).
+ * Installs our name resolver ({@link ServerNames}) and our interceptor ({@link ReplicationCalls})
+ * on a server's channels to its peers.
  *
  * <p>Ratis 3.3.0 has no setting for either: it builds each channel from the peer's address alone
  * ({@code GrpcServerProtocolClient.buildChannel}). This class prefixes that address with a

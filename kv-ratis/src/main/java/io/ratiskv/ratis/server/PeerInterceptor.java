@@ -39,23 +39,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the requests of other servers, and the answers to them. Ratis 3.3.0 lacks these checks:
+ * Checks requests from peers, and the responses to them. Ratis 3.3.0 lacks these checks:
  *
  * <ul>
- *   <li>The port for servers offers only the service for servers. Ratis also serves its clients and
- *       administrators there, and lets them append entries and change the members.
+ *   <li>The peer port serves only the Raft protocol. Ratis also serves its clients and
+ *       administrators there, and lets them append entries and change the membership.
  *   <li>A request has to name this server. If a new server listens at the address of a removed one,
  *       a leader that doesn't know this yet would count entries on the new server's disk for the
  *       old one, and could commit without a majority.
  *   <li>Only entries on disk are acknowledged. If an entry arrives again while its first copy still
- *       waits to be written, Ratis acknowledges it at once ({@code SegmentedRaftLog.appendImpl}).
- *       Here the call ends instead, and the leader sends the entry again. The flush index decides,
- *       as {@link PendingTruncations} corrects it.
+ *       waits to be written, Ratis acknowledges it immediately ({@code
+ *       SegmentedRaftLog.appendImpl}). Here the call fails instead, and the leader resends the
+ *       entry. The check uses the flush index, as corrected by {@link PendingTruncations}.
  *   <li>Entries wait while too many earlier ones are not applied: see {@link Backpressure}.
- *   <li>A snapshot that is installed ends the streams with unanswered entries. Ratis forgets the
- *       entries that wait for the disk then ({@code SegmentedRaftLogWorker.syncWithSnapshot}),
- *       never answers them, and holds back all later answers of the stream. The leader would count
- *       nothing that this server has.
+ *   <li>Installing a snapshot closes the streams with unacknowledged entries. Ratis drops the
+ *       entries that are waiting for the disk at that point ({@code
+ *       SegmentedRaftLogWorker.syncWithSnapshot}), never replies to them, and holds back all later
+ *       replies on the stream. The leader could then no longer count this server toward a commit.
  *   <li>The files of an incomplete snapshot transfer are deleted when its stream ends.
  *   <li>Votes pass through {@link VoteCall}.
  * </ul>
@@ -101,7 +101,7 @@ final class PeerInterceptor implements ServerInterceptor {
         }
       }
 
-      /** The connection broke. */
+      /** Cleans up after the stream was cancelled or its connection broke. */
       @Override
       public void onCancel() {
         super.onCancel();
@@ -131,33 +131,33 @@ final class PeerInterceptor implements ServerInterceptor {
     }
   }
 
-  /** Checks the requests, which come one after the other, and the answers from many threads. */
+  /** One call from a peer. Requests arrive sequentially; responses come from many threads. */
   private final class PeerCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    /** The id of the asking server; empty before its first request. */
+    /** The id of the calling peer; empty before its first request. */
     private volatile String from = "";
 
-    /** In which the other server leads; null until it sends entries or a heartbeat. */
+    /** The local division that follows the caller; null until it sends entries or a heartbeat. */
     private volatile RaftServer.@Nullable Division led;
 
     private volatile boolean closed;
 
-    /** Whether Ratis handles a request that did not come from the stream. */
+    /** Whether Ratis is handling a synthetic heartbeat from {@link Backpressure}. */
     private volatile boolean isInjecting;
 
-    /** Answering means that a snapshot is installed. */
+    /** Whether the last snapshot chunk has arrived, so that a response signals its installation. */
     private volatile boolean installs;
 
     /** Where Ratis stores the snapshot that arrives on this stream; null if none does. */
     private volatile @Nullable Path transfer;
 
-    /** The call ids of the entries without an answer yet. Guarded by this object. */
+    /** The call ids of the append requests that have no reply yet. Guarded by this. */
     private final ArrayDeque<Long> unanswered = new ArrayDeque<>();
 
     PeerCall(ServerCall<Q, A> call) {
       super(call);
     }
 
-    /** Whether Ratis may handle a request. If not, the call ends. */
+    /** Returns whether Ratis may handle a request. If not, closes the call. */
     boolean accepts(Q message) {
       RaftRpcRequestProto request = parties(message);
       from = request.getRequestorId().toStringUtf8();
@@ -178,7 +178,7 @@ final class PeerInterceptor implements ServerInterceptor {
               new Metadata());
           return false;
         }
-        // The field leaderCommit is capped at the entries of the message.
+        // Use the commit infos, because leaderCommit is capped at the last entry in the message.
         for (CommitInfoProto commit : append.getCommitInfosList()) {
           leaderProgress.accumulateAndGet(commit.getCommitIndex(), Math::max);
         }
@@ -197,7 +197,7 @@ final class PeerInterceptor implements ServerInterceptor {
       return !closed;
     }
 
-    /** Blocks while this server has no capacity for a request. False if the call has ended. */
+    /** Blocks while this server has no capacity for a request. Returns false if the call closed. */
     @SuppressWarnings("unchecked") // A heartbeat has the type of the request.
     boolean awaitCapacity(Q message, Consumer<Q> ratis) {
       RaftServer.Division division = led;
@@ -226,7 +226,10 @@ final class PeerInterceptor implements ServerInterceptor {
       }
     }
 
-    /** gRPC's stub asks for the next message after each one, which would fill the heap. */
+    /**
+     * Ignores demand caused by a synthetic heartbeat. gRPC's stub requests another message after
+     * each one that it handles, which would fill the heap.
+     */
     @Override
     public void request(int messages) {
       if (!isInjecting) {
@@ -234,7 +237,7 @@ final class PeerInterceptor implements ServerInterceptor {
       }
     }
 
-    /** Ratis answers entries in their order. */
+    /** Records an append request. Ratis replies to these in order. */
     private synchronized void awaitsAnswer(long callId) {
       unanswered.add(callId);
     }
@@ -282,7 +285,7 @@ final class PeerInterceptor implements ServerInterceptor {
       }
     }
 
-    /** Ends the stream as Ratis does for a failed request, so that the leader sends it again. */
+    /** Closes the stream as Ratis does for a failed request, so that the leader resends it. */
     private void sendAgain(long callId, String why) {
       Metadata trailers = new Metadata();
       trailers.put(GrpcUtil.CALL_ID, String.valueOf(callId));
@@ -294,14 +297,17 @@ final class PeerInterceptor implements ServerInterceptor {
     public synchronized void close(Status status, Metadata trailers) {
       if (!closed) {
         closed = true;
-        // Ratis attaches the exception as a Java object. Nobody should deserialize it, and it can
-        // be too long.
+        // Ratis attaches the serialized Java exception. No peer should deserialize it, and it can
+        // be too large.
         trailers.discardAll(GrpcUtil.EXCEPTION_OBJECT_KEY);
         super.close(status, trailers);
       }
     }
 
-    /** After a complete transfer Ratis has renamed the directory, and nothing is deleted. */
+    /**
+     * Deletes an incomplete snapshot. After a complete transfer Ratis has renamed the directory, so
+     * nothing is deleted.
+     */
     private void deleteTransfer() {
       Path directory = transfer;
       try {
@@ -323,7 +329,7 @@ final class PeerInterceptor implements ServerInterceptor {
     }
   }
 
-  /** As {@link #division}, prepared to receive entries. */
+  /** Returns the group's division, prepared to receive entries; null if it is not running. */
   private RaftServer.@Nullable Division followerOf(RaftGroupIdProto group) {
     RaftServer.Division division = division(group);
     if (division == null || !division.getInfo().isAlive()) {
@@ -345,7 +351,10 @@ final class PeerInterceptor implements ServerInterceptor {
     }
   }
 
-  /** Returns null if the request is not for this cluster, or its id is not a plain file name. */
+  /**
+   * Returns the temporary directory of a snapshot transfer; null if the request is not for this
+   * cluster, or its id is not a plain file name.
+   */
   private @Nullable Path transferDirectory(InstallSnapshotRequestProto request) {
     RaftServer.Division division = division(request.getServerRequest().getRaftGroupId());
     String id = request.getSnapshotChunk().getRequestId();
@@ -356,7 +365,7 @@ final class PeerInterceptor implements ServerInterceptor {
     return temporary.resolve("snapshot-" + id);
   }
 
-  /** The part of a request that names the sender and the addressee. */
+  /** Returns the request header, which names the sender and the recipient. */
   static RaftRpcRequestProto parties(Object message) {
     if (message instanceof AppendEntriesRequestProto append) {
       return append.getServerRequest();
@@ -373,7 +382,7 @@ final class PeerInterceptor implements ServerInterceptor {
     return RaftRpcRequestProto.getDefaultInstance();
   }
 
-  /** Null while the server is starting or stopping. */
+  /** Returns the group's division; null if it is unknown, or the server is starting or stopping. */
   private RaftServer.@Nullable Division division(RaftGroupIdProto group) {
     try {
       return server.getDivision(RaftGroupId.valueOf(group.getId()));

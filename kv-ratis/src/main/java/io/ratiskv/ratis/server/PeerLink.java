@@ -22,7 +22,7 @@ final class PeerLink {
   /** The lowest bandwidth that is not mistaken for a dead connection: 0.5 Mbit/s. */
   static final long MIN_BYTES_PER_SECOND = 62_500;
 
-  /** Successive attempts wait up to this many timeouts: a TLS handshake may take long. */
+  /** The timeout grows with each reconnect up to this factor, as a TLS handshake may be slow. */
   private static final int MAX_PATIENCE = 3;
 
   /** A replication or snapshot stream. */
@@ -56,7 +56,7 @@ final class PeerLink {
   private final Silence heartbeats = new Silence();
   private final RecentMinimum roundTrip = new RecentMinimum(Duration.ofSeconds(4));
 
-  /** What is in flight on the stream of the latest data; empty once another stream is opened. */
+  /** The messages in flight on the stream that last sent data; reset when a new stream opens. */
   private Queue<Sent> current = new ArrayDeque<>();
 
   private boolean isProbing;
@@ -121,7 +121,7 @@ final class PeerLink {
     }
   }
 
-  /** This server has stopped replicating to the peer, so it expects no heartbeat response. */
+  /** Stops expecting a heartbeat response, because replication to the peer has stopped. */
   synchronized void replicationStopped() {
     heartbeats.isWaiting = false;
   }
@@ -133,7 +133,7 @@ final class PeerLink {
     return now;
   }
 
-  /** Returns whether this response ends an outage. */
+  /** Records the response to a ping, and returns whether it ends an outage. */
   synchronized boolean pingAnswered(long sentNanos) {
     long now = nanoTime.getAsLong();
     data.isWaiting = false;
@@ -145,7 +145,7 @@ final class PeerLink {
     return hasRecovered;
   }
 
-  /** Whether the connections have to be replaced. */
+  /** Returns whether the connections have to be replaced. */
   synchronized boolean isDead(Duration timeout) {
     long now = nanoTime.getAsLong();
     long allowed = timeout.toNanos() * Math.min(reconnects + 1, MAX_PATIENCE);
@@ -154,7 +154,7 @@ final class PeerLink {
       inTransit += pending.isEmpty() ? 0 : pending.element().bytes();
     }
     long transfer = TimeUnit.SECONDS.toNanos(inTransit) / MIN_BYTES_PER_SECOND;
-    // While pings succeed, the peer is more likely busy than only one connection dead.
+    // While pings succeed, a busy peer is more likely than a dead heartbeat connection.
     long heartbeatAllowed = data.nanos(now) > allowed ? allowed : timeout.toNanos() * MAX_PATIENCE;
     return heartbeats.nanos(now) > heartbeatAllowed || data.nanos(now) > allowed + transfer;
   }
@@ -167,34 +167,34 @@ final class PeerLink {
     return List.copyOf(streams.keySet());
   }
 
-  /** Whether the peer has responded since the connections were last replaced. */
+  /** Returns whether the peer has responded since the connections were last replaced. */
   synchronized boolean isUp() {
     return reconnects == 0;
   }
 
-  /** The bytes of entries and snapshot data in flight. */
+  /** Returns the bytes of entries and snapshot data in flight. */
   synchronized long unacknowledgedBytes() {
     return unacknowledgedBytes;
   }
 
   /**
-   * Whether the end of the follower's log is uncertain: from a new or broken stream, or a
-   * rejection, until the follower has accepted the last data in flight.
+   * Returns whether the end of the follower's log is uncertain. That holds from a new or broken
+   * stream, or a rejection, until the follower has accepted the last data in flight.
    */
   synchronized boolean isProbing() {
     return isProbing;
   }
 
   /**
-   * Whether further entries have to wait. While probing, only one message is in flight. Otherwise
-   * each rejection would resend entries that are still in transit, and the duplicates would be
-   * rejected in turn.
+   * Returns whether further entries have to wait. While probing, only one message is in flight.
+   * Otherwise each rejection would resend entries that are still in transit, and the duplicates
+   * would be rejected in turn.
    */
   synchronized boolean isFull(long windowBytes) {
     return unacknowledgedBytes >= windowBytes || (isProbing && !current.isEmpty());
   }
 
-  /** How long the peer takes to write entries: its last write, or a longer one in progress. */
+  /** Returns the peer's write latency: that of its last write, or of a longer one in progress. */
   synchronized long writeNanos() {
     long longest = lastWriteNanos;
     for (Queue<Sent> pending : streams.values()) {
@@ -205,7 +205,7 @@ final class PeerLink {
     return longest;
   }
 
-  /** The network round-trip time: the fastest recent response; 0 before the first. */
+  /** Returns the network round-trip time: the fastest recent response, or 0 before the first. */
   synchronized long roundTripNanos() {
     return roundTrip.get();
   }

@@ -33,15 +33,16 @@ final class PeerLinks {
   private final Set<RaftPeerId> pinging = ConcurrentHashMap.newKeySet();
   private long checkedNanos = System.nanoTime();
 
-  /** Returns the link to a peer. Any thread may call. */
+  /** Returns the link to a peer. Thread-safe. */
   PeerLink to(RaftPeerId peer) {
     return links.computeIfAbsent(peer, id -> new PeerLink(System::nanoTime));
   }
 
   /**
-   * To be called twice a second, by one thread.
+   * Pings each peer and replaces dead connections. Call it twice a second, from one thread.
    *
-   * @param joining servers that get entries from this leader, members or not
+   * @param joining the servers that this leader replicates to, including those that are not members
+   *     yet
    */
   void check(RaftServer.Division division, Collection<RaftPeerId> joining) {
     Set<RaftPeerId> peers = new HashSet<>(joining);
@@ -51,7 +52,7 @@ final class PeerLinks {
     if (!division.getInfo().isLeader()) {
       links.keySet().retainAll(peers);
     }
-    // After a pause, the responses may be waiting unread.
+    // After a pause of this process, responses may have arrived but not been read yet.
     boolean wasPaused = System.nanoTime() - checkedNanos > PAUSE_NANOS;
     for (RaftPeerId peer : peers) {
       PeerLink link = to(peer);

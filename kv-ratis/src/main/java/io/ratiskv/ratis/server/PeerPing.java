@@ -24,7 +24,7 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
  * @param server the receiving server
  */
 record PeerPing(RaftServer server) implements ServerInterceptor {
-  /** Completes with whether that peer responded. Does not block. */
+  /** Pings a peer without blocking. The future tells whether the peer responded. */
   static CompletableFuture<Boolean> send(RaftServer server, RaftPeerId peer) {
     ReadIndexRequestProto ping =
         ReadIndexRequestProto.newBuilder()
@@ -42,7 +42,7 @@ record PeerPing(RaftServer server) implements ServerInterceptor {
     }
   }
 
-  /** Releases up to 0.2.0 reject the call, which proves the connection just as well. */
+  /** Returns whether a release up to 0.2.0 rejected the ping, which also proves the connection. */
   private static boolean isFromOlderRelease(Throwable failure) {
     return Status.fromThrowable(failure).getCode() == Status.Code.FAILED_PRECONDITION;
   }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * the bytes in flight, and wakes up only if there is something to send.
  */
 public final class PeerRpcType implements RpcType {
-  /** Ratis creates one object for each server, by this name. */
+  /** Returns the class name, from which Ratis creates one instance per server. */
   @Override
   public String name() {
     return PeerRpcType.class.getName();
@@ -91,7 +91,10 @@ public final class PeerRpcType implements RpcType {
       }
     }
 
-    /** Ratis's own interval is half the election timeout, which leaves no margin for a pause. */
+    /**
+     * Shortens the heartbeat interval. Ratis's own is half the election timeout, which leaves no
+     * margin for a pause.
+     */
     @Override
     public long getHeartbeatWaitTimeMs() {
       long sinceResponse = getFollower().getLastRpcResponseTime().elapsedTimeMs();
@@ -102,9 +105,9 @@ public final class PeerRpcType implements RpcType {
     }
 
     /**
-     * Ratis forgets a request after its timeout, even if it is still in transit on a slow link. The
-     * next heartbeat would overtake it, find the follower's log too short, and have everything sent
-     * again.
+     * Returns whether data is still unacknowledged. Ratis forgets a request after its timeout, even
+     * if it is still in transit on a slow link. The next heartbeat would overtake it, find the
+     * follower's log too short, and cause everything to be resent.
      */
     @Override
     public boolean hasPendingDataRequests() {
@@ -138,7 +141,10 @@ public final class PeerRpcType implements RpcType {
       return chunks.of(super.newInstallSnapshotRequests(requestId, snapshot));
     }
 
-    /** Includes the follower's last entry, whose term the next request has to name. */
+    /**
+     * Returns the first log index to retain for this follower. That includes the follower's last
+     * entry, whose term the next request has to name.
+     */
     private long neededIndex(SnapshotInfo sent) {
       return isRunning()
           ? Math.max(sent.getIndex(), getFollower().getMatchIndex())
@@ -154,7 +160,10 @@ public final class PeerRpcType implements RpcType {
       return signal;
     }
 
-    /** Ratis 3.3.0 wakes up for each acknowledgement and commit: four times for a single write. */
+    /**
+     * Wakes the appender only if there is something to send. Ratis 3.3.0 wakes it for each
+     * acknowledgement and commit: four times for a single write.
+     */
     @Override
     public void notifyLogAppender() {
       if (shouldSendAppendEntries()) {
@@ -164,8 +173,8 @@ public final class PeerRpcType implements RpcType {
   }
 
   /**
-   * A signal that ends the next wait if nobody is waiting yet. Ratis's own signal is lost then.
-   * That was harmless only because another one followed soon.
+   * A signal that is kept for the next wait if no thread is waiting yet. Ratis's own signal is lost
+   * in that case, which is harmless only as long as redundant signals follow.
    *
    * <p>One thread waits; any thread may signal.
    */

@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Judges a server by progress instead of heartbeats. Keeps its peer connections alive, measures how
- * long entries wait to be applied, and moves the leadership away from a hung disk.
+ * Monitors a server's health by its progress rather than by heartbeats. Keeps its peer connections
+ * alive, measures how long entries wait to be applied, and moves the leadership away from a hung
+ * disk.
  */
 public final class RaftHealth {
   private static final Logger LOG = LoggerFactory.getLogger(RaftHealth.class);
@@ -35,7 +36,7 @@ public final class RaftHealth {
    */
   public record Progress(boolean hasCaughtUp, Duration delay, boolean isStalled) {}
 
-  /** Measures how long an index takes to reach the value that another one had. */
+  /** Measures how long one log index takes to catch up with an earlier value of another. */
   static final class Delay {
     private long target = -1;
     private long sinceNanos;
@@ -62,7 +63,7 @@ public final class RaftHealth {
     this.transfer = transfer;
   }
 
-  /** To be called twice a second, by one thread. Waits for no disk or network. */
+  /** Updates the measurements. Call it twice a second, from one thread. Does not block on I/O. */
   public void check() {
     List<RaftPeerId> followers =
         raft.followers().stream().map(each -> RaftPeerId.valueOf(each.getId().getId())).toList();
@@ -75,7 +76,7 @@ public final class RaftHealth {
             .filter(PeerLink::isUp)
             .sorted(Comparator.comparingLong(PeerLink::roundTripNanos))
             .toList();
-    // The followers that make a quorum together with this server.
+    // The number of followers that form a quorum together with this server.
     int needed = raft.size() / 2;
     raft.roundTripNanos =
         needed == 0 || voters.size() < needed ? 0 : voters.get(needed - 1).roundTripNanos();
@@ -111,7 +112,7 @@ public final class RaftHealth {
     return voters.stream().filter(link -> link.writeNanos() < limit).count();
   }
 
-  /** As of the last check. Any thread may call. */
+  /** Returns the progress as of the last check. Thread-safe. */
   public Progress progress() {
     return progress;
   }

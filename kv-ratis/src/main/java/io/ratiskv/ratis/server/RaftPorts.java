@@ -19,8 +19,8 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ports at which a Ratis server listens: one for the other servers only, and optionally one for
- * administrators with Ratis's own tools, {@code ratis sh} and {@code RaftClient.admin()}.
+ * The ports of a Ratis server: the peer port, and an optional admin port for Ratis's own tools,
+ * {@code ratis sh} and {@code RaftClient.admin()}.
  */
 public final class RaftPorts implements GrpcServices.Customizer {
   private static final String NAME = RaftPorts.class.getName();
@@ -30,12 +30,12 @@ public final class RaftPorts implements GrpcServices.Customizer {
   private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 20;
 
   /**
-   * After each error Ratis 3.3.0 leaves a call open that it doesn't use any more ({@code
-   * GrpcLogAppender.resetClient}). It ends with its connection.
+   * The maximum age of a connection. After each error Ratis 3.3.0 leaks an open call ({@code
+   * GrpcLogAppender.resetClient}), which is freed only when its connection closes.
    */
   private static final long CONNECTION_DAYS = 1;
 
-  /** How long calls may go on after that. A leader's calls never end by themselves. */
+  /** The grace period for calls at the maximum age. A leader's streams never complete. */
   private static final long LAST_CALLS_SECONDS = 1;
 
   final PeerLinks links = new PeerLinks();
@@ -60,8 +60,8 @@ public final class RaftPorts implements GrpcServices.Customizer {
   }
 
   /**
-   * Has a server use these ports. It has to be built with {@code properties} and the returned
-   * parameters.
+   * Configures a server to use these ports. Build the server with {@code properties} and the
+   * returned parameters.
    */
   public Parameters configure(RaftProperties properties) {
     RaftConfigKeys.Rpc.setType(properties, new PeerRpcType());
@@ -86,7 +86,7 @@ public final class RaftPorts implements GrpcServices.Customizer {
     return parameters.getNonNull(NAME, RaftPorts.class);
   }
 
-  /** Ratis's server calls this while it is being made, and then {@link #customize}. */
+  /** Records the server. Called during its construction, before {@link #customize}. */
   void open(RaftServer raft) {
     server = raft;
   }
@@ -99,13 +99,14 @@ public final class RaftPorts implements GrpcServices.Customizer {
     RaftConfig.Port port = isForServers ? own : requireNonNull(admin);
     PortTls shown = port.tls();
     if (shown != null) {
-      // In place of the context that Ratis makes from the same credentials. It resumes TLS sessions
-      // without checking the certificate again, even if its authority is no longer trusted.
+      // Replaces the context that Ratis builds from the same credentials. Ratis's context resumes
+      // TLS sessions without rechecking the certificate, even if its CA is no longer trusted.
       builder.sslContext(shown.listening());
     }
     builder
         .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
-        // Closes what a vanished peer has left open. gRPC clients accept any number of pings.
+        // Closes the connections of a peer that has vanished. gRPC clients accept any number of
+        // pings.
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .maxConnectionAge(CONNECTION_DAYS, TimeUnit.DAYS)

@@ -13,18 +13,18 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Every setting of Ratis whose default is unsuitable in 3.3.0, with the reason. {@code
- * RaftSettingsTest} has the defaults on which we rely.
+ * Overrides every Ratis 3.3.0 setting whose default is unsuitable, each with its reason. {@code
+ * RaftSettingsTest} checks the defaults that we rely on.
  */
 public final class RaftSettings {
   /**
-   * The most unacknowledged bytes for one follower, plus one message. 16 MiB fill a link of 1
-   * Gbit/s at a round-trip time of 130 ms.
+   * The limit of unacknowledged bytes per follower, which one message may exceed. 16 MiB fill a
+   * link of 1 Gbit/s at a round-trip time of 130 ms.
    */
   static final long WINDOW_BYTES = Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 32);
 
   /**
-   * Ratis's limit for a log entry, including what Ratis adds: twice our largest entry. A larger
+   * Ratis's limit for a log entry, including Ratis's overhead: twice our largest entry. A larger
    * entry costs the leader its leadership, and makes a log unreadable.
    */
   public static final int MAX_LOG_ENTRY_BYTES = 2 * Limits.MAX_ENTRY_BYTES;
@@ -44,7 +44,7 @@ public final class RaftSettings {
     bounds(properties);
   }
 
-  /** Sets the folder of Ratis's log. The default is in the temporary folder. */
+  /** Sets Ratis's storage directory. The default is inside the temporary directory. */
   public static void storage(RaftProperties properties, Path folder) {
     RaftServerConfigKeys.setStorageDir(properties, List.of(folder.toFile()));
   }
@@ -70,13 +70,14 @@ public final class RaftSettings {
   private static void log(RaftProperties properties, long segmentBytes) {
     // The default sleeps for a millisecond between two messages to a follower.
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
-    // After thirty errors the default waits 5 s, and a follower that is back waits with it.
+    // After thirty errors the default backs off for 5 s, which delays a follower that has
+    // recovered.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "10ms,10, 500ms,1000000000");
     // The default writes a metadata entry for each commit: twice the entries and twice the fsyncs.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
-    // If entries arrive again while an append with the same first index is pending, a follower
-    // takes them for that append (NavigableIndices.alreadyExists). If there are more than are
-    // pending, it acknowledges the rest without ever writing it.
+    // With the default, if entries are resent while an append with the same first index is pending,
+    // a follower mistakes them for that append (NavigableIndices.alreadyExists). If the resent
+    // request is longer, it acknowledges the extra entries without ever writing them.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
     // Ratis extends a segment by writing zeros, and commits wait for them to reach the disk. All
@@ -98,7 +99,7 @@ public final class RaftSettings {
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, true);
     RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(properties, 1);
     RaftServerConfigKeys.Snapshot.setCreationGap(properties, 1);
-    // Without a snapshot a stop is quick, and the next start reads the log.
+    // Skipping the snapshot keeps a shutdown fast; the next start replays the log.
     RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
     RaftServerConfigKeys.Snapshot.setTriggerWhenRemoveEnabled(properties, false);
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
@@ -118,16 +119,15 @@ public final class RaftSettings {
     // The defaults, 8 messages and 1 MiB, limit the throughput between distant servers.
     GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, 64);
     GrpcConfigKeys.setFlowControlWindow(properties, SizeInBytes.valueOf(WINDOW_BYTES));
-    // More entries than we ever have in flight, so Ratis never refuses one. Its refusal would close
+    // More entries than we ever have in flight, so Ratis never rejects one. A rejection would close
     // streams.
     RaftServerConfigKeys.Write.setElementLimit(properties, 64);
     RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(128L << 20));
-    // A thread that submits an entry, often an event loop, would wait for the disk if this were
-    // full.
+    // If this queue were full, the submitting thread, often an event loop, would wait for the disk.
     RaftServerConfigKeys.Log.setQueueByteLimit(properties, SizeInBytes.valueOf(128L << 20));
     SizeInBytes appender = SizeInBytes.valueOf(MAX_LOG_ENTRY_BYTES);
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, appender);
-    // Has to hold the largest entry and its frame.
+    // The write buffer must hold the largest entry and its framing.
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(appender.getSize() + 64));
     // Ratis requires at least a megabyte more than the appender's limit.

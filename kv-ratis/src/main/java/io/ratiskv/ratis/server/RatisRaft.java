@@ -52,10 +52,9 @@ import org.slf4j.LoggerFactory;
 public final class RatisRaft implements Raft {
   private static final Logger LOG = LoggerFactory.getLogger(RatisRaft.class);
 
-  /** New in each process, because call ids start again there. */
+  /** Random for each process, because call ids restart with the process. */
   private final ClientId clientId = ClientId.randomId();
 
-  /** For the classes of this package. */
   final RaftServer.Division division;
 
   /** Measured by {@link RaftHealth}. */
@@ -63,23 +62,23 @@ public final class RatisRaft implements Raft {
 
   private final LifecycleTracker lifecycle;
 
-  /** For a division with a {@link KvStateMachine} that has just started. */
+  /** Wraps a division that has just started and runs a {@link KvStateMachine}. */
   public RatisRaft(RaftServer.Division division) {
     this.division = division;
     this.lifecycle = new LifecycleTracker(this);
   }
 
-  /** This server's id. */
+  /** Returns this server's id. */
   public String id() {
     return division.getId().toString();
   }
 
-  /** This server's name in its Raft group, as Ratis writes it. */
+  /** Returns this server's Ratis member id, such as {@code n1@group-…}. */
   public String nameInGroup() {
     return division.getMemberId().toString();
   }
 
-  /** The id of the Raft group, as all of its servers know it. */
+  /** Returns the id of the Raft group, which is the same on all its servers. */
   public ByteString group() {
     return division.getMemberId().getGroupId().toByteString();
   }
@@ -133,7 +132,7 @@ public final class RatisRaft implements Raft {
     return members;
   }
 
-  /** The members, by id. */
+  /** Returns the members, sorted by id. */
   public List<Peer> members() {
     return division.getRaftConf().getCurrentPeers().stream()
         .map(Peer::of)
@@ -141,7 +140,10 @@ public final class RatisRaft implements Raft {
         .toList();
   }
 
-  /** Whether the members seem to be changing. Ratis checks it again for each {@link #change}. */
+  /**
+   * Returns whether a membership change appears to be in progress. Ratis checks this again for each
+   * {@link #change}.
+   */
   public boolean isChanging() {
     RaftConfiguration members = division.getRaftConf();
     return members.getLogEntryIndex() > division.getRaftLog().getLastCommittedIndex()
@@ -152,9 +154,9 @@ public final class RatisRaft implements Raft {
   }
 
   /**
-   * Changes the members, at the leader. Fails as {@link AdminFailures} describes.
+   * Changes the membership; call it on the leader. Fails as {@link AdminFailures} describes.
    *
-   * @param from the expected members; if they are others, nothing is changed
+   * @param from the expected current members; if the actual ones differ, nothing is changed
    */
   public CompletableFuture<?> change(List<Peer> from, List<Peer> to) {
     SetConfigurationRequest request =
@@ -183,7 +185,7 @@ public final class RatisRaft implements Raft {
         });
   }
 
-  /** Where this server stands now. */
+  /** Returns this server's current Raft status. */
   public RaftStatus status() {
     DivisionInfo info = division.getInfo();
     RaftPeerId leader = info.getLeaderId();
@@ -214,7 +216,10 @@ public final class RatisRaft implements Raft {
     return info.isAlive() ? "" : info.getLifeCycleState().name();
   }
 
-  /** Those that stay members count all the time while the members change; a new one doesn't. */
+  /**
+   * Returns whether this server is a voting member. During a membership change, only servers in
+   * both configurations count.
+   */
   boolean votes() {
     RaftConfiguration members = division.getRaftConf();
     return isMember()
@@ -222,7 +227,7 @@ public final class RatisRaft implements Raft {
             || members.getPreviousPeers().stream().anyMatch(this::isSelf));
   }
 
-  /** Whether the server is in the newest list of the members. */
+  /** Returns whether this server is in the latest configuration. */
   public boolean isMember() {
     return division.getRaftConf().getCurrentPeers().stream().anyMatch(this::isSelf);
   }
@@ -231,14 +236,14 @@ public final class RatisRaft implements Raft {
     return peer.getId().equals(division.getId());
   }
 
-  /** The servers to which this leader sends entries; also one that is being added. */
+  /** Returns the servers that this leader replicates to, including any that is being added. */
   List<ServerRpcProto> followers() {
     return division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
   }
 
   /**
-   * The ids of the servers that answered this leader within that time, and its own. One that is
-   * being added may be among them.
+   * Returns the ids of this leader and of the servers that responded to it within the given time.
+   * May include a server that is being added.
    */
   public Set<String> present(Duration within) {
     Set<String> present = new HashSet<>(Set.of(id()));
@@ -250,20 +255,20 @@ public final class RatisRaft implements Raft {
     return present;
   }
 
-  /** A server with a vote, and its address for clients. */
+  /** A voting member and its client address. */
   public record Voter(String id, String endpoint) {}
 
   /**
-   * What a leader believes.
+   * A leader's own view of its leadership, not confirmed by a quorum.
    *
-   * @param committed the index of a committed entry of its term. All acknowledged writes are up to
-   *     there, unless another server leads
+   * @param committed the index of a committed entry of its term. It covers all acknowledged writes,
+   *     unless another server has become the leader
    */
   public record Lead(long term, long committed, List<Voter> others) {}
 
   /**
-   * Null if this server doesn't lead, has committed no entry of its term yet, or the voters are
-   * being changed.
+   * Returns this leader's view; null if this server is not the leader, has not committed an entry
+   * of its term yet, or a membership change is in progress.
    */
   public @Nullable Lead lead() {
     DivisionInfo info = division.getInfo();
@@ -272,7 +277,7 @@ public final class RatisRaft implements Raft {
     long committed = division.getRaftLog().getLastCommittedIndex();
     RaftConfiguration members = division.getRaftConf();
     if (!isReady
-        // That it is ready may still be said of an earlier leadership.
+        // isLeaderReady may still refer to an earlier term in which this server was the leader.
         || !isOfTerm(term, committed)
         || info.getCurrentTerm() != term
         || !members.getPreviousPeers().isEmpty()
@@ -288,24 +293,24 @@ public final class RatisRaft implements Raft {
             .toList());
   }
 
-  /** Also false if the entry is no longer in the log, but only in a snapshot. */
+  /** Returns whether the entry at an index has this term; false if it was compacted away. */
   private boolean isOfTerm(long term, long index) {
     TermIndex entry = division.getRaftLog().getTermIndex(index);
     return entry != null && entry.getTerm() == term;
   }
 
-  /** The folder of the log's files. */
+  /** Returns the directory of the log segments. */
   public Path logDirectory() {
     return division.getRaftStorage().getStorageDir().getCurrentDir().toPath();
   }
 
-  /** The log index of the newest snapshot; -1: none. */
+  /** Returns the log index of the newest snapshot, or -1 if there is none. */
   long snapshotIndex() {
     SnapshotInfo latest = division.getStateMachine().getLatestSnapshot();
     return latest == null ? -1 : latest.getIndex();
   }
 
-  /** The newest snapshot. A newer one may replace the file before it is opened. */
+  /** Returns the newest snapshot file. A newer snapshot may replace it before it is opened. */
   public Optional<Path> snapshotFile() {
     return Optional.ofNullable(division.getStateMachine().getLatestSnapshot())
         .map(snapshot -> snapshot.getFiles().get(0).getPath());
@@ -349,7 +354,11 @@ public final class RatisRaft implements Raft {
     return machine().readAt(index, reader);
   }
 
-  /** Asks the division: Ratis's server would pass the entry to another thread and wait for it. */
+  /**
+   * Calls the division directly, because {@code RaftServer} would hand each request to another
+   * thread and wait for it. Replies arrive through the {@code EntryMessage}; Ratis's future matters
+   * only for an entry that was not applied.
+   */
   @Override
   public CompletableFuture<Optional<Refusal.Builder>> submit(EntryMessage entry) {
     RaftClientRequest request =
@@ -370,7 +379,7 @@ public final class RatisRaft implements Raft {
     return reply.handle((done, failure) -> refusal(done, failure, this));
   }
 
-  /** Empty if an entry was applied; else why Ratis rejected it, or may have. */
+  /** Returns why Ratis rejected an entry, or may have; empty if the entry was applied. */
   public static Optional<Refusal.Builder> refusal(
       @Nullable RaftClientReply reply, @Nullable Throwable failure, Raft raft) {
     return reply != null && reply.isSuccess()

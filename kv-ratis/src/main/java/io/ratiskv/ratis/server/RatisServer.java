@@ -28,11 +28,11 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
 
-/** Starts and ends the Ratis server of one data folder. */
+/** Starts and stops the Ratis server of one data directory. */
 public final class RatisServer implements Closeable {
   static {
-    // Ratis would end the process when it can't open a port. The call also replaces the handler of
-    // uncaught exceptions.
+    // Ratis would exit the process if it cannot open a port. Disabling that also replaces the
+    // default uncaught exception handler, so restore the handler.
     Thread.UncaughtExceptionHandler handler = Thread.getDefaultUncaughtExceptionHandler();
     ExitUtils.disableSystemExit();
     Thread.setDefaultUncaughtExceptionHandler(handler);
@@ -48,9 +48,9 @@ public final class RatisServer implements Closeable {
   /**
    * Creates a server that waits for {@link #start}.
    *
-   * @param folder its files were checked
+   * @param folder the data directory, whose files must have been checked
    * @param gate closed when this server stops or fails
-   * @param fatal told when the server must end because of a failure. The gate is closed first
+   * @param fatal called when the server must halt because of a failure. The gate is closed first
    */
   public RatisServer(RaftConfig config, DataDirectory folder, PeerGate gate, Fatal fatal)
       throws IOException {
@@ -81,14 +81,14 @@ public final class RatisServer implements Closeable {
                 id ->
                     new KvStateMachine(
                         config.snapshots(), guard, guard::membersWritten, guard::persistVote))
-            // The default, FORMAT, fails on a folder that is there.
+            // The default, FORMAT, fails if the directory already exists.
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
   }
 
   /**
-   * Ratis prefers the members in the log or a snapshot. A server that joins has none, so it can't
-   * vote or become a candidate before the leader has sent them.
+   * Returns the initial members, which Ratis uses unless the log or a snapshot has a configuration.
+   * A joining server has none, so it cannot vote or become a candidate until the leader sends them.
    */
   private static List<RaftPeer> firstMembers(RaftConfig config, DataDirectory folder) {
     return folder.incarnation().status() == Incarnation.Status.JOINED
@@ -100,7 +100,7 @@ public final class RatisServer implements Closeable {
    * Starts the server. Returns when its ports are open.
    *
    * @throws DamagedSnapshotsException if no snapshot can be used
-   * @throws IOException if it can't start; it has to be closed then
+   * @throws IOException if the server cannot start; the caller must still close it
    */
   public void start() throws IOException {
     try {
@@ -124,7 +124,7 @@ public final class RatisServer implements Closeable {
     }
   }
 
-  /** The running server, as the service sees it. */
+  /** Returns the service's view of the running server. */
   public RatisRaft raft() throws IOException {
     return new RatisRaft(server.getDivision(group));
   }
@@ -137,12 +137,15 @@ public final class RatisServer implements Closeable {
     return Optional.ofNullable(formerCluster.getAndSet(null));
   }
 
-  /** Ends the server after a failure, with the files that its next start needs. */
+  /**
+   * Returns the handler that halts the server after a failure. It first restores the files that the
+   * next start needs.
+   */
   public Fatal fatal() {
     return guard;
   }
 
-  /** Puts back what Ratis should have written. To be called a few times a second. */
+  /** Restores metadata files that Ratis failed to write. Call it a few times a second. */
   public void checkFiles() {
     guard.check();
   }
@@ -150,7 +153,7 @@ public final class RatisServer implements Closeable {
   @Override
   public void close() throws IOException {
     gate.close();
-    // Already before Ratis is closed, which can take long.
+    // Restore the metadata files now too, because closing Ratis can take a long time.
     guard.checkStopped();
     awaitRoleChange();
     server.close();
@@ -158,8 +161,9 @@ public final class RatisServer implements Closeable {
   }
 
   /**
-   * Ratis changes its role under the division's monitor, but closes without it. A step-down that
-   * overlaps the close would start a follower thread that never stops.
+   * Waits for a role change in progress. Ratis changes its role under the division's monitor, but
+   * closes without it. A step-down that overlaps the close would start a follower thread that never
+   * stops.
    */
   private void awaitRoleChange() {
     RaftServer.Division division = started;

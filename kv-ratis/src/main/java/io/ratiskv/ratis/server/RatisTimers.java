@@ -10,19 +10,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the threads of Ratis's timers. All servers of a JVM share them, and Ratis 3.3.0 never ends
- * them: they would keep an application that was stopped, with all its classes, in memory. Ratis has
- * no method for that, so this changes two of its private fields. If they are gone, the threads
- * stay.
+ * Stops Ratis's timer threads. All servers in a JVM share them, and Ratis 3.3.0 never stops them,
+ * so they would keep a stopped application and all its classes in memory. Ratis has no API for
+ * this, so this class uses two of its private fields. If those fields are missing, the threads keep
+ * running.
  */
 public final class RatisTimers {
   private static final Logger LOG = LoggerFactory.getLogger(RatisTimers.class);
 
   private RatisTimers() {}
 
-  /** Does nothing while a server runs. The next one gets new timers. */
+  /** Stops the timers, unless a server is still running. The next server gets new timers. */
   public static void end() {
-    // Each running server has some.
+    // Every running server has metric registries.
     if (!MetricRegistries.global().getMetricRegistries().isEmpty()) {
       return;
     }
@@ -31,7 +31,7 @@ public final class RatisTimers {
       Field timers = field(executor.getClass(), "timers");
       Field value = field(MemoizedSupplier.class.getSuperclass(), "value");
       for (Object each : (List<?>) timers.get(executor)) {
-        // Ratis makes a timer under this lock.
+        // Ratis creates a timer under this lock.
         synchronized (each) {
           if (value.get(each) instanceof Timer timer) {
             value.set(each, null);

@@ -3,8 +3,8 @@ package io.ratiskv.ratis.server;
 import java.time.Duration;
 
 /**
- * Decides when a server has replayed the log that it started with, or the log up to its joining.
- * Thread-safe.
+ * Decides when a server has replayed the log that it started with or, if it is joining, the log up
+ * to the entry that adds it. Thread-safe.
  */
 final class Replay {
   private final long lastIndexAtStart;
@@ -26,7 +26,7 @@ final class Replay {
       boolean knowsLeader) {}
 
   /**
-   * Starts with a server.
+   * Creates the tracker when the server starts.
    *
    * @param patience how long the server waits for a leader before it serves its snapshot
    */

@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
  * per entry. Anything else can make Ratis wait for a disk, and is handled on another thread.
  */
 final class ReplicationCalls implements ClientInterceptor {
-  /** Set on the thread of a log appender. */
+  /** The follower's link, set in the gRPC context of a log appender's thread. */
   static final Context.Key<PeerLink> LINK = Context.key("kv-peer-link");
 
-  /** At most one per open stream. They exit a second after their last task, as gRPC's do. */
+  /** At most one thread per open stream. Idle threads exit after a second, as gRPC's do. */
   private static final Executor THREADS =
       new ThreadPoolExecutor(
           0,
@@ -60,9 +60,9 @@ final class ReplicationCalls implements ClientInterceptor {
         : call;
   }
 
-  /** Whether the current thread may pass a response to Ratis. */
+  /** Returns whether the current thread may pass a response to Ratis. */
   static boolean isSafeInline(Object response) {
-    // Any other thread may be the one that makes the call, and hold a lock of the appender.
+    // A thread other than an event loop may be the caller itself, holding a lock of the appender.
     return Thread.currentThread() instanceof FastThreadLocalThread
         && response instanceof AppendEntriesReplyProto reply
         && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS;
@@ -75,12 +75,14 @@ final class ReplicationCalls implements ClientInterceptor {
     /** Whether the next callback may run on the current thread. gRPC serializes the callbacks. */
     private boolean isInline;
 
-    /** Keeps the callbacks in order: none runs inline while an earlier one is on a thread. */
+    /** Keeps the callbacks in order: none runs inline while an earlier one runs on the pool. */
     private final Executor callbacks =
         MoreExecutors.newSequentialExecutor(
             task -> (isInline ? MoreExecutors.directExecutor() : THREADS).execute(task));
 
-    /** Guarded by this. gRPC throws at a message on a cancelled call; Ratis does not expect it. */
+    /**
+     * Guarded by this. gRPC throws if a cancelled call sends a message; Ratis does not expect that.
+     */
     private boolean isCancelled;
 
     TrackedCall(ClientCall<Q, A> call, PeerLink link) {

@@ -24,10 +24,10 @@ public final class SilentPeers {
 
   private final RaftServer.Division division;
 
-  /** Those that a thread is asking. */
+  /** The peers that a thread is currently probing. */
   private final Set<RaftPeerId> asked = ConcurrentHashMap.newKeySet();
 
-  /** By id and address. Empty while there is a leader. */
+  /** Why each peer does not respond, keyed by its id and address. Empty while there is a leader. */
   private final Map<String, String> reasons = new ConcurrentSkipListMap<>();
 
   private Waiting waiting = new Waiting(line -> {});
@@ -37,7 +37,10 @@ public final class SilentPeers {
     this.division = raft.division;
   }
 
-  /** To be called a few times a second by one thread. Returns at once. */
+  /**
+   * Probes the peers in the background if no leader is known. Call it a few times a second, from
+   * one thread.
+   */
   public void check() {
     DivisionInfo info = division.getInfo();
     if (!info.isLeader() && info.getLeaderId() == null) {
@@ -61,10 +64,10 @@ public final class SilentPeers {
                 String name = peer.getId() + " at " + peer.getAddress();
                 try {
                   connect(peer, CONNECT_MILLIS);
-                  // If the others' logs are empty, too, they would grant the votes that nobody
-                  // wants, and put off their own elections each time.
+                  // Skip the pre-vote if this log is empty: peers with empty logs would grant it,
+                  // and postpone their own elections each time.
                   if (FastFailover.lastOf(division) != null) {
-                    // On the connection on which Ratis asks for votes: it gets the same answer.
+                    // Uses the connection of Ratis's vote requests, so it fails as they do.
                     var unused = FastFailover.ask(division, peer.getId());
                   }
                   reasons.remove(name);
@@ -79,9 +82,9 @@ public final class SilentPeers {
   }
 
   /**
-   * Connects to another server's port, and hangs up.
+   * Opens and closes a TCP connection to a peer's port.
    *
-   * @throws ConnectException if its machine answers that nobody listens there
+   * @throws ConnectException if the connection is refused
    */
   static void connect(RaftPeer peer, int timeoutMillis) throws IOException {
     try (Socket socket = new Socket(Proxy.NO_PROXY)) {
@@ -90,8 +93,8 @@ public final class SilentPeers {
   }
 
   /**
-   * The servers that don't answer, each with the reason; empty if all do, or if there is a leader.
-   * Any thread may call.
+   * Returns the unresponsive peers, each with the reason; empty if all respond, or if there is a
+   * leader. Thread-safe.
    */
   public String list() {
     return Waiting.list(reasons);

@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The log appender's thread sends; any thread may deliver replies.
  */
 final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
-  /** The chunks in flight, 1.75 MiB: one less than Ratis's limit in {@link RaftSettings}. */
+  /**
+   * The maximum chunks in flight (1.75 MiB): one less than Ratis's limit in {@link RaftSettings}.
+   */
   static final int WINDOW = 56;
 
   private final Semaphore window = new Semaphore(WINDOW);

@@ -23,7 +23,7 @@ final class SnapshotChunks {
    */
   static final int CHUNK_BYTES = 32 << 10;
 
-  /** The chunks in flight, the one that waits to be sent, and a spare. */
+  /** One buffer for each chunk in flight, one for the chunk waiting to be sent, and a spare. */
   private final byte[][] buffers = new byte[SnapshotCall.WINDOW + 2][0];
 
   /** Returns the same requests, with their data in this object's buffers. */

@@ -16,7 +16,7 @@ public final class Snapshots {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Duration WAKE_TIMEOUT = Duration.ofMillis(200);
 
-  /** This many checks in a row without a new entry: the server is idle. */
+  /** The server counts as idle after this many consecutive checks without a new entry. */
   static final int IDLE_CHECKS = 4;
 
   private final ClientId clientId = ClientId.randomId();
@@ -30,7 +30,7 @@ public final class Snapshots {
   /** Each check removes the requests that have completed or timed out. */
   private final Queue<Request> waiting = new ConcurrentLinkedQueue<>();
 
-  /** What the checks saw last. Used by their thread alone, as is the field below. */
+  /** The applied index at the last check. Only the checking thread uses this field and the next. */
   private long lastApplied = -1;
 
   private int idleChecks;
@@ -44,7 +44,8 @@ public final class Snapshots {
   /**
    * Takes a snapshot that contains at least what is applied now.
    *
-   * @return its index; that of the last snapshot if nothing was applied since. May be cancelled
+   * @return a cancellable future of the snapshot's index. If nothing was applied since the last
+   *     snapshot, that snapshot is used
    */
   public CompletableFuture<Long> take() {
     long last = raft.snapshotIndex();
@@ -52,7 +53,7 @@ public final class Snapshots {
     if (last >= needed) {
       return CompletableFuture.completedFuture(last);
     }
-    // A copy, because others may wait for the same snapshot.
+    // Copy the future, because other callers may be waiting for the same snapshot.
     CompletableFuture<Long> taken = machine.requestSnapshot().copy();
     waiting.add(new Request(needed, taken));
     wakeUpdater();
@@ -60,9 +61,9 @@ public final class Snapshots {
   }
 
   /**
-   * To be called a few times a second by one thread. Takes a snapshot when the server has been idle
-   * for a while, so that a restart has few entries to apply: that is slow in a JVM that has just
-   * started.
+   * Completes pending requests, and takes a snapshot when the server has been idle for a while. A
+   * restart then has few entries to replay, which is slow in a cold JVM. Call it a few times a
+   * second, from one thread.
    */
   public void check() {
     long applied = division.getInfo().getLastAppliedIndex();
@@ -75,7 +76,8 @@ public final class Snapshots {
         && machine.isSnapshotDueWhenIdle()) {
       var unused = take();
     }
-    // If the snapshot that was being written has the last entry, Ratis never starts another.
+    // If a snapshot already in progress covers the last entry, Ratis never starts another, so
+    // complete the requests here.
     long latest = raft.snapshotIndex();
     for (Request request : waiting) {
       if (latest >= request.index()) {
@@ -83,14 +85,16 @@ public final class Snapshots {
       }
     }
     waiting.removeIf(request -> request.taken().isDone());
-    // Ratis starts none while another is being written, and doesn't try again by itself until an
+    // Ratis starts no snapshot while another is being written, and does not retry until the next
     // entry is applied.
     if (machine.awaitsSnapshot()) {
       wakeUpdater();
     }
   }
 
-  /** Ratis's request only wakes the thread that applies entries; that asks the state machine. */
+  /**
+   * Sends Ratis a snapshot request, only to wake the apply thread, which asks the state machine.
+   */
   private void wakeUpdater() {
     SnapshotManagementRequest request =
         SnapshotManagementRequest.newCreate(
@@ -98,10 +102,10 @@ public final class Snapshots {
             division.getId(),
             division.getMemberId().getGroupId(),
             CallId.getAndIncrement(),
-            // After this time Ratis ends the request that is pending then, perhaps a later one.
+            // After this timeout Ratis fails whichever request is pending, possibly a later one.
             WAKE_TIMEOUT.toMillis(),
             1);
-    // On another thread: it waits for Ratis's lock, whose holder may be writing.
+    // Use another thread: the call waits for Ratis's lock, whose holder may be writing.
     var unused =
         CompletableFuture.completedFuture(request)
             .thenComposeAsync(division.getRaftServer()::snapshotManagementAsync);

@@ -12,7 +12,7 @@ import org.apache.ratis.server.RaftServer;
  * next one waits for it. The acknowledgement of the empty entry covers all entries before it.
  */
 public final class StalledCommit {
-  /** A commit takes some milliseconds, and as long as an fsync on a slow disk. */
+  /** A commit normally takes a few milliseconds, or as long as an fsync on a slow disk. */
   private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
   private final RaftServer.Division division;
@@ -29,7 +29,7 @@ public final class StalledCommit {
     this.submitEmpty = submitEmpty;
   }
 
-  /** To be called a few times a second, by one thread. */
+  /** Submits an empty entry if one is due. Call it a few times a second, from one thread. */
   public void check() {
     long now = System.nanoTime();
     long index = division.getRaftLog().getLastCommittedIndex();

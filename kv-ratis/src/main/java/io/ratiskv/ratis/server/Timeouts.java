@@ -17,53 +17,58 @@ record Timeouts(Duration election) {
   }
 
   /**
-   * The upper end of the randomized election timeout. A leader steps down after this long without a
-   * response from a quorum.
+   * Returns the upper bound of the randomized election timeout. A leader steps down after this long
+   * without a response from a quorum.
    */
   Duration maxElection() {
     return election.multipliedBy(3).dividedBy(2);
   }
 
-  /** A leader survives a pause of the election timeout minus this interval. */
+  /**
+   * Returns the heartbeat interval. A leader survives a pause of the election timeout minus this.
+   */
   Duration heartbeat() {
     Duration tenth = election.dividedBy(10);
     return tenth.compareTo(MAX_HEARTBEAT) < 0 ? tenth : MAX_HEARTBEAT;
   }
 
   /**
-   * How long a leader that lost its quorum abstains from elections. A leader whose JVM paused for
-   * longer steps down, so this must exceed {@link #maxElection}.
+   * Returns how long a leader that lost its quorum abstains from elections. A leader whose JVM
+   * paused for longer steps down, so this must exceed {@link #maxElection}.
    */
   Duration stepDown() {
     return election.multipliedBy(2);
   }
 
-  /** The deadline of a vote request. */
+  /** Returns the deadline of a vote request. */
   Duration request() {
     return atLeastSeconds(3);
   }
 
-  /** How long a joining server may be unresponsive. Starting a JVM alone takes seconds. */
+  /** Returns how long a joining server may be unresponsive. Starting a JVM alone takes seconds. */
   Duration staging() {
     return atLeastSeconds(10);
   }
 
-  /** A connection without a response for this long is replaced. */
+  /** Returns how long a connection may go without a response before it is replaced. */
   Duration deadConnection() {
     return atLeastSeconds(1).multipliedBy(3).dividedBy(2);
   }
 
-  /** A leader whose log write takes this long hands over to followers with healthy disks. */
+  /**
+   * Returns how long a leader's log write may take before it transfers leadership to a follower
+   * with a healthy disk.
+   */
   Duration hungDisk() {
     return atLeastSeconds(2);
   }
 
-  /** A server is not ready while a log entry has been waiting this long to be applied. */
+  /** Returns how long an entry may wait to be applied before the server reports not ready. */
   Duration stall() {
     return atLeastSeconds(5);
   }
 
-  /** That many election timeouts, but no less than that many seconds. */
+  /** Returns {@code times} election timeouts, but at least {@code times} seconds. */
   private Duration atLeastSeconds(int times) {
     return Duration.ofMillis(times * Math.max(1000, election.toMillis()));
   }

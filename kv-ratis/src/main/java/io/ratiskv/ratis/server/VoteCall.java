@@ -25,7 +25,7 @@ final class VoteCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   private final RaftServer.Division voter;
   private final UnknownCandidates candidates;
 
-  // gRPC delivers the request and Ratis replies in callbacks that run one after the other.
+  // Needs no lock: the callbacks that deliver the request and send the reply run sequentially.
   private RequestVoteRequestProto request = RequestVoteRequestProto.getDefaultInstance();
   private boolean isRenamed;
 

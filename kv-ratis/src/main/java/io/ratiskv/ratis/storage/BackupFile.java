@@ -13,8 +13,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * Writes backups. A backup has the same bytes as a snapshot of a server. It gets its name only
- * after it was written to disk, read again and found whole.
+ * Writes backups, which have the same format as a server's snapshots. A backup gets its final name
+ * only after it was written to disk, read back and verified.
  */
 public final class BackupFile {
   private BackupFile() {}
@@ -22,9 +22,9 @@ public final class BackupFile {
   /**
    * Writes a backup. If it fails, no file is left.
    *
-   * @return what the file contains
+   * @return a summary of the backup
    * @throws FileAlreadyExistsException if the file exists; it isn't changed
-   * @throws io.ratiskv.statemachine.core.CorruptSnapshotException if the content isn't a whole
+   * @throws io.ratiskv.statemachine.core.CorruptSnapshotException if the content isn't an intact
    *     snapshot
    * @throws IOException thrown by {@code content}, or if the file can't be written
    */
@@ -58,7 +58,7 @@ public final class BackupFile {
     }
   }
 
-  /** Checks that the file doesn't exist, and that its folder does. */
+  /** Checks that the file does not exist, and that its directory does. */
   public static void refuseExisting(Path file) throws IOException {
     Path parent = file.toAbsolutePath().getParent();
     if (parent == null || !Files.isDirectory(parent)) {

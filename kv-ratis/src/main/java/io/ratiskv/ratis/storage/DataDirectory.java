@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The folder in which one server keeps everything that it must not lose. While it is open, no other
- * process can open it.
+ * The directory in which one server keeps all its durable state. While it is open, no other process
+ * can open it.
  *
  * <pre>
  * identity.properties   which server it belongs to, and how that became a member of its cluster
@@ -30,13 +30,13 @@ import org.slf4j.LoggerFactory;
  * reserve-members
  * replaced, split       why the server must not start with this data; see Block
  * raft/                 Ratis's raft.server.storage.dir
- * damaged-ID/           what the folder had before the server rejoined
+ * damaged-ID/           the former data of a server that has rejoined
  * </pre>
  *
- * A folder belongs to one server of one cluster, until that server {@linkplain #setAside rejoins}
- * under another id. Opening a folder that is absent or empty creates it; one with other files is
- * refused. Only the owner has permissions, where the file system knows owners; an existing folder
- * that lets others in is closed to them.
+ * A data directory belongs to one server of one cluster, until that server {@linkplain #setAside
+ * rejoins} under another id. Opening an absent or empty directory initializes it; a directory with
+ * unrelated files is rejected. Where the file system supports permissions, access is restricted to
+ * the owner, even for an existing directory.
  *
  * <p>Thread-safe.
  */
@@ -44,7 +44,9 @@ public final class DataDirectory implements AutoCloseable {
   static final String RAFT = "raft";
   private static final String ASIDE = "damaged-";
 
-  /** What a crash may leave of a folder that was being created, and what a disk's root has. */
+  /**
+   * Files that are not server data: leftovers of an interrupted creation, and {@code lost+found}.
+   */
   private static final Set<String> OF_NO_SERVER =
       Set.of(DirectoryLock.FILE_NAME, Incarnation.TEMPORARY_FILE_NAME, "lost+found");
 
@@ -69,18 +71,18 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Opens the data folder of a server; creates it if {@code root} is absent or empty. The server
-   * may have got another id since, which is in the folder: see {@link Incarnation#laterId}.
+   * Opens a server's data directory, and creates it if {@code root} is absent or empty. If the
+   * server has rejoined, the directory holds its new id: see {@link Incarnation#laterId}.
    *
-   * @throws DataDirectoryException if the folder is in use, belongs to another server or isn't a
-   *     data folder
-   * @throws IOException if the file system fails or is full, which may pass: a later start can work
+   * @throws DataDirectoryException if the directory is in use, belongs to another server or is not
+   *     a data directory
+   * @throws IOException if the file system fails or is full; this may be transient
    */
   public static DataDirectory open(Path root, ServerIdentity server) throws IOException {
     Path folder = root.toAbsolutePath();
     try {
       DurableFiles.createFolder(folder);
-      // Before the lock, which would leave a file in a folder that isn't ours.
+      // Check before locking, which would leave a lock file in an unrelated directory.
       refuseForeign(folder);
       closeToOthers(folder);
       DirectoryLock lock = DirectoryLock.take(folder);
@@ -97,7 +99,8 @@ public final class DataDirectory implements AutoCloseable {
 
   private static void refuseForeign(Path folder) throws IOException {
     List<Path> data = data(folder);
-    // In this order: a process that is creating the folder writes the identity first.
+    // List the files first: a process that is creating the directory writes the identity file
+    // before any data.
     if (!data.isEmpty() && !Files.exists(folder.resolve(Incarnation.FILE_NAME))) {
       throw new DataDirectoryException(
           folder,
@@ -107,7 +110,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** The files in a data folder that are the data of its server, or somebody else's. */
+  /** Returns the server's data and any unrelated files, ignoring the lock and set-aside data. */
   private static List<Path> data(Path folder) throws IOException {
     try (Stream<Path> files = Files.list(folder)) {
       return files
@@ -118,8 +121,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Ratis creates its files with the process's default permissions, so the folder protects them.
-   * Kubernetes opens it to a group each time it mounts the disk ({@code fsGroup}).
+   * Restricts the directory to its owner. This protects Ratis's files, which have the process's
+   * default permissions. Kubernetes grants group access again on each mount ({@code fsGroup}).
    */
   private static void closeToOthers(Path folder) throws IOException {
     if (!DurableFiles.isOpenToOthers(folder)) {
@@ -146,7 +149,8 @@ public final class DataDirectory implements AutoCloseable {
     } else if (!found.isOf(server)) {
       throw ofAnother(folder, server, found);
     }
-    // The folder of a server that has run may have been moved, and can then be moved back.
+    // Do not recreate it for a server that has run: an operator may have moved it, and must be able
+    // to move it back.
     if (!found.ran()) {
       DurableFiles.createFolder(folder.resolve(RAFT));
     }
@@ -171,7 +175,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Adds what to check if the file system failed. */
+  /** Adds troubleshooting advice to a file system failure. */
   private static IOException explained(Path folder, Exception failure) {
     return failure instanceof DataDirectoryException known
         ? known
@@ -186,18 +190,18 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Gives a folder to a server that rejoins under another id. Moves the former data into a folder
-   * {@code damaged-ID} inside it, and deletes nothing. The data folder itself stays: it may be a
-   * mount point or a link, or its parent may belong to somebody else. It may also be absent, and is
-   * created. If this fails, nothing has changed; after a crash, the next call continues.
+   * Prepares a data directory for a server that rejoins under another id. Moves the former data
+   * into the subdirectory {@code damaged-ID}, and deletes nothing. The data directory itself stays,
+   * because it may be a mount point or a link, or its parent may belong to another user. It is
+   * created if absent. If this fails, nothing has changed; after a crash, the next call resumes.
    *
-   * @param former the server that the folder belongs to; not checked if the folder doesn't say
-   * @param next the server under its new id; data that is already its own stays
-   * @param epoch of the cluster, which {@code next} joins
-   * @param isFirst whether to refuse this if there is such a folder already
-   * @return where the data is; empty if there was none to move
-   * @throws DataDirectoryException if the folder is in use, or belongs to a third server
-   * @throws IOException if it can't be changed
+   * @param former the current owner; not checked if the identity file is missing or unreadable
+   * @param next the server under its new id; data that already belongs to it stays
+   * @param epoch the epoch of the cluster that {@code next} joins
+   * @param isFirst whether to fail if that subdirectory holds the data of an earlier rejoin
+   * @return the new location of the data; empty if there was none to move
+   * @throws DataDirectoryException if the directory is in use, or belongs to a third server
+   * @throws IOException if the directory cannot be changed
    */
   public static Optional<Path> setAside(
       Path root, ServerIdentity former, ServerIdentity next, long epoch, boolean isFirst)
@@ -228,7 +232,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Null if the folder doesn't say whose it is. */
+  /** Returns the directory's incarnation, or null if the identity file is missing or unreadable. */
   private static @Nullable Incarnation readable(Path folder) throws IOException {
     try {
       return Incarnation.read(folder);
@@ -237,7 +241,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** The server with this folder, as of the last {@link #update}. */
+  /** Returns this directory's incarnation, as of the last {@link #update}. */
   public Incarnation incarnation() {
     return incarnation;
   }
@@ -251,7 +255,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Removes what an interrupted bootstrap left in Ratis's folder, durably.
+   * Removes what an interrupted bootstrap left in Ratis's directory, durably.
    *
    * @throws IllegalStateException if the server is a member: it may have voted
    */
@@ -268,7 +272,7 @@ public final class DataDirectory implements AutoCloseable {
    *
    * @param self this server, as it is configured now
    * @param members the configured members
-   * @throws DataDirectoryException if the data is damaged, missing or from another epoch
+   * @throws DataDirectoryException if the data is corrupt, missing or from another epoch
    */
   public void prepareRaft(Peer self, List<Peer> members) throws IOException {
     for (Block block : Block.values()) {
@@ -296,23 +300,23 @@ public final class DataDirectory implements AutoCloseable {
     return root;
   }
 
-  /** Ratis's storage folder, which has a folder for each Raft group. */
+  /** Returns Ratis's storage directory, which has a subdirectory for each Raft group. */
   public Path raft() {
     return root.resolve(RAFT);
   }
 
-  /** Whether Raft's members, as this server knew them last, include it. */
+  /** Returns whether the last stored Raft configuration includes this server. */
   public boolean wasMember() throws IOException {
     return RaftDirectory.addresses(raftDirectory().members())
         .containsKey(incarnation.server().server());
   }
 
-  /** The folder of this server's Raft group, which may be absent. */
+  /** Returns the directory of this server's Raft group, which may be absent. */
   RaftDirectory raftDirectory() {
     return RaftDirectory.in(root, incarnation);
   }
 
-  /** Unlocks the folder. Nothing may write to it any more. A second call does nothing. */
+  /** Unlocks the directory. Nothing may write to it afterwards. Idempotent. */
   @Override
   public void close() throws IOException {
     lock.close();

@@ -4,15 +4,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A data folder can't be used. The message names the path, what was expected and found, and what to
- * do.
+ * Thrown if a data directory cannot be used. The message names the path, what was expected and
+ * found, and the remedy.
  */
 public class DataDirectoryException extends IOException {
   private static final long serialVersionUID = 1L;
 
   private final boolean dataLost;
 
-  /** With a message of its own. */
+  /** Creates an exception with a custom message. */
   protected DataDirectoryException(String message, boolean dataLost) {
     super(message);
     this.dataLost = dataLost;
@@ -23,10 +23,10 @@ public class DataDirectoryException extends IOException {
   }
 
   /**
-   * For the server's own folder, if something in it is missing or damaged. A server that started
-   * all the same could vote twice, or help to elect a leader without acknowledged entries.
+   * Returns the exception for missing or corrupt data in the server's own directory. A server that
+   * started anyway could vote twice, or help elect a leader that lacks acknowledged entries.
    *
-   * @param where a path, and perhaps a place in the file
+   * @param where a path, optionally with an offset in the file
    */
   static DataDirectoryException lost(Object where, String expected, String found) {
     return new DataDirectoryException(
@@ -40,7 +40,7 @@ public class DataDirectoryException extends IOException {
         true);
   }
 
-  /** Whether data is lost, so that without these files the server has to rejoin its cluster. */
+  /** Returns whether data is lost, so that the server must rejoin unless the files are restored. */
   public boolean isDataLost() {
     return dataLost;
   }

@@ -13,10 +13,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The exclusive lock on a data folder: a lock of the operating system on the file {@code lock}. It
- * ends with the process, even if that is killed. The file contains the id of the last process that
- * took it, for error messages. It is never deleted, because a lock on a deleted file excludes
- * nobody.
+ * The exclusive lock on a data directory: an operating system lock on the file {@code lock}. It is
+ * released when the process exits, even if it is killed. The file holds the pid of the last holder,
+ * for error messages. It is never deleted, because a lock on a deleted file excludes no other
+ * process.
  */
 final class DirectoryLock implements Closeable {
   static final String FILE_NAME = "lock";
@@ -24,8 +24,8 @@ final class DirectoryLock implements Closeable {
   private static final int MAX_PID_BYTES = 20;
 
   /**
-   * The folders that this JVM has locked. Such a lock file must not be opened again: POSIX releases
-   * all locks of a process on a file when the process closes any of its channels.
+   * The directories that this JVM has locked. Such a lock file must not be opened again: POSIX
+   * releases all locks of a process on a file when the process closes any of its channels.
    */
   private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
@@ -38,7 +38,7 @@ final class DirectoryLock implements Closeable {
   }
 
   /**
-   * Locks a folder, which must exist.
+   * Locks a directory, which must exist.
    *
    * @throws DataDirectoryException if this process or another one has locked it
    * @throws IOException if the lock file can't be opened, or the file system has no locks
@@ -75,7 +75,7 @@ final class DirectoryLock implements Closeable {
     ByteBuffer bytes = ByteBuffer.allocate(MAX_PID_BYTES);
     channel.read(bytes, 0);
     String pid = US_ASCII.decode(bytes.flip()).toString().strip();
-    // It may not have written its id yet.
+    // The holder may not have written its pid yet.
     return pid.isEmpty() ? "another process" : "process " + pid;
   }
 

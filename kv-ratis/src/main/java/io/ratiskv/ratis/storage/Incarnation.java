@@ -25,20 +25,21 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server together with one data folder. A server that gets an empty folder is another incarnation
- * of itself: it doesn't know what the former one promised. {@code identity.properties} in the
- * folder says all of this, in ASCII lines; the last is a checksum of those before.
+ * A server's identity, tied to one data directory. A server that starts with an empty directory is
+ * a new incarnation: it does not know the votes and acknowledgements of the former one. The record
+ * is stored in {@code identity.properties} as ASCII lines, the last of which is a checksum of the
+ * others.
  *
- * <p>A reader checks the checksum before anything else, also before the format's number: a flipped
- * bit in that number must not look like a newer version. So every later format has to end the same
- * way.
+ * <p>A reader verifies the checksum first, even before the format number: a flipped bit in that
+ * number must not look like a newer version. Every later format must therefore end the same way.
  *
- * @param number 32 hexadecimal digits, random; each new folder has its own
+ * @param number 32 random hexadecimal digits, generated for each new directory
  * @param status how the server became a member of its cluster
- * @param initialMembers the numbers of all first members of the cluster, by their ids; empty unless
- *     {@code status} is {@code INITIAL}
- * @param ran whether Raft has been started with this folder, and may have promised something
- * @param epoch of the cluster; 0 until the server is a member
+ * @param initialMembers the incarnation numbers of the cluster's initial members, by id; empty
+ *     unless {@code status} is {@code INITIAL}
+ * @param ran whether Raft has run with this directory, and so may have voted or acknowledged
+ *     entries
+ * @param epoch the cluster's epoch; 0 until the server is a member
  */
 public record Incarnation(
     ServerIdentity server,
@@ -49,11 +50,11 @@ public record Incarnation(
     long epoch) {
   /** How a server became a member of its cluster. */
   public enum Status {
-    /** It isn't a member yet. */
+    /** The server is not a member yet. */
     NEW,
-    /** It is one of the cluster's first members. */
+    /** The server is one of the cluster's initial members. */
     INITIAL,
-    /** It joined a running cluster. */
+    /** The server joined a running cluster. */
     JOINED
   }
 
@@ -68,32 +69,32 @@ public record Incarnation(
               + "ran=(true|false)\nepoch=(\\d+)\n((?:member\\..+=.+\n)*)");
   private static final String CHECKSUM = "crc32c=";
 
-  /** More than a file for hundreds of first members has. */
+  /** The most bytes that are read, which is enough for hundreds of initial members. */
   private static final int MAX_FILE_BYTES = 1 << 20;
 
-  /** What {@link #laterId} appends. */
+  /** The suffix that {@link #laterId} appends. */
   private static final Pattern LATER = Pattern.compile("-[0-9a-f]{8}");
 
   public Incarnation {
     initialMembers = Collections.unmodifiableMap(new TreeMap<>(initialMembers));
   }
 
-  /** Of a server that isn't a member of its cluster yet. */
+  /** Creates the incarnation of a server that is not a member yet. */
   static Incarnation create(ServerIdentity server) {
     return new Incarnation(server, newNumber(), Status.NEW, Map.of(), false, 0);
   }
 
   /**
-   * A new id for a server that lost its data. It is random: two processes with the same settings
-   * never take the same one, and none is used again.
+   * Returns a new id for a server that lost its data. The id is random, so two processes with the
+   * same settings never pick the same one, and none is reused.
    *
-   * @param id as in the server's settings
+   * @param id the configured id
    */
   public static String laterId(String id) {
     return id + "-" + newNumber().substring(0, 8);
   }
 
-  /** Whether a server with that id in its settings may have this one: the same, or a later one. */
+  /** Returns whether {@code id} is the configured id, or derived from it by {@link #laterId}. */
   public static boolean isOf(String id, String configured) {
     return id.equals(configured)
         || (id.startsWith(configured)
@@ -112,18 +113,18 @@ public record Incarnation(
   }
 
   /**
-   * As one of the first members of a new cluster. Its epoch is a hash of their numbers, so they all
-   * agree on it, and no other cluster has the same.
+   * Returns this incarnation as an initial member of a new cluster. The epoch is a hash of all
+   * members' incarnation numbers, so they agree on it and no other cluster has it.
    */
   public Incarnation asInitialMember(Map<String, String> members) {
     String numbers = new TreeMap<>(members).toString();
     long hash = UUID.nameUUIDFromBytes(numbers.getBytes(UTF_8)).getMostSignificantBits();
-    // Short enough to read, long enough never to be made twice.
+    // 48 bits: short enough to read, long enough to avoid collisions.
     long madeOf = 1 + (hash >>> 16);
     return new Incarnation(server, number, Status.INITIAL, members, false, madeOf);
   }
 
-  /** As a member of a running cluster, which is in that epoch. */
+  /** Returns this incarnation as a member that joined a running cluster with the given epoch. */
   public Incarnation asJoined(long ofCluster) {
     return new Incarnation(server, number, Status.JOINED, Map.of(), false, ofCluster);
   }
@@ -136,29 +137,32 @@ public record Incarnation(
     return status != Status.NEW;
   }
 
-  /** The Raft group of the server's cluster, in its epoch. */
+  /** Returns the Raft group of the server's cluster and epoch. */
   public RaftGroupId raftGroup() {
     return raftGroup(server.cluster(), epoch);
   }
 
-  /** Each epoch has its own group, so that a server from an earlier one can't take part. */
+  /**
+   * Returns a cluster's Raft group. Each epoch has its own, which excludes servers of earlier
+   * epochs.
+   */
   public static RaftGroupId raftGroup(String cluster, long epoch) {
     String name = "ratis-kv " + cluster;
-    // The name of a cluster has no blank, so no two names are equal.
+    // A cluster name contains no space, so the combined name is unambiguous.
     String inEpoch = epoch == 0 ? name : name + " " + Long.toUnsignedString(epoch);
     return RaftGroupId.valueOf(UUID.nameUUIDFromBytes(inEpoch.getBytes(UTF_8)));
   }
 
   /**
-   * Reads the file in a data folder; null if there is none.
+   * Reads the identity file of a data directory; returns null if there is none.
    *
-   * @throws DataDirectoryException if the file is damaged or has a newer format
+   * @throws DataDirectoryException if the file is corrupt or has a newer format
    */
   static @Nullable Incarnation read(Path folder) throws IOException {
     Path file = folder.resolve(FILE_NAME);
     String text;
     try (InputStream in = Files.newInputStream(file)) {
-      // Bytes that aren't ASCII become a character that fails the checksum.
+      // Non-ASCII bytes decode to a replacement character, which fails the checksum.
       text = new String(in.readNBytes(MAX_FILE_BYTES), US_ASCII);
     } catch (NoSuchFileException e) {
       return null;
@@ -190,7 +194,7 @@ public record Incarnation(
         Long.parseUnsignedLong(found.group(6)));
   }
 
-  /** Writes the file durably: after a crash it has all of this, or what it had before. */
+  /** Writes the identity file durably and atomically. */
   void write(Path folder) throws IOException {
     StringBuilder lines = new StringBuilder(FORMAT);
     lines.append("cluster=").append(server.cluster()).append('\n');

@@ -24,14 +24,15 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 
 /**
- * The data that every server of a new cluster starts with: the same snapshot, its term, and the
- * members. The log continues from there. The cluster is empty, or has a backup's data, or what one
- * server of a lost cluster had.
+ * Writes the data that every server of a new cluster starts with: the same snapshot, its term, and
+ * the members. The log continues from there. The snapshot is empty, or comes from a backup or from
+ * a surviving server of a lost cluster.
  *
- * <p>Ratis could start an empty cluster without, but a candidate that knows of a committed entry
- * takes no vote from a server whose log is empty ({@code LeaderElection.nonEmptyLog}), because that
- * server might have lost its disk. If the leader of a new cluster died before a follower had its
- * first entry, the cluster would have no leader until the old one came back.
+ * <p>Ratis could start an empty cluster without a snapshot, but a candidate that knows of a
+ * committed entry ignores votes from servers with an empty log ({@code
+ * LeaderElection.nonEmptyLog}), because they might have lost their disks. If the first leader died
+ * before a follower had its first entry, the cluster would have no leader until that server came
+ * back.
  */
 public final class NewCluster {
   /** The lowest valid term. */
@@ -40,7 +41,7 @@ public final class NewCluster {
   /** The snapshot of an empty cluster takes the place of the log's first entry. */
   private static final long INDEX = 0;
 
-  /** Where a restored or forked cluster starts. */
+  /** The epoch and starting version of a restored or forked cluster. */
   public record Created(long epoch, RestoredVersion start) {}
 
   private NewCluster() {}
@@ -49,8 +50,8 @@ public final class NewCluster {
    * Writes the data of an empty cluster, durably, for a server that isn't a member yet. Replaces
    * what an interrupted attempt left.
    *
-   * @param member what the server is afterwards
-   * @param featureLevel at which the cluster begins
+   * @param member the server's incarnation once it is a member
+   * @param featureLevel the cluster's initial feature level
    */
   public static void write(
       DataDirectory folder, Incarnation member, List<Peer> members, int featureLevel)
@@ -88,10 +89,10 @@ public final class NewCluster {
   }
 
   /**
-   * Takes over the members' configured endpoints. Does nothing if the members themselves have
-   * changed since the cluster was created.
+   * Updates the stored addresses of the members to the configured ones. Does nothing if the
+   * membership has changed since the cluster was created.
    *
-   * @param raft of a server whose log is empty
+   * @param raft the directory of a server whose log is empty
    */
   static void updateEndpoints(RaftDirectory raft, List<Peer> members) throws IOException {
     LogEntryProto found = raft.members();
@@ -106,11 +107,11 @@ public final class NewCluster {
   }
 
   /**
-   * Creates a folder with that data for each member, {@code into/ID}: all of them or, if it fails,
-   * none. The cluster gets a new epoch, and with it another Raft group. Sessions of earlier epochs
-   * don't exist in it, and servers of earlier epochs can't take part.
+   * Atomically creates a data directory {@code into/ID} with the given data for each member. The
+   * cluster gets a new epoch, and with it another Raft group. Sessions of earlier epochs don't
+   * exist in it, and servers of earlier epochs can't take part.
    *
-   * @param into absent or empty
+   * @param into an absent or empty directory
    * @throws DataDirectoryException if it is neither
    * @throws IOException if the file system fails
    */
@@ -154,7 +155,7 @@ public final class NewCluster {
   }
 
   /**
-   * Checks that a folder is absent or empty.
+   * Checks that a directory is absent or empty.
    *
    * @throws DataDirectoryException if it isn't
    */

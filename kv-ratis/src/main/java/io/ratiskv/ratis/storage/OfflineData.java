@@ -19,8 +19,8 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the data folder of a server that isn't running. While it is open, no server can start with
- * the folder. Changes nothing.
+ * Reads the data directory of a stopped server, without changing it. While it is open, no server
+ * can start with that directory.
  */
 public final class OfflineData implements AutoCloseable {
   private final @Nullable DirectoryLock lock;
@@ -34,22 +34,22 @@ public final class OfflineData implements AutoCloseable {
   }
 
   /**
-   * A snapshot in the folder.
+   * A snapshot in the data directory.
    *
-   * @param summary null if the snapshot is damaged
-   * @param fault what is wrong with it; empty if nothing is
+   * @param summary null if the snapshot is corrupt
+   * @param fault a description of the corruption; empty if the snapshot is intact
    */
   public record Snapshot(Path file, @Nullable SnapshotSummary summary, String fault) {}
 
   /**
-   * What the folder contains.
+   * The contents of a data directory.
    *
    * @param vote null if the server has never run
-   * @param members of the cluster, by the last change in the folder: {@code ID=HOST:PORT/HOST:PORT}
-   *     each, in ascending order; empty if the folder doesn't say
+   * @param members the latest stored membership, each as {@code ID=HOST:PORT/HOST:PORT}, in
+   *     ascending order; empty if none is stored
    * @param snapshots newest first
-   * @param lastTerm of the last entry, in the log or in a snapshot; -1 if there is none
-   * @param lastIndex of that entry
+   * @param lastTerm the term of the last entry, in the log or in a snapshot; -1 if there is none
+   * @param lastIndex the index of that entry
    */
   public record Contents(
       RaftDirectory.@Nullable Vote vote,
@@ -65,13 +65,13 @@ public final class OfflineData implements AutoCloseable {
   }
 
   /**
-   * Opens the folder.
+   * Opens a data directory.
    *
-   * @throws DataDirectoryException if it isn't a data folder, or a server uses it
+   * @throws DataDirectoryException if it is not a data directory, or a server is using it
    */
   public static OfflineData open(Path root) throws IOException {
     Path folder = root.toAbsolutePath();
-    // A copy may lack the lock file; a server's own folder always has it.
+    // A copy may lack the lock file; a server's own directory always has it.
     DirectoryLock lock =
         Files.exists(folder.resolve(DirectoryLock.FILE_NAME)) ? DirectoryLock.take(folder) : null;
     try {
@@ -99,7 +99,7 @@ public final class OfflineData implements AutoCloseable {
   /**
    * Reads and checks all files.
    *
-   * @throws DataDirectoryException if the log, the vote or the members are damaged; a damaged
+   * @throws DataDirectoryException if the log, the vote or the members are corrupt; a corrupt
    *     snapshot is reported in the result
    */
   public Contents contents() throws IOException {
@@ -119,7 +119,8 @@ public final class OfflineData implements AutoCloseable {
     for (SnapshotFile file : SnapshotFile.list(raft.snapshots())) {
       try {
         snapshots.add(new Snapshot(file.file(), file.check(), ""));
-        // The log may have later entries of a lower term. They don't count: see Replay.apply.
+        // The log may have later entries of a lower term. They were never committed: see
+        // Replay.apply.
         if (file.isAfter(lastTerm, lastIndex)) {
           lastTerm = file.term();
           lastIndex = file.index();
@@ -139,10 +140,10 @@ public final class OfflineData implements AutoCloseable {
   }
 
   /**
-   * Restores the state: the newest whole snapshot with all later entries of the log applied,
+   * Restores the state: the newest intact snapshot with all later entries of the log applied,
    * committed or not.
    *
-   * @throws IOException naming what is damaged or missing
+   * @throws IOException if data is corrupt or missing; the message says which
    */
   public SnapshotView state() throws IOException {
     RaftLog log = RaftLog.read(raft.log(), entry -> {});

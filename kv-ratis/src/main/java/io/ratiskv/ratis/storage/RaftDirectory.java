@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The folder in which Ratis keeps a server's Raft group. It may be absent, as may all that is in
- * it:
+ * The directory in which Ratis stores a server's Raft group. The directory and each of its files
+ * may be absent:
  *
  * <pre>
  * current/           the log, and:
@@ -57,7 +57,7 @@ public record RaftDirectory(Path path, Incarnation owner) {
     }
   }
 
-  /** In a data folder. */
+  /** Returns the directory of the owner's Raft group inside the data directory {@code root}. */
   static RaftDirectory in(Path root, Incarnation owner) {
     String group = owner.raftGroup().getUuid().toString();
     return new RaftDirectory(root.resolve(DataDirectory.RAFT).resolve(group), owner);
@@ -82,7 +82,7 @@ public record RaftDirectory(Path path, Incarnation owner) {
   /**
    * Reads the vote; null if the file is absent.
    *
-   * @throws DataDirectoryException if Ratis can't have written the file like this
+   * @throws DataDirectoryException if the file is corrupt
    */
   @Nullable Vote vote() throws IOException {
     return vote(voteFile());
@@ -100,7 +100,7 @@ public record RaftDirectory(Path path, Incarnation owner) {
     } catch (NoSuchFileException e) {
       return null;
     } catch (IllegalArgumentException | MalformedInputException e) {
-      // The same as lines that are missing.
+      // Reported below, like missing lines.
     }
     throw DataDirectoryException.lost(
         file, "the lines term=NUMBER and votedFor=SERVER", "missing or malformed lines");
@@ -109,7 +109,7 @@ public record RaftDirectory(Path path, Incarnation owner) {
   /**
    * Reads the entry with the members; an empty entry if the file is absent.
    *
-   * @throws DataDirectoryException if Ratis can't have written the file like this
+   * @throws DataDirectoryException if the file is corrupt
    */
   LogEntryProto members() throws IOException {
     try {
@@ -120,12 +120,12 @@ public record RaftDirectory(Path path, Incarnation owner) {
     } catch (NoSuchFileException e) {
       return LogEntryProto.getDefaultInstance();
     } catch (InvalidProtocolBufferException e) {
-      // The same as no members.
+      // Reported below, like an entry without members.
     }
     throw DataDirectoryException.lost(membersFile(), "an entry with the members", "other bytes");
   }
 
-  /** Where the members are, by their ids: {@code HOST:PORT/HOST:PORT}, for clients first. */
+  /** Returns each member's client and peer address as {@code HOST:PORT/HOST:PORT}, by id. */
   static Map<String, String> addresses(LogEntryProto members) {
     Map<String, String> addresses = new TreeMap<>();
     members
@@ -140,11 +140,11 @@ public record RaftDirectory(Path path, Incarnation owner) {
   }
 
   /**
-   * Makes the folder ready for Ratis.
+   * Checks and repairs the directory before Ratis opens it.
    *
    * @param self this server, as it is configured now
    * @param members the configured members
-   * @throws DataDirectoryException if the data is damaged, missing or from another epoch
+   * @throws DataDirectoryException if the data is corrupt, missing or from another epoch
    */
   void prepare(Peer self, List<Peer> members) throws IOException {
     checkHeap(Runtime.getRuntime().maxMemory());
@@ -157,7 +157,7 @@ public record RaftDirectory(Path path, Incarnation owner) {
     doubt(self).ifPresent(LOG::warn);
   }
 
-  /** Checks that the heap is not smaller than the data in the newest snapshot, if it is whole. */
+  /** Checks that the heap is at least as large as the data in the newest snapshot, if readable. */
   void checkHeap(long heapBytes) throws IOException {
     List<SnapshotFile> snapshots = SnapshotFile.list(snapshots());
     long data;
@@ -176,7 +176,8 @@ public record RaftDirectory(Path path, Incarnation owner) {
   }
 
   /**
-   * Checks everything but the log itself, and that the snapshots are whole: loading them tells.
+   * Checks the vote, the members, and the presence and epoch of snapshots. Does not check the log,
+   * or the integrity of snapshots, which is verified when they are loaded.
    *
    * @param lastTerm the term of the last entry in the log; -1 if there is none
    */
@@ -195,8 +196,8 @@ public record RaftDirectory(Path path, Incarnation owner) {
     }
     var unused = members();
     List<SnapshotFile> snapshots = SnapshotFile.list(snapshots());
-    // A server of a new cluster has a snapshot from the beginning: see NewCluster. It must not
-    // start as if its cluster were empty.
+    // An initial member always starts with a snapshot (see NewCluster). If that is gone, it must
+    // not start as if its cluster were empty.
     if (snapshots.isEmpty()
         && lastTerm < 0
         && owner.status() == Incarnation.Status.INITIAL
@@ -209,7 +210,10 @@ public record RaftDirectory(Path path, Incarnation owner) {
     }
   }
 
-  /** Ratis renames the old snapshots first. The state machine finds them there. */
+  /**
+   * Returns whether a snapshot installation was interrupted. Ratis first renames the old snapshot
+   * directory, and the state machine finds the snapshots there.
+   */
   private boolean isInstallingSnapshot() throws IOException {
     if (!Files.isDirectory(path)) {
       return false;
@@ -236,8 +240,8 @@ public record RaftDirectory(Path path, Incarnation owner) {
   }
 
   /**
-   * Checks that the newest snapshot is whole if the log ends before it. An older snapshot with that
-   * log would be a state without entries that this server acknowledged.
+   * Checks that the newest snapshot is intact if the log ends before it. An older snapshot with
+   * that log would be a state without entries that this server acknowledged.
    */
   void checkNewestSnapshot(RaftLog log) throws IOException {
     List<SnapshotFile> snapshots = SnapshotFile.list(snapshots());
@@ -255,8 +259,9 @@ public record RaftDirectory(Path path, Incarnation owner) {
   }
 
   /**
-   * Says if others can't find this server, because its ports are not those that its cluster has.
-   * Hosts may differ: one host can have several names.
+   * Returns a warning if this server's configured ports differ from those in the Raft
+   * configuration, which makes it unreachable. Hosts are not compared, because a host can have
+   * several names.
    */
   Optional<String> doubt(Peer self) throws IOException {
     String found = addresses(members()).get(self.id());

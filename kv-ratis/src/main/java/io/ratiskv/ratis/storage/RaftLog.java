@@ -18,25 +18,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is in the log of a Raft group, in numbers.
+ * A summary of a Raft log on disk.
  *
- * <p>Ratis refuses to start with a last entry that a crash cut short. On the other hand it starts
- * without a word after damage that loses acknowledged entries: it drops everything after a length
- * that points beyond the end of the file, it accepts closed segments with fewer entries than their
- * name says, and it deletes a segment whose header is zeros. So the log is checked, and {@link
- * #repair repaired}, before Ratis opens it.
+ * <p>Ratis refuses to start if a crash tore the last entry. Yet it starts silently after corruption
+ * that loses acknowledged entries: it drops everything after a length that points beyond the end of
+ * the file, it accepts closed segments with fewer entries than their name states, and it deletes a
+ * segment whose header is zeros. So the log is checked, and {@link #repair repaired}, before Ratis
+ * opens it.
  *
  * @param segments the number of files
- * @param firstIndex of the first entry; -1 if there is none
- * @param lastIndex of the last entry; -1 if there is none
- * @param lastTerm of the last entry; -1 if there is none
- * @param tornBytes what a crash left of one more entry, which is removed when the server starts
+ * @param firstIndex the index of the first entry; -1 if there is none
+ * @param lastIndex the index of the last entry; -1 if there is none
+ * @param lastTerm the term of the last entry; -1 if there is none
+ * @param tornBytes the size of a torn entry after the last one, which is removed when the server
+ *     starts
  */
 public record RaftLog(
     int segments, long firstIndex, long lastIndex, long lastTerm, long tornBytes) {
   private static final Logger LOG = LoggerFactory.getLogger(RaftLog.class);
 
-  /** All names that Ratis takes for those of segments, including some that it never gives. */
+  /** All file names that Ratis reads as segments, including some that it never creates. */
   private static final Pattern FOR_RATIS =
       Pattern.compile("log_(\\d+-\\d+|inprogress_\\d+(\\..*)?)");
 
@@ -45,9 +46,9 @@ public record RaftLog(
 
   /**
    * A file of the log: {@code log_FIRST-LAST} if it is closed, {@code log_inprogress_FIRST} if it
-   * is open, which only the last can be.
+   * is open, which only the last segment can be.
    *
-   * @param last index of the last entry; the highest number if the segment is open
+   * @param last the index of the last entry; {@code Long.MAX_VALUE} if the segment is open
    */
   record Segment(Path file, long first, long last) {
     boolean isOpen() {
@@ -55,12 +56,12 @@ public record RaftLog(
     }
   }
 
-  /** Gets each whole entry, in order. */
+  /** Receives each intact entry, in order. */
   interface Visitor {
     void visit(LogEntryProto entry) throws IOException;
   }
 
-  /** The number of whole entries. */
+  /** Returns the number of intact entries. */
   public long entries() {
     return lastIndex < 0 ? 0 : lastIndex - firstIndex + 1;
   }
@@ -68,21 +69,21 @@ public record RaftLog(
   /**
    * Reads and checks a log. Changes nothing.
    *
-   * @param folder with its segments; it may be absent
-   * @throws DataDirectoryException at the first damage that can't come from a crash
+   * @param folder the directory of the segments; it may be absent
+   * @throws DataDirectoryException at the first corruption that a crash cannot explain
    */
   static RaftLog read(Path folder, Visitor visitor) throws IOException {
     return read(folder, visitor, false);
   }
 
   /**
-   * Checks a log, and removes the last entry if a crash cut it short. Afterwards the whole log is
-   * durable, also what a killed process had written but not forced: Ratis takes all that it finds
-   * for durable. Nothing else may use the folder meanwhile.
+   * Checks a log, and removes the last entry if a crash tore it. Afterwards the whole log is
+   * durable, including what a killed process wrote without an fsync: Ratis assumes that everything
+   * it finds is durable. Nothing else may use the directory meanwhile.
    *
-   * @param folder with its segments; it may be absent
-   * @return what it had before
-   * @throws DataDirectoryException if the log has any other damage; nothing was changed then
+   * @param folder the directory of the segments; it may be absent
+   * @return a summary of the log before the repair
+   * @throws DataDirectoryException if the log has any other corruption; nothing is changed then
    * @throws IOException if the file system fails; the server must not start then either
    */
   static RaftLog repair(Path folder) throws IOException {
@@ -93,7 +94,7 @@ public record RaftLog(
     return found;
   }
 
-  /** Holds one segment at a time in memory. */
+  /** Scans the log, holding one segment at a time in memory. */
   private static RaftLog read(Path folder, @Nullable Visitor visitor, boolean repairs)
       throws IOException {
     List<Segment> segments = segments(folder);
@@ -109,7 +110,7 @@ public record RaftLog(
         term = scan.lastTerm();
       }
       torn = scan.tornBytes();
-      // It comes last, so all others have been found good by then.
+      // The open segment is the last, so all others have passed the check by now.
       if (repairs && segment.isOpen()) {
         repair(segment, scan);
       }
@@ -133,7 +134,7 @@ public record RaftLog(
     }
   }
 
-  /** In the order of their entries, each of which continues the one before. */
+  /** Returns the segments in log order, and checks that they are contiguous. */
   private static List<Segment> segments(Path folder) throws IOException {
     List<Segment> segments = new ArrayList<>();
     if (Files.isDirectory(folder)) {

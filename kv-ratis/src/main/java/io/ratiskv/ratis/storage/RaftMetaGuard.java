@@ -22,17 +22,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Restores {@code raft-meta} and {@code raft-meta.conf} when Ratis 3.3.0 has emptied them: a few
- * times a second, after each change of the members, and before the server ends. When the disk is
- * full, Ratis's {@code AtomicFileOutputStream} still renames the incomplete temporary file. No
- * server can start without its term and vote, and no other file may have the members.
+ * times a second, after each membership change, and before the server stops. When the disk is full,
+ * Ratis's {@code AtomicFileOutputStream} still renames the incomplete temporary file. No server can
+ * start without its term and vote, and no other file may have the members.
  *
- * <p>Ending the server while there is still some free space can't replace this class: another
- * process can fill the disk between two checks. And when the leader ends for want of space, the
- * other servers write a vote at that moment, often with full disks of their own.
+ * <p>Stopping the server before the disk is full would not be enough: another process can fill the
+ * disk between two checks. And when the leader halts on a full disk, the other servers write a vote
+ * at that moment, often with full disks of their own.
  *
- * <p>So the space for both files is reserved while there is some, in {@code reserve-vote} and
- * {@code reserve-members}. The new content overwrites the reserve in place, which takes no space
- * unless the file system copies on write; then the reserve is renamed.
+ * <p>So the space for both files is reserved in advance, in {@code reserve-vote} and {@code
+ * reserve-members}. The new content overwrites the reserve in place, which takes no space unless
+ * the file system copies on write; then the reserve is renamed.
  *
  * <p>The restored vote is one for the server itself, in its current term. It may have promised its
  * vote in that term to another server, so it must not vote for a third. It gains nothing itself:
@@ -43,10 +43,10 @@ import org.slf4j.LoggerFactory;
 public final class RaftMetaGuard implements Fatal {
   private static final Logger LOG = LoggerFactory.getLogger(RaftMetaGuard.class);
 
-  /** Of a reserve: more than either file can have. */
+  /** The size of each reserve file, which exceeds that of either metadata file. */
   static final int RESERVED_BYTES = 16 << 10;
 
-  /** How long a server that fails may take to restore the files; its disk may hang. */
+  /** How long a failing server waits for the files to be restored, because its disk may hang. */
   private static final long TIMEOUT_MILLIS = 1000;
 
   private final RaftDirectory raft;
@@ -56,7 +56,7 @@ public final class RaftMetaGuard implements Fatal {
   private final Runnable cutOff;
   private final Fatal fatal;
 
-  /** The newest that Ratis has written or tried to write; guarded by this. */
+  /** The latest configuration that Ratis has written or tried to write. Guarded by this. */
   private LogEntryProto members;
 
   /** Null until {@link #start}. */
@@ -65,10 +65,11 @@ public final class RaftMetaGuard implements Fatal {
   private volatile boolean failing;
 
   /**
-   * For a folder that is {@linkplain DataDirectory#prepareRaft prepared}. Reserves nothing yet.
+   * Creates a guard for a {@linkplain DataDirectory#prepareRaft prepared} directory. Reserves
+   * nothing yet.
    *
-   * @param cutOff ends all communication with the other servers
-   * @param fatal called when the server must end, after the files were restored
+   * @param cutOff blocks all communication with peers
+   * @param fatal called when the server must halt, after the files were restored
    * @throws IOException if the members can't be read
    */
   public RaftMetaGuard(DataDirectory folder, Runnable cutOff, Fatal fatal) throws IOException {
@@ -84,7 +85,7 @@ public final class RaftMetaGuard implements Fatal {
   /**
    * Reserves the disk space, unless it is reserved already.
    *
-   * @throws IOException if the disk has none; {@code fatal} was called before
+   * @throws IOException if the disk is full; {@code fatal} is called first
    */
   public void reserve() throws IOException {
     try {
@@ -119,7 +120,7 @@ public final class RaftMetaGuard implements Fatal {
     }
   }
 
-  /** After a crash the file has either the new content or the old one. */
+  /** Atomically and durably replaces a file with its reserve. */
   private static void replace(Path file, Path reserve) throws IOException {
     Files.move(reserve, file, StandardCopyOption.ATOMIC_MOVE);
     DurableFiles.forceParent(file);
@@ -132,9 +133,9 @@ public final class RaftMetaGuard implements Fatal {
   }
 
   /**
-   * To be called after Ratis has written the members, or tried to, by the same thread. Restores
-   * them if it failed. While Ratis installs a snapshot it writes them from two threads; the newer
-   * members win.
+   * Restores the configuration file if Ratis failed to write it. Call it after each attempt, on the
+   * thread that made it. While Ratis installs a snapshot it writes the file from two threads; the
+   * newer configuration wins.
    */
   public synchronized void membersWritten(LogEntryProto entry) {
     if (!members.hasConfigurationEntry() || entry.getIndex() >= members.getIndex()) {
@@ -165,11 +166,12 @@ public final class RaftMetaGuard implements Fatal {
   }
 
   /**
-   * Restores the files if necessary. Takes Ratis's lock of the server, under which it writes terms
-   * and votes; only candidates write without it.
+   * Restores the files if necessary. Takes the division's lock, under which Ratis writes terms and
+   * votes; only candidates write without it.
    *
-   * <p>Ends a candidate that could not write its vote: Ratis 3.3.0 gives up the election and never
-   * begins another. If the disks of all servers were full, none would lead when there is room.
+   * <p>Halts a candidate that could not write its vote: Ratis 3.3.0 abandons the election and never
+   * starts another. If all servers' disks were full, no leader would be elected after space is
+   * freed.
    */
   public void check() {
     RaftServer.Division watched = division;
@@ -177,7 +179,7 @@ public final class RaftMetaGuard implements Fatal {
       return;
     }
     try {
-      // No term is below 0: that a vote is outdated means here that it is damaged.
+      // No term is below 0, so "outdated" here can only mean that the vote file is corrupt.
       if (watched.getInfo().isCandidate() && isVoteOutdated(0)) {
         String message = "cannot write the vote; the disk may be full";
         halt(Reason.LOG_FAILED, message, new IOException(message));
@@ -196,9 +198,9 @@ public final class RaftMetaGuard implements Fatal {
   }
 
   /**
-   * Restores the files, for a second at most, and ends the server. First disconnects the other
-   * servers, so that no vote can be promised any more. Doesn't take Ratis's lock, whose holder may
-   * wait for the failed log.
+   * Restores the files, waiting at most a second, and halts the server. Disconnects the peers
+   * first, so that no more votes are granted. Does not take Ratis's lock, whose holder may be
+   * waiting for the failed log.
    */
   @Override
   public void halt(Reason reason, String message, Throwable cause) {
@@ -214,7 +216,7 @@ public final class RaftMetaGuard implements Fatal {
     }
   }
 
-  /** As {@link #check}, for a server that doesn't answer other servers any more. */
+  /** Restores the files without Ratis's lock, for a server that no longer responds to peers. */
   public void checkStopped() {
     RaftServer.Division watched = division;
     try {
@@ -226,7 +228,7 @@ public final class RaftMetaGuard implements Fatal {
     }
   }
 
-  /** Warns once until it succeeds again: the next attempt follows soon. */
+  /** Logs only the first of consecutive failures, because the check repeats frequently. */
   private void warn(IOException cause) {
     if (!failing) {
       failing = true;
@@ -235,7 +237,7 @@ public final class RaftMetaGuard implements Fatal {
   }
 
   /**
-   * Whether a file is damaged, or older than what Ratis tried to write last.
+   * Returns whether a file is corrupt, or older than what Ratis tried to write last.
    *
    * @param term the server's current term
    */
@@ -256,7 +258,7 @@ public final class RaftMetaGuard implements Fatal {
     return members.hasConfigurationEntry() && found < members.getIndex();
   }
 
-  /** Of the members in the file; -1 if they are damaged. */
+  /** Returns the log index of the stored configuration, or -1 if the file is corrupt. */
   private long membersIndex() throws IOException {
     try {
       return raft.members().getIndex();
@@ -286,8 +288,9 @@ public final class RaftMetaGuard implements Fatal {
   }
 
   /**
-   * Ratis may write the vote at the same time, as a candidate: in a later term, for itself. So this
-   * looks again before it replaces the file, and afterwards.
+   * Restores the vote, and returns whether that was necessary. As a candidate, Ratis may
+   * concurrently write a vote for itself in a later term, so this checks again before and after
+   * replacing the file.
    */
   private boolean restoreVote(LongSupplier term) throws IOException {
     boolean isRestored = false;
@@ -302,8 +305,8 @@ public final class RaftMetaGuard implements Fatal {
   }
 
   /**
-   * Returns whether they were damaged. It isn't a failure that they are older: Ratis writes them
-   * again when it applies old entries after a start.
+   * Restores the configuration, and returns whether its file was corrupt. An older configuration is
+   * not a failure: Ratis rewrites it when it replays old entries after a restart.
    */
   private boolean restoreMembers() throws IOException {
     long found = membersIndex();

@@ -31,15 +31,15 @@ import org.jspecify.annotations.Nullable;
  * zeros     to the end of the file, whose space is allocated in advance
  * </pre>
  *
- * <p>A server acknowledges an entry after an fsync. So after a crash, the whole entries are
+ * <p>A server acknowledges an entry after an fsync. So after a crash, the intact entries are
  * followed by the start of one more entry and then by zeros, or by the end of the file. A flipped
- * bit in a length can look the same: the entry then seems to extend over the good entries behind it
- * into the zeros. Therefore the bytes must be the start of the expected entry, and no whole entry
- * may begin among them, whatever length stands before it. Anything else is damage.
+ * bit in a length can look the same: the entry then seems to extend over the intact entries after
+ * it into the zeros. Therefore the bytes must be the start of the expected entry, and no intact
+ * entry may begin among them, regardless of its length prefix. Anything else is corruption.
  *
- * <p>Two cases remain. If zeros have overwritten the end of an acknowledged log, it looks like a
- * crash. And if a client writes the bytes of a later log entry as a value, and the server crashes
- * while it writes that value, the server refuses to start, which is the safe side.
+ * <p>Two cases are ambiguous. If zeros have overwritten the end of an acknowledged log, it looks
+ * like a crash. And if a client writes the bytes of a later log entry as a value, and the server
+ * crashes while it writes that value, the server refuses to start, which is safe.
  */
 final class SegmentScan {
   private static final byte[] HEADER = "RaftLog1".getBytes(US_ASCII);
@@ -47,7 +47,7 @@ final class SegmentScan {
   private static final int TERM_TAG = 0x08;
   private static final int INDEX_TAG = 0x10;
 
-  /** Term, index, and one of several kinds of content. */
+  /** The fields of a log entry: term, index, and one of several kinds of content. */
   private static final int ENTRY_FIELDS = 3;
 
   private final Segment segment;
@@ -72,7 +72,10 @@ final class SegmentScan {
     this.written = last;
   }
 
-  /** Reads a segment; throws a {@link DataDirectoryException} if no crash leaves it like this. */
+  /**
+   * Reads a segment. Throws a {@link DataDirectoryException} for corruption that a crash cannot
+   * explain.
+   */
   static SegmentScan of(Segment segment, RaftLog.@Nullable Visitor visitor) throws IOException {
     SegmentScan scan;
     // A channel would keep memory of the same size outside the heap.
@@ -85,22 +88,22 @@ final class SegmentScan {
     return scan;
   }
 
-  /** The offset after the last whole entry. */
+  /** Returns the offset after the last intact entry. */
   int end() {
     return end;
   }
 
-  /** The index of the entry that is expected there. */
+  /** Returns the index of the entry that is expected at {@link #end()}. */
   long next() {
     return next;
   }
 
-  /** The term of the last whole entry; -1 if there is none. */
+  /** Returns the term of the last intact entry, or -1 if there is none. */
   long lastTerm() {
     return lastTerm;
   }
 
-  /** What a crash left of one more entry, without the zeros behind it. */
+  /** Returns the size of the torn entry without trailing zeros, or 0 if there is none. */
   int tornBytes() {
     return isTorn ? written - end : 0;
   }
@@ -158,7 +161,7 @@ final class SegmentScan {
     return CodedInputStream.newInstance(data, from, to - from);
   }
 
-  /** The content of the next entry, by the length before it; null if that isn't valid. */
+  /** Locates the next entry's content from its length prefix; returns null if that is invalid. */
   private @Nullable Content content() {
     CodedInputStream in = read(end, data.length);
     try {
@@ -178,8 +181,8 @@ final class SegmentScan {
   }
 
   /**
-   * Whether the checksum is right, as far as it lies before {@code limit}. It is that of the
-   * content and its length, whatever stands before it.
+   * Returns whether the checksum bytes before {@code limit} match. The expected checksum covers the
+   * content and its given length, regardless of the length prefix in the file.
    */
   private boolean hasChecksum(Content content, int limit) {
     if (content.end() >= limit) {
@@ -198,7 +201,7 @@ final class SegmentScan {
     return Arrays.equals(checksum, 0, bytes, data, from, from + bytes);
   }
 
-  /** Term and index of the entry with its content there; null if there are none. */
+  /** Returns the term and index of the entry whose content starts at this offset, or null. */
   private @Nullable TermIndex positionAt(int content) {
     try {
       CodedInputStream in = read(content, data.length);
@@ -210,14 +213,14 @@ final class SegmentScan {
     }
   }
 
-  /** Whether a crash cut the next entry short, which isn't whole. */
+  /** Returns whether the next entry, which is not intact, was torn by a crash. */
   private boolean isCutShort(@Nullable Content content) {
     return beginsLikeNext(content != null)
         && (content == null || hasChecksum(content, written))
         && !hasWholeEntry();
   }
 
-  /** Whether what was written is the beginning of the next entry, as far as it goes. */
+  /** Returns whether the written bytes are a valid prefix of the next entry. */
   private boolean beginsLikeNext(boolean hasLength) {
     CodedInputStream in = read(end, written);
     try {
@@ -227,17 +230,17 @@ final class SegmentScan {
           && in.readRawVarint64() >= 0
           && (next == 0 || (in.readRawVarint32() == INDEX_TAG && in.readRawVarint64() == next));
     } catch (IOException e) {
-      // It ends within one of these numbers, or begins with something else.
+      // Valid if the data ends inside one of these varints; otherwise it is malformed.
       return in.getTotalBytesRead() == written - end;
     }
   }
 
-  /** Whether the next entry or a later one is whole, but for the length before it. */
+  /** Returns whether the next entry or a later one is intact, apart from its length prefix. */
   private boolean hasWholeEntry() {
     for (int at = end + 1; at < written; at++) {
       TermIndex found = data[at] == TERM_TAG ? positionAt(at) : null;
       long ahead = found == null ? -1 : found.getIndex() - next;
-      // Each entry between takes at least a byte. This check is cheap, the checksum isn't.
+      // Each entry in between takes at least a byte. This cheap check avoids most checksums.
       if (ahead >= 0 && ahead < at - end && isWholeByItsFields(at)) {
         return true;
       }
@@ -245,7 +248,7 @@ final class SegmentScan {
     return false;
   }
 
-  /** Whether the checksum is right for the length that the content itself implies. */
+  /** Returns whether the checksum matches for the length that the entry's own fields imply. */
   private boolean isWholeByItsFields(int start) {
     CodedInputStream in = read(start, data.length);
     try {

@@ -41,7 +41,7 @@ final class SetAside {
       for (Path file : data.stream().sorted(Comparator.comparingInt(SetAside::order)).toList()) {
         Path target = aside.resolve(file.getFileName());
         if (Files.exists(target)) {
-          // Only an empty directory, which a start after the crash has created again.
+          // The file can only be an empty directory, recreated by a start after the crash.
           Files.delete(file);
         } else {
           Files.move(file, target, StandardCopyOption.ATOMIC_MOVE);

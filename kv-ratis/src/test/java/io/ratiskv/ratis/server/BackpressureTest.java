@@ -106,7 +106,7 @@ class BackpressureTest {
     assertThat(machine.backlog().bytes()).isZero();
   }
 
-  /** A new leader commits earlier entries only together with one of its own. */
+  /** A new leader commits earlier entries only together with an entry of its own term. */
   @Test
   void aBacklogOfUncommittedEntriesDelaysNothing() throws Exception {
     var stream = open();
@@ -136,7 +136,7 @@ class BackpressureTest {
   void theEntriesThatAnInstalledSnapshotSkipsLeaveTheHeap() throws Exception {
     var stream = open();
     stream.onNext(entries(0, 3).build());
-    // Ratis remembers the last request of a stream.
+    // Send a second request, because Ratis keeps a reference to the last request of a stream.
     stream.onNext(entries(3, 1).build());
     assertThat(result()).isEqualTo(AppendResult.SUCCESS);
     assertThat(result()).isEqualTo(AppendResult.SUCCESS);
@@ -232,7 +232,7 @@ class BackpressureTest {
     for (int index = first; index < first + count; index++) {
       LogEntryProto.Builder entry = request.addEntriesBuilder().setTerm(1).setIndex(index);
       if (index == 0) {
-        // Applying the members blocks.
+        // Applying this configuration entry blocks until the test releases it.
         entry
             .getConfigurationEntryBuilder()
             .addAllPeers(ProtoUtils.toRaftPeerProtos(follower.getRaftConf().getCurrentPeers()));

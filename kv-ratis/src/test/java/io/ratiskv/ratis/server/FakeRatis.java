@@ -14,7 +14,7 @@ import org.apache.ratis.server.RaftServer;
 
 /** A Ratis server whose methods the test stubs by name. */
 final class FakeRatis extends Stubs<FakeRatis> {
-  /** A follower without a leader, and without another member. */
+  /** Creates a follower that knows no leader and is the only member. */
   FakeRatis(String id) {
     answer(
         "getMemberId", RaftGroupMemberId.valueOf(RaftPeerId.valueOf(id), RaftGroupId.randomId()));
@@ -47,7 +47,7 @@ final class FakeRatis extends Stubs<FakeRatis> {
     return stub(RaftServer.Division.class);
   }
 
-  /** How a leader sees a follower. */
+  /** Returns a leader's record of a follower that has been silent for the given time. */
   static ServerRpcProto follower(String id, long silentMillis) {
     return ServerRpcProto.newBuilder()
         .setId(RaftPeerProto.newBuilder().setId(RaftPeerId.valueOf(id).toByteString()))

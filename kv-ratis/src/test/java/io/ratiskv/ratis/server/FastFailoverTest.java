@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The leader n1 has ended. Of its followers, n2 is tested, and n3 answers. */
+/** The leader n1 exits. Follower n2 is under test, and follower n3 is simulated. */
 class FastFailoverTest {
   private static final RaftPeerId N1 = RaftPeerId.valueOf("n1");
   private static final RaftPeerId N2 = RaftPeerId.valueOf("n2");
@@ -142,7 +142,7 @@ class FastFailoverTest {
     assertThat(elections).isEmpty();
   }
 
-  // ---- n2, as far as it is needed
+  // ---- A minimal fake of n2
 
   private RaftServer.Division division() {
     RaftPeer leaderPeer =

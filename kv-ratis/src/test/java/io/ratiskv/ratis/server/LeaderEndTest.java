@@ -16,16 +16,18 @@ import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader ends in a cluster whose election timeouts are longer than the test takes. */
+/** Stops the leader of a cluster whose election timeout is longer than the test takes. */
 @Slow
 class LeaderEndTest {
   private static final int SERVERS = 3;
   private static final long TIMEOUT_MILLIS = 30_000;
 
-  /** A follower last heard from its leader at most half a timeout ago. */
+  /**
+   * Less than any follower's remaining timeout: the last heartbeat is at most half a timeout old.
+   */
   private static final Duration LESS_THAN_A_TIMEOUT = Duration.ofSeconds(14);
 
-  /** Long enough if the first election has no winner. */
+  /** Allows for further elections if the first has no winner. */
   private static final Duration SOME_TIMEOUTS = Duration.ofMinutes(5);
 
   @TempDir Path folder;
@@ -40,7 +42,8 @@ class LeaderEndTest {
   }
 
   /**
-   * Lets only the last server that starts stand in the first election, so that no votes are split.
+   * Returns settings under which only the last server to start is a candidate in the first
+   * election, which avoids a split vote.
    */
   private static Consumer<RaftProperties> longTimeouts() {
     TimeDuration timeout = RaftServers.millis(TIMEOUT_MILLIS);
@@ -60,7 +63,7 @@ class LeaderEndTest {
   void aLeaderThatEndsIsReplacedWithoutAnElectionTimeout() throws Exception {
     try (RaftServers servers = RaftServers.start(folder, SERVERS, true, longTimeouts())) {
       RaftServer first = servers.awaitLeader(SOME_TIMEOUTS);
-      // With an empty log nobody is elected.
+      // A follower with an empty log does not start an early election.
       await().until(() -> isWrittenEverywhere(servers));
       long term = servers.division(first).getInfo().getCurrentTerm();
       servers.end(first);

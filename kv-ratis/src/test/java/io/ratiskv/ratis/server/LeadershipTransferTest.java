@@ -19,11 +19,11 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** n1 leads, n2 and n4 answer, and n3 doesn't. */
+/** The leader is n1. Followers n2 and n4 respond, and n3 does not. */
 class LeadershipTransferTest {
   private final List<TransferLeadershipRequest> asked = new ArrayList<>();
 
-  /** Ratis's answer to the first request; null: success. */
+  /** The failure that Ratis returns for the first request; null for success. */
   private @Nullable TransferLeadershipException failure;
 
   private final RatisRaft raft =
@@ -58,7 +58,7 @@ class LeadershipTransferTest {
         .build();
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // The fake hands it on.
+  @SuppressWarnings("FutureReturnValueIgnored") // The fake returns the future.
   private Object answer(TransferLeadershipRequest request) {
     RaftClientReply.Builder reply = RaftClientReply.newBuilder().setRequest(request);
     boolean fails = asked.isEmpty() && failure != null;

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PeerChannelsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** gRPC's own resolver throws an exception for such a name. */
+  /** gRPC's default resolver throws an exception for a host name with an underscore. */
   @Test
   void aPeerMayHaveAnUnderscoreInItsHostName() {
     ManagedChannel channel = channel(PeerChannels.target("kv_1:7101"));

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The port for servers of the follower n1. The test acts as the leader n2. */
+/** Tests the peer port of the follower n1. The test acts as the leader n2. */
 class PeerPortTest {
   private static final String LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
 
@@ -128,7 +128,7 @@ class PeerPortTest {
     };
   }
 
-  /** Sends the first entry of the log on a stream of its own. */
+  /** Sends the first entry of the log on a new stream. */
   private void append() {
     append(1);
   }
@@ -137,7 +137,7 @@ class PeerPortTest {
     append(term, 1);
   }
 
-  /** Sends that many entries from the start of the log. */
+  /** Sends the first {@code count} entries of the log. */
   private void append(long term, int count) {
     AppendEntriesRequestProto.Builder request =
         AppendEntriesRequestProto.newBuilder().setLeaderTerm(term).setLeaderCommit(-1);
@@ -170,9 +170,7 @@ class PeerPortTest {
     return n1;
   }
 
-  /**
-   * Sends the entry again once Ratis has the first copy in its log, where it waits for the disk.
-   */
+  /** Sends the first entry, and resends it while the first copy is waiting for the disk. */
   private void appendAndAgain() throws IOException {
     RaftLog log = servers.division(servers.running().get(0)).getRaftLog();
     append();
@@ -221,7 +219,7 @@ class PeerPortTest {
     assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
   }
 
-  /** The flush index covers the entry's index, but counts the entry that it replaces. */
+  /** Ratis's flush index already covers this index, but only because of the old, replaced entry. */
   @Test
   void aFollowerDoesNotAcknowledgeAReplacedEntryBeforeItHasTruncatedItsLog() throws Exception {
     start(true);
@@ -263,7 +261,9 @@ class PeerPortTest {
     await().until(log::getLastCommittedIndex, index -> index >= 1);
   }
 
-  /** It would apply the entry, and could take a snapshot that contradicts the log on its disk. */
+  /**
+   * Otherwise it would apply the entry, and could take a snapshot that contradicts its log on disk.
+   */
   @Test
   void aFollowerDoesNotCommitAReplacedEntryBeforeItHasTruncatedItsLog() throws Exception {
     start(true);
@@ -298,7 +298,7 @@ class PeerPortTest {
     await().until(log::getFlushIndex, index -> index == RaftServers.snapshot().getIndex());
   }
 
-  /** When this test fails, Ratis lowers the index in time, and PendingTruncations can go. */
+  /** If this fails, Ratis now lowers the flush index in time: remove PendingTruncations. */
   @Test
   void ratisItselfCountsReplacedEntriesAsFlushed() throws Exception {
     start(false);
@@ -361,7 +361,7 @@ class PeerPortTest {
     await().untilAsserted(() -> assertThat(temporary).isEmptyDirectory());
   }
 
-  /** When this test fails, Ratis waits for the disk itself, and our check can go. */
+  /** If this fails, Ratis now waits for the disk itself: remove the check in PeerInterceptor. */
   @Test
   void ratisItselfAcknowledgesAnEntryThatIsSentAgainBeforeItIsOnDisk() throws Exception {
     stallDisk();
@@ -370,7 +370,7 @@ class PeerPortTest {
     assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
   }
 
-  /** Otherwise it would never acknowledge anything on that stream again. */
+  /** Otherwise the follower would never acknowledge anything on that stream again. */
   @Test
   void aSnapshotEndsTheStreamOfAnEntryThatWaitsForTheDisk() throws Exception {
     stallDisk();
@@ -380,7 +380,9 @@ class PeerPortTest {
         .containsExactlyInAnyOrder(Status.Code.ABORTED, InstallSnapshotResult.SUCCESS);
   }
 
-  /** When this test fails, Ratis answers the entry, and we needn't end its stream. */
+  /**
+   * If this fails, Ratis now replies to the entry, and PeerInterceptor need not close the stream.
+   */
   @Test
   void ratisItselfNeverAnswersAnEntryThatWaitsForTheDiskWhenASnapshotComes() throws Exception {
     stallDisk();

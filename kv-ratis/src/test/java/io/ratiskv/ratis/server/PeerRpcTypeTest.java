@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.rpc.RpcType;
 import org.junit.jupiter.api.Test;
 
-/** What differs from Ratis's own gRPC. */
+/** Tests where our transport differs from Ratis's standard gRPC transport. */
 class PeerRpcTypeTest {
   private final PeerRpcType.KeptSignal signal = new PeerRpcType.KeptSignal("test");
 

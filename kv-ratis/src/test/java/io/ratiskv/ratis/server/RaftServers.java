@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 final class RaftServers implements AutoCloseable {
   private static final int MEMBERS = 3;
 
-  /** Has nothing, also after a snapshot is installed. */
+  /** A state machine that stays empty, even after a snapshot is installed. */
   private static final class EmptyStateMachine extends BaseStateMachine {
     static final TermIndex INSTALLED = TermIndex.valueOf(1, 5);
 
@@ -90,7 +90,7 @@ final class RaftServers implements AutoCloseable {
     }
   }
 
-  /** Up to which entry the only snapshot goes that a leader may send. */
+  /** Returns the term and index of the only snapshot that a test may install. */
   static TermIndexProto snapshot() {
     return EmptyStateMachine.INSTALLED.toProto();
   }
@@ -99,9 +99,9 @@ final class RaftServers implements AutoCloseable {
   private final List<RaftServer> servers = new ArrayList<>();
 
   /**
-   * Starts the first of the three members, or all.
+   * Starts the first {@code count} of the three members.
    *
-   * @param checked whether their ports have our checks; if not, they are stock Ratis
+   * @param checked whether their ports have our interceptors; if not, they are stock Ratis
    */
   static RaftServers start(
       Path folder, int count, boolean checked, Consumer<RaftProperties> settings)
@@ -109,7 +109,7 @@ final class RaftServers implements AutoCloseable {
     return start(folder, count, checked, settings, EmptyStateMachine::new);
   }
 
-  /** Starts servers with other state machines. */
+  /** Starts servers with custom state machines. */
   static RaftServers start(
       Path folder,
       int count,
@@ -167,7 +167,7 @@ final class RaftServers implements AutoCloseable {
     return id;
   }
 
-  /** The servers that run. */
+  /** Returns the running servers. */
   List<RaftServer> running() {
     return List.copyOf(servers);
   }
@@ -181,7 +181,7 @@ final class RaftServers implements AutoCloseable {
     server.close();
   }
 
-  /** Waits until all running servers know the same leader, and it takes requests. */
+  /** Waits until all running servers agree on a leader, and that leader is ready. */
   RaftServer awaitLeader(Duration atMost) {
     RaftPeerId leader =
         await().atMost(atMost).until(this::leader, Optional::isPresent).orElseThrow();

@@ -45,7 +45,7 @@ class RaftSettingsTest {
         .isLessThan(RaftServerConfigKeys.Rpc.timeoutMin(settings).toLong(TimeUnit.MILLISECONDS));
   }
 
-  /** After a longer pause Ratis closes its part of the server, and the process ends. */
+  /** After a pause of more than a minute Ratis closes the division, and the process exits. */
   @Test
   void aMachineMaySleepForAMinute() {
     RaftProperties settings = new RaftProperties();

@@ -8,7 +8,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
 
-/** The server n1 leads in term 7, and its commit index is 42. */
+/** The server n1 is the leader in term 7, and its commit index is 42. */
 class RatisRaftTest {
   private static final long TERM = 7;
   private static final long COMMITTED = 42;
@@ -43,7 +43,7 @@ class RatisRaftTest {
     assertThat(ratis.answer("isLeaderReady", false).raft().lead()).isNull();
   }
 
-  /** Although Ratis says that the leader is ready. */
+  /** This holds even if Ratis reports that the leader is ready. */
   @Test
   void aLeaderThatHasCommittedNoEntryOfItsTermBelievesNothing() {
     ratis.answer("getTermIndex", TermIndex.valueOf(TERM - 1, COMMITTED));
@@ -61,7 +61,7 @@ class RatisRaftTest {
     assertThat(ratis.raft().lead()).isNull();
   }
 
-  /** Otherwise a load balancer would send nothing to the followers meanwhile. */
+  /** Otherwise a load balancer would send nothing to the followers during the membership change. */
   @Test
   void whileAServerTakesThePlaceOfAnotherTheRestCountAsMembers() {
     List<RaftPeer> before = List.of(peers("n1", "n2", "lost"));

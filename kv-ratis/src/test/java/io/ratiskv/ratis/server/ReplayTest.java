@@ -10,7 +10,7 @@ class ReplayTest {
   private static final Duration PATIENCE = Duration.ofSeconds(3);
   private static final long LATER = PATIENCE.toNanos();
 
-  /** Starts with a log up to index 100. */
+  /** The replay of a server that restarted with a log up to index 100. */
   private final Replay restarted = new Replay(100, PATIENCE, 0);
 
   private static Position follower(long applied, long lastIndex) {

@@ -22,13 +22,13 @@ import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
-/** Requests for a snapshot at a server to which Ratis doesn't listen at once. */
+/** Tests snapshot requests that Ratis does not act on immediately. */
 class SnapshotsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final BlockingQueue<Object> wakes = new LinkedBlockingQueue<>();
 
-  /** It has no folder, so its snapshots fail. */
+  /** This state machine has no storage directory, so its snapshots fail. */
   private final KvStateMachine machine =
       new KvStateMachine(
           SnapshotPolicy.DEFAULT,
@@ -102,14 +102,16 @@ class SnapshotsTest {
     assertThat(wakes.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isNotNull();
   }
 
-  /** The first check only notes the applied index. */
+  /**
+   * Runs enough checks for the server to count as idle. The first only records the applied index.
+   */
   private void stayIdle() {
     for (int i = 0; i <= Snapshots.IDLE_CHECKS; i++) {
       snapshots.check();
     }
   }
 
-  /** Applies more than a restart could apply unnoticed. */
+  /** Applies an entry that is large enough to make a snapshot due once the server is idle. */
   private void applyMuch(long index) {
     StateMachineLogEntryProto data =
         StateMachineLogEntryProto.newBuilder()

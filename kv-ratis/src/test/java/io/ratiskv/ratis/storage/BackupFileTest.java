@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A backup file is either whole or absent. */
+/** A backup file is either complete or absent. */
 class BackupFileTest {
   @TempDir Path folder;
 
@@ -49,7 +49,7 @@ class BackupFileTest {
         .hasMessageContaining("not overwritten");
     assertThat(file).hasContent("the backup of last week");
 
-    // Also one that comes while it is written.
+    // Nor is a file overwritten that appears while the backup is being written.
     Path raced = folder.resolve("raced");
     assertThatThrownBy(
             () ->

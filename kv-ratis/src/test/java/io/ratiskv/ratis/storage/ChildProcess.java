@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Another JVM with the class path of the tests, killed at the end. */
+/** A child JVM with the test class path, which is killed on close. */
 final class ChildProcess implements AutoCloseable {
   private final Process process;
   private final BufferedReader out;
@@ -39,14 +39,14 @@ final class ChildProcess implements AutoCloseable {
     return process.pid();
   }
 
-  /** The next line that it prints; null after the last. */
+  /** Returns the next line of its standard output, or null at the end. */
   @Nullable String readLine() throws IOException {
     return out.readLine();
   }
 
-  /** SIGKILL. */
+  /** Sends SIGKILL and waits for the process to exit. */
   void kill() {
-    // Not through the Process, which would close the pipe: what was printed may be read after it.
+    // Process.destroyForcibly would close the pipe, but tests read the remaining output.
     process.toHandle().destroyForcibly();
     process.onExit().join();
   }

@@ -31,13 +31,13 @@ class DataDirectoryTest {
     identityFile = root.resolve("identity.properties");
   }
 
-  /** Opens the folder, says so, and keeps it until it is killed. */
+  /** Opens the directory, prints a line, and holds the lock until the process is killed. */
   public static void main(String[] arguments) throws IOException {
     DataDirectory folder =
         DataDirectory.open(Path.of(arguments[0]), new ServerIdentity(arguments[1], arguments[2]));
     System.out.println("open " + folder.raft());
     while (System.in.read() >= 0) {
-      // Until the end of the input, which doesn't come.
+      // Blocks until killed: the test never closes standard input.
     }
     folder.close();
   }
@@ -72,7 +72,7 @@ class DataDirectoryTest {
     }
   }
 
-  /** With {@code mv}, which would move it into a folder of the same name. */
+  /** Opening must not recreate {@code raft}, or {@code mv} would move the data into the new one. */
   @Test
   void theDataOfAServerThatHasRunCanBeMovedAwayAndBack() throws IOException {
     try (DataDirectory folder = DataDirectory.open(root, S1)) {
@@ -87,7 +87,7 @@ class DataDirectoryTest {
     assertThat(root.resolve("raft")).doesNotExist();
   }
 
-  /** As Kubernetes leaves it after each start, and as mkdir makes it. */
+  /** Kubernetes grants such permissions at each start, and mkdir does by default. */
   @Test
   void aFolderThatOthersCanEnterIsClosedToThem() throws IOException {
     Files.createDirectories(root);
@@ -105,14 +105,14 @@ class DataDirectoryTest {
     Files.createSymbolicLink(parent.resolve("link"), target);
     try (DataDirectory folder = DataDirectory.open(parent.resolve("link"), S1)) {
       assertThat(folder.raft()).isDirectory();
-      // It is the same folder by its other name.
+      // The link and its target share one lock.
       assertThatThrownBy(() -> DataDirectory.open(target, S1))
           .isInstanceOf(DataDirectoryException.class)
           .hasMessageContaining("uses it already");
     }
   }
 
-  /** After a kill between the lock and the identity. */
+  /** Simulates a kill after taking the lock but before the identity file was written. */
   @Test
   void aFolderThatAKillLeftIncompleteIsCompleted() throws IOException {
     Files.createDirectories(root);
@@ -141,7 +141,7 @@ class DataDirectoryTest {
                 + names[0]
                 + "; ");
     assertThat(identityFile).hasContent(content);
-    // Nor was it left locked.
+    // The failed attempt released the lock.
     DataDirectory.open(root, new ServerIdentity(names[0], names[1])).close();
   }
 
@@ -170,7 +170,7 @@ class DataDirectoryTest {
     assertThat(identityFile).exists();
   }
 
-  /** Also by another process: the second attempt must not have dropped the lock of the first. */
+  /** A failed second attempt in this process must not release the lock for other processes. */
   @Slow
   @Test
   void anOpenFolderCannotBeOpenedAgain() throws Exception {

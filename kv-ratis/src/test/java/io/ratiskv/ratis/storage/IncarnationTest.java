@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server with its data folder, and the file there that every version writes and reads. */
+/** Tests {@link Incarnation} and its identity file, which every version must be able to read. */
 class IncarnationTest {
   private static final String NUMBER = "0123456789abcdef0123456789abcdef";
   private static final String OTHER = "fedcba9876543210fedcba9876543210";
@@ -127,7 +127,7 @@ class IncarnationTest {
   void allServersComputeTheSameGroupFromTheName() {
     assertThat(Incarnation.raftGroup("c", 0)).isEqualTo(Incarnation.raftGroup("c", 0));
     assertThat(Incarnation.raftGroup("c", 0)).isNotEqualTo(Incarnation.raftGroup("d", 0));
-    // It names the folder of every running cluster, so it must never change.
+    // The group id is a directory name in every existing cluster, so it must never change.
     assertThat(Incarnation.raftGroup("kv", 0).getUuid())
         .hasToString("bff8a3be-b707-30c7-a67e-6f018538d560");
   }

@@ -15,17 +15,17 @@ import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The log after a kill of Ratis's writer. */
+/** Tests log recovery after the process that runs Ratis's segment writer is killed. */
 @Slow
 class KilledWriterTest {
   private static final int KILLS = Integer.getInteger("kills", 2);
 
-  /** Writes entries in batches of some megabytes, and prints the last index after each flush. */
+  /** Writes entries in batches of a few megabytes, and prints the last index after each flush. */
   public static void main(String[] arguments) throws IOException {
     Path file = Path.of(arguments[0]);
     Random random = new Random(Long.parseLong(arguments[1]));
     ByteBuffer buffer = ByteBuffer.allocateDirect(8 << 20);
-    // Made once, so that most of the time goes into writing.
+    // Generated once, so that most of the time is spent writing.
     byte[] data = new byte[500_000];
     random.nextBytes(data);
     long index = 0;

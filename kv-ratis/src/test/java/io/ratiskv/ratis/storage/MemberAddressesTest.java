@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where a new cluster has its members, and how they can move. */
+/** Tests the stored member addresses of a new cluster, and when the settings may change them. */
 class MemberAddressesTest {
   @TempDir Path temp;
 

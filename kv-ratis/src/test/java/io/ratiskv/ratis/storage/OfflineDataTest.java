@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The data folders of a new cluster, as offline tools read them. */
+/** Tests how offline tools read the data directories of a new cluster. */
 class OfflineDataTest {
   private static final ServerIdentity N1 = new ServerIdentity("orders", "n1");
 
@@ -75,7 +75,7 @@ class OfflineDataTest {
         assertThat(state.summary().sessions()).isZero();
       }
     }
-    // A server takes it for its own, and has never promised anything in it.
+    // A server accepts the directory as its own, as a member that has never run.
     try (DataDirectory folder = DataDirectory.open(n1, N1)) {
       assertThat(folder.incarnation().isMember()).isTrue();
       assertThat(folder.incarnation().ran()).isFalse();
@@ -88,7 +88,7 @@ class OfflineDataTest {
     assertThatThrownBy(() -> create(into))
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("absent or empty");
-    // An empty one is; and nothing else is left beside it.
+    // An empty directory is accepted, and no temporary directory is left next to it.
     Path empty = Files.createDirectory(temporary.resolve("empty"));
     var unused = create(empty);
     assertThat(temporary.toFile().list()).containsExactlyInAnyOrder("new", "empty");
@@ -105,14 +105,14 @@ class OfflineDataTest {
       assertThat(contents.snapshots()).hasSize(1);
       assertThat(contents.vote()).isEqualTo(new RaftDirectory.Vote(3, ""));
       assertThat(folder.state().index()).isEqualTo(9);
-      // Their session doesn't exist in this epoch, so they change nothing.
+      // The entries' session does not exist in this epoch, so they change nothing.
       assertThat(folder.state().summary().keys()).isEqualTo(1);
     }
   }
 
   @Test
   void theStateIsRestoredFromTheSnapshotAndTheLog() throws IOException {
-    // In the first epoch their session exists.
+    // Use epoch 0, in which the entries' session exists.
     SnapshotView plain = SmallState.view();
     n1 = temporary.resolve("first");
     epoch = 0;
@@ -231,7 +231,7 @@ class OfflineDataTest {
     }
   }
 
-  /** They were never committed; the leader sent a snapshot of a later term instead. */
+  /** Such entries were never committed; the leader sent a snapshot of a later term instead. */
   @Test
   void laterEntriesOfALowerTermThanTheSnapshotDoNotCount() throws IOException {
     List<LogEntryProto> stale =
@@ -252,7 +252,7 @@ class OfflineDataTest {
           .isInstanceOf(DataDirectoryException.class)
           .hasMessageContaining("uses it already");
     }
-    // And the other way round.
+    // Conversely, a server cannot open the directory while an offline tool has it open.
     try (OfflineData folder = open()) {
       assertThat(folder.incarnation().server()).isEqualTo(N1);
       assertThatThrownBy(() -> DataDirectory.open(n1, N1))

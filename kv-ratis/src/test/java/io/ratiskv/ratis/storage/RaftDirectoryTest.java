@@ -56,7 +56,7 @@ class RaftDirectoryTest {
     refuses(1, "raft-meta", "no such file");
   }
 
-  /** Ratis would format the folder, and delete the snapshots. */
+  /** Without this check Ratis would format the directory and delete the snapshots. */
   @Test
   void aMissingVoteIsRefusedIfTheServerHasRun() {
     assertThatThrownBy(() -> raft.check(NO_LOG))

@@ -19,14 +19,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
-/** A log of several segments. */
+/** Tests the check and repair of a log with several segments. */
 class RaftLogTest {
-  /** In place of an offset: it is the name of the file that is wrong. */
+  /** Passed instead of an offset when the file name is at fault. */
   private static final int NAME = -1;
 
   @TempDir Path folder;
 
-  /** Entries 0 to 3, 4 to 6, 7 to 8. */
+  /** The three segments hold the entries 0 to 3, 4 to 6, and 7 to 8. */
   private RatisSegment first;
 
   private RatisSegment second;
@@ -55,7 +55,7 @@ class RaftLogTest {
     assertThat(folder.resolve("current")).doesNotExist();
   }
 
-  /** After a kill between renaming a full segment and creating the next one. */
+  /** Simulates a kill between renaming a full segment and creating the next one. */
   @Test
   void aLogWithoutAnOpenSegmentIsWhole() throws IOException {
     Files.delete(file("log_inprogress_7"));
@@ -80,7 +80,7 @@ class RaftLogTest {
       assertThat(events.list.get(0).getLevel()).isEqualTo(Level.WARN);
       assertThat(events.list.get(0).getFormattedMessage())
           .contains("Raft log entry, 8,", "50 bytes from " + torn, "offset " + offset);
-      // Once is enough.
+      // A second repair finds nothing to remove.
       assertThat(repair()).isEqualTo(clean(3, 7, 3));
     } finally {
       log.setAdditive(true);
@@ -89,7 +89,8 @@ class RaftLogTest {
   }
 
   /**
-   * Ratis creates the file, allocates space and writes the header; it deletes an incomplete one.
+   * A crash may interrupt Ratis while it creates the file, allocates space and writes the header.
+   * Ratis deletes such an incomplete segment itself.
    */
   @Test
   void aNewSegmentWithoutEntriesIsNotChanged() throws IOException {
@@ -101,14 +102,14 @@ class RaftLogTest {
             .as("%d bytes, %d of the header", size, headerBytes)
             .isEqualTo(clean(3, 6, 3));
         if (size > 0) {
-          // Ratis removes it earlier if it is empty.
+          // Ratis removes an empty file before it would read it.
           assertThat(RatisSegment.read(file("log_inprogress_7"))).isEmpty();
         }
       }
     }
   }
 
-  /** Ratis would take it for a new segment and delete it. */
+  /** Ratis would mistake such a segment for a new one and delete it. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 7})
   void aSegmentWithEntriesButWithoutHeaderIsRefused(int from) throws IOException {
@@ -129,7 +130,7 @@ class RaftLogTest {
       Files.write(closed, Arrays.copyOf(content, size));
       assertDamaged();
       Files.write(closed, Arrays.copyOf(Arrays.copyOf(content, size), content.length + 4096));
-      // Zeros in place of zeros are no damage.
+      // Overwriting zeros with zeros corrupts nothing.
       if (!Arrays.equals(content, Arrays.copyOf(Files.readAllBytes(closed), content.length))) {
         assertDamaged();
       }
@@ -138,7 +139,7 @@ class RaftLogTest {
     assertThat(repair().entries()).isEqualTo(9);
   }
 
-  /** Ratis would take it for a crash and drop the entry silently. */
+  /** Ratis would mistake this for a torn write and silently drop the entry. */
   @Test
   void aLengthBeyondTheEndOfAClosedSegmentIsRefused() throws IOException {
     Path closed = file("log_4-6");
@@ -159,7 +160,7 @@ class RaftLogTest {
     assertRefused(closed, second.offset(2), "expected entry 6, found zeros");
   }
 
-  /** Ratis ignores and removes them. */
+  /** Ratis also ignores such bytes, and removes them. */
   @Test
   void bytesAfterTheLastEntryOfAClosedSegmentAreIgnored() throws IOException {
     Path closed = file("log_4-6");
@@ -259,7 +260,7 @@ class RaftLogTest {
     return folder.resolve(name);
   }
 
-  /** Of a log from which nothing had to be removed. */
+  /** Returns the expected summary of a log without a torn entry. */
   private static RaftLog clean(int segments, long lastIndex, long lastTerm) {
     return new RaftLog(segments, lastIndex < 0 ? -1 : 0, lastIndex, lastTerm, 0);
   }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** For server n1, which voted for n2 in term 7. */
+/** Guards the files of server n1, which voted for n2 in term 7. */
 class RaftMetaGuardTest {
   @TempDir Path temp;
 
@@ -84,7 +84,7 @@ class RaftMetaGuardTest {
     assertThat(raft.vote()).isEqualTo(new RaftDirectory.Vote(8, "n1"));
   }
 
-  /** A candidate writes its vote without the lock. */
+  /** A candidate writes its vote without the division's lock. */
   @Test
   void aVoteThatRatisWritesAtTheSameTimeIsKept() throws IOException {
     Files.writeString(files.resolve("raft-meta"), "");
@@ -112,7 +112,7 @@ class RaftMetaGuardTest {
     }
   }
 
-  /** Ratis writes them on two threads while a snapshot is installed. */
+  /** Ratis writes the configuration from two threads while a snapshot is installed. */
   @Test
   void olderMembersDoNotReplaceNewerOnes() throws IOException {
     Files.write(files.resolve("raft-meta.conf"), members(60, "host:7103").toByteArray());
@@ -120,7 +120,7 @@ class RaftMetaGuardTest {
     guard.membersWritten(members(50, "host:7102"));
     assertThat(raft.members()).isEqualTo(members(60, "host:7103"));
 
-    // Also if it ended with those of before.
+    // The newer configuration wins even if Ratis wrote the older one last.
     Files.write(files.resolve("raft-meta.conf"), members(50, "host:7102").toByteArray());
     guard.membersWritten(members(50, "host:7102"));
     assertThat(raft.members()).isEqualTo(members(60, "host:7103"));
@@ -151,7 +151,7 @@ class RaftMetaGuardTest {
     assertThat(files.resolve("raft-meta")).hasContent("#\nterm=7\nvotedFor=n2\n");
   }
 
-  /** A check at that moment used to warn, although nothing was wrong. */
+  /** Ratis rewrites old configurations while it replays the log, which is not a failure. */
   @Test
   void olderMembersThatRatisWritesAfterAStartAreReplacedWithoutAWarning() throws IOException {
     Files.write(files.resolve("raft-meta.conf"), members(60, "host:7103").toByteArray());
@@ -169,7 +169,7 @@ class RaftMetaGuardTest {
     guard.membersWritten(members(50, "host:7102"));
     assertThat(raft.members()).isEqualTo(members(50, "host:7102"));
 
-    // It never came so far as to spoil the file.
+    // This time Ratis failed before it touched the file, which is intact but outdated.
     guard.reserve();
     guard.membersWritten(members(60, "host:7103"));
     assertThat(raft.members()).isEqualTo(members(60, "host:7103"));
@@ -193,7 +193,7 @@ class RaftMetaGuardTest {
     assertThat(files.resolve("raft-meta.conf")).doesNotExist();
   }
 
-  /** A file that can't be read now, for want of descriptors say, is no reason to write one. */
+  /** A temporary read error, such as a lack of file descriptors, must not cause a rewrite. */
   @Test
   void aFileThatCannotBeReadIsNotTakenForDamaged() throws IOException {
     Files.delete(files.resolve("raft-meta"));
@@ -215,7 +215,7 @@ class RaftMetaGuardTest {
     guard.reserve();
     assertThat(reserve).hasSize(RaftMetaGuard.RESERVED_BYTES);
 
-    // As a crash leaves it.
+    // A crash can leave a reserve that was overwritten but not renamed.
     Files.writeString(reserve, "term=8\nvotedFor=n1\n");
     guard.reserve();
     assertThat(reserve).hasSize(RaftMetaGuard.RESERVED_BYTES);

@@ -47,7 +47,7 @@ class RatisRestartTest {
   private RaftGroup group;
   private int calls;
 
-  /** Remembers what it applied. */
+  /** A state machine that records the applied entries. */
   private static final class Recorder extends BaseStateMachine {
     private final List<String> applied = new CopyOnWriteArrayList<>();
 
@@ -68,7 +68,7 @@ class RatisRestartTest {
 
   @Test
   void aServerStartsWithAllAcknowledgedWritesAfterARepair() throws Exception {
-    // A server acknowledges some writes, and loses power: this is what its disk holds then.
+    // Simulate a power loss by copying the disk after some acknowledged writes.
     Path crashed = temporary.resolve("crashed");
     try (DataDirectory folder = DataDirectory.open(temporary.resolve("s1"), S1);
         RaftServer server = start(folder, new Recorder())) {
@@ -77,7 +77,7 @@ class RatisRestartTest {
       }
       copy(folder.raft(), DataDirectory.open(crashed, S1));
     }
-    // It was just about to write one more, of which the beginning came to the disk.
+    // Add a torn entry: only the start of one more write reached the disk.
     Path current = crashed.resolve("raft").resolve(group.getGroupId().getUuid() + "/current");
     Path segment = openSegment(current);
     List<LogEntryProto> entries = RatisSegment.read(segment);
@@ -90,14 +90,14 @@ class RatisRestartTest {
     System.arraycopy(entry, 8, torn, end, 15);
     Files.write(segment, torn);
 
-    // Ratis won't start with it.
+    // Ratis alone fails to start with the torn entry.
     try (DataDirectory folder = DataDirectory.open(crashed, S1)) {
       assertThatThrownBy(() -> start(folder, new Recorder()).close())
           .hasStackTraceContaining("ChecksumException");
     }
     assertThat(segment).hasBinaryContent(torn);
 
-    // Once it is trimmed, Ratis does, and goes on.
+    // After the repair, Ratis starts and accepts writes.
     Recorder recorder = new Recorder();
     try (DataDirectory folder = DataDirectory.open(crashed, S1)) {
       RaftLog log = RaftLog.repair(current);
@@ -112,7 +112,7 @@ class RatisRestartTest {
         .hasSize(WRITES + 1)
         .endsWith("write " + (WRITES - 1), "after the crash");
 
-    // And what it wrote is in order: closed now, after a restart.
+    // The log is still intact after the restart and a clean shutdown.
     RaftLog log = RaftLog.repair(current);
     assertThat(log.tornBytes()).isZero();
     assertThat(log.lastIndex()).isGreaterThan(next);
@@ -165,7 +165,7 @@ class RatisRestartTest {
     }
   }
 
-  /** And closes the folder that it copies to. */
+  /** Copies Ratis's files into a data directory, and closes that directory. */
   private static void copy(Path from, DataDirectory to) throws IOException {
     try (to;
         Stream<Path> files = Files.walk(from)) {

@@ -19,7 +19,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.util.SizeInBytes;
 
-/** A segment as Ratis's own writer makes it, and what Ratis's own reader makes of a segment. */
+/** A log segment written by Ratis's own writer. Also reads segments with Ratis's own reader. */
 final class RatisSegment {
   static final int MAX_ENTRY_BYTES = 4 << 20;
   static final int PREALLOCATED_BYTES = 16 << 10;
@@ -50,7 +50,7 @@ final class RatisSegment {
         out.write(entry);
       }
       out.flush();
-      // Closing it would cut off the zeros.
+      // Read the file before closing the stream, which would truncate the preallocated zeros.
       return new RatisSegment(entries, Files.readAllBytes(file));
     } finally {
       Files.delete(file);
@@ -84,7 +84,7 @@ final class RatisSegment {
     return entries.size();
   }
 
-  /** Where entry number {@code i} of this segment begins; for their number, where the last ends. */
+  /** Returns the offset of the segment's {@code i}th entry; for {@code count()}, the end offset. */
   int offset(int i) {
     return offsets.get(i);
   }
@@ -93,17 +93,17 @@ final class RatisSegment {
     return offset(count());
   }
 
-  /** As it is while the server runs, with zeros behind the entries. */
+  /** Returns the file as it is while the server runs, with preallocated zeros after the entries. */
   byte[] padded() {
     return padded.clone();
   }
 
-  /** As it is after the server was closed. */
+  /** Returns the file as it is after a clean shutdown, without trailing zeros. */
   byte[] exact() {
     return Arrays.copyOf(padded, end());
   }
 
-  /** The entries that Ratis reads, with the settings that it has by default. */
+  /** Returns the entries that Ratis reads with its default settings. */
   static List<LogEntryProto> read(Path file) throws IOException {
     List<LogEntryProto> entries = new ArrayList<>();
     LogSegmentPath path = Objects.requireNonNull(LogSegmentPath.matchLogSegment(file));

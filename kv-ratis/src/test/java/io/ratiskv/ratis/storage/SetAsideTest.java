@@ -23,7 +23,7 @@ class SetAsideTest {
 
   @TempDir Path temporary;
 
-  /** Makes a folder with the data of the former server. */
+  /** Creates a data directory with the data of the former server. */
   private static void fill(Path root) throws IOException {
     DataDirectory.open(root, FORMER).close();
     Files.writeString(root.resolve("raft").resolve("log"), "entries");
@@ -52,7 +52,7 @@ class SetAsideTest {
     assertThat(names(root))
         .containsExactly("damaged-n1", "identity.properties", "lock", "lost+found", "raft");
 
-    // The server is damaged once more.
+    // The server's data is corrupted a second time.
     ServerIdentity third = new ServerIdentity("orders", "n1-3");
     assertThat(DataDirectory.setAside(root, NEXT, third, 7, true))
         .contains(root.resolve("damaged-n1-2"));

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A server whose heap can't hold its data. */
 @Slow
 class SmallHeapTest {
-  /** One key of a byte with a value of 1000, and what the store adds. */
+  /** The data size of a 1-byte key with a 1000-byte value, plus 100 bytes of overhead. */
   private static final long DATA = 1_101;
 
   @TempDir Path temp;

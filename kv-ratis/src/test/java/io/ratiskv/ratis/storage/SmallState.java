@@ -14,16 +14,16 @@ import java.util.stream.LongStream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** A state with one session and a few keys, and the entries by which it goes on. */
+/** A small state with one session and one key, and log entries that follow it. */
 final class SmallState {
   static final long TERM = 3;
 
-  /** Of the last entry in {@link #view}. */
+  /** The index of the last entry in {@link #view}. */
   static final long INDEX = 2;
 
   private SmallState() {}
 
-  /** With "key" = "value". */
+  /** Returns a state in which "key" has the value "value". */
   static SnapshotView view() {
     KvState state = KvState.empty();
     Command open =
@@ -35,7 +35,7 @@ final class SmallState {
     return state.view(TERM, INDEX);
   }
 
-  /** The entries {@code from}, … {@code to} of a log, each of which puts a key of its own. */
+  /** Returns the log entries {@code from} to {@code to}, each of which puts a different key. */
   static List<LogEntryProto> log(long from, long to) {
     return LongStream.rangeClosed(from, to)
         .mapToObj(

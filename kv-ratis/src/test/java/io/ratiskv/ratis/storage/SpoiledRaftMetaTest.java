@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Server n1 is in term 8, and Ratis has emptied the file with its vote. */
+/** Server n1 is in term 8, and Ratis has emptied its vote file. */
 class SpoiledRaftMetaTest {
   @TempDir Path temp;
 
@@ -79,7 +79,7 @@ class SpoiledRaftMetaTest {
     assertThat(temp.resolve("data/reserve-vote")).as("for the next time").exists();
   }
 
-  /** Ratis would stay a candidate for ever, without an election. */
+  /** Otherwise Ratis would remain a candidate forever, without starting another election. */
   @Test
   void aCandidateThatCannotWriteItsVoteEnds() throws IOException {
     emptyVote();

@@ -28,8 +28,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cuts a log at every offset of its last entry, flips every bit of an entry, and more. A torn entry
- * must be removed so that Ratis reads the rest; any other damage must be refused.
+ * Truncates a log at every offset of its last entry, flips every bit of an entry, and corrupts it
+ * in other ways. A torn entry must be removed so that Ratis reads the rest; any other corruption
+ * must be rejected.
  */
 class TornEntryTest {
   private static final int RANDOM_CASES = 500;
@@ -43,7 +44,7 @@ class TornEntryTest {
 
   private Path file;
 
-  /** Indexes of two bytes, lengths of one and of two bytes. */
+  /** Its entries have two-byte indexes, and both one-byte and two-byte length prefixes. */
   private RatisSegment segment;
 
   private final Logger log = (Logger) LoggerFactory.getLogger(RaftLog.class);
@@ -112,15 +113,15 @@ class TornEntryTest {
     for (int at = 512; at < segment.end(); at += 512) {
       assertTrimmed(zeroFrom(segment.padded(), at), "zeros from " + at);
     }
-    // A page within it was lost, and its end too.
+    // A page in the middle of the entry was lost, and so was its end.
     byte[] torn = zeroFrom(segment.padded(), 5 * 4096);
     Arrays.fill(torn, 2 * 4096, 3 * 4096, (byte) 0);
     assertTrimmed(torn, "two places");
-    // Its end is there.
+    // A page in the middle was lost, but the end was written.
     byte[] hole = segment.padded();
     Arrays.fill(hole, 2 * 4096, 3 * 4096, (byte) 0);
     assertRefused(hole, "a hole", start);
-    // Its beginning was lost.
+    // The start of the entry was lost.
     byte[] headless = segment.padded();
     Arrays.fill(headless, start, 4096, (byte) 0);
     assertRefused(headless, "no beginning", start);
@@ -146,7 +147,7 @@ class TornEntryTest {
     }
   }
 
-  /** As a barrier is, which has no commands. */
+  /** A barrier entry is this short, because it has no commands. */
   @Test
   void everyFlippedBitInAShortLastEntryIsRefused() throws IOException {
     segment = RatisSegment.of(RatisSegment.entries(random, 1000, 40, 0));
@@ -174,7 +175,7 @@ class TornEntryTest {
     }
   }
 
-  /** This is so for one entry in 256. */
+  /** One checksum in 256 ends in a zero byte. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void anEntryWhoseChecksumEndsInZerosIsWhole(int zeros) throws IOException {
@@ -185,7 +186,7 @@ class TornEntryTest {
     assertThat(RaftLog.repair(folder).tornBytes()).isZero();
     assertThat(RatisSegment.read(file)).isEqualTo(segment.entries());
 
-    // Nor is it when the content is damaged, for the part of the checksum that is there tells.
+    // Corrupt content is not mistaken for a torn write: the non-zero checksum bytes reveal it.
     for (int at = segment.offset(1); at < segment.end() - 4; at++) {
       byte[] flipped = original.clone();
       flipped[at] ^= 4;
@@ -193,7 +194,7 @@ class TornEntryTest {
     }
   }
 
-  /** It looks like a crash before the last byte. */
+  /** This corruption is indistinguishable from a crash just before the last byte was written. */
   @Test
   void anEntryWhoseLastByteBecameZeroIsRemoved() throws IOException {
     searchChecksum(checksum -> (checksum & 0xff) == 0x40);
@@ -202,7 +203,9 @@ class TornEntryTest {
     assertTrimmed(flipped, "seed " + seed);
   }
 
-  /** Creates a segment of two entries; the last one has such a checksum. */
+  /**
+   * Creates a segment of two entries, the last of which has a checksum that matches the predicate.
+   */
   private void searchChecksum(IntPredicate isGood) throws IOException {
     LogEntryProto last;
     CRC32C checksum = new CRC32C();
@@ -216,12 +219,12 @@ class TornEntryTest {
     segment = RatisSegment.of(List.of(RatisSegment.entry(1000, new byte[40]), last));
   }
 
-  /** The good entries behind it must not be removed. */
+  /** The intact entries after the corrupt one must not be removed. */
   @Test
   void aDamagedLengthThatReachesIntoTheZerosIsRefused() throws IOException {
     for (int i = 0; i < segment.count(); i++) {
       for (int length : new int[] {1 << 10, 4 << 10, 1 << 20}) {
-        // The rest of the entry is as it was, or not.
+        // The second round also corrupts the entry's content.
         for (int extra = 0; extra < 2; extra++) {
           byte[] damaged = segment.padded();
           int content = segment.offset(i) + varint(damaged, segment.offset(i)).length;
@@ -234,7 +237,7 @@ class TornEntryTest {
             damaged[at + lengthBytes.length + 12] ^= 1;
           }
           if (i == segment.count() - 1) {
-            // Of a last entry whose length has other bytes too nothing is known to be whole.
+            // No intact entry follows the last one, so the repair may treat it as torn.
             assertKeeps(i, damaged, "length " + length + " of " + i);
           } else {
             assertRefused(damaged, "length " + length + " of entry " + i, at);
@@ -247,7 +250,7 @@ class TornEntryTest {
   @Test
   void aDamagedLengthBeforeATornEntryIsRefused() throws IOException {
     byte[] damaged = zeroFrom(segment.padded(), segment.offset(6) + 30);
-    // 60 and 13 bytes become 200 and more: over the rest of the torn entry.
+    // The length (60 bytes of data plus 13) grows beyond 200, past the end of the torn entry.
     damaged[segment.offset(5)] |= (byte) 0x80;
     assertRefused(damaged, "length", segment.offset(5));
   }
@@ -323,7 +326,7 @@ class TornEntryTest {
     return content;
   }
 
-  /** Whether {@code content} is {@code original} with zeros from some offset on. */
+  /** Returns whether {@code content} is {@code original} with zeros from some offset on. */
   private static boolean isTearOf(byte[] content, byte[] original) {
     int difference = Arrays.mismatch(content, original);
     return Arrays.equals(content, zeroFrom(original.clone(), difference));
@@ -345,7 +348,7 @@ class TornEntryTest {
     return Arrays.copyOfRange(content, offset, end + 1);
   }
 
-  /** The number of entries before the first one that has changed. */
+  /** Returns the number of entries before the first one that has changed. */
   private int whole(byte[] content) {
     int difference = Arrays.mismatch(content, segment.padded());
     int same = difference < 0 ? content.length : difference;
@@ -356,7 +359,7 @@ class TornEntryTest {
     return whole;
   }
 
-  /** The repair keeps exactly the whole entries, and Ratis reads them. */
+  /** Asserts that the repair keeps exactly the intact entries, and that Ratis reads them. */
   private void assertTrimmed(byte[] content, String what) throws IOException {
     Files.write(file, content);
     int kept = whole(content);
@@ -389,7 +392,7 @@ class TornEntryTest {
     assertThat(file).as(what).hasBinaryContent(content);
   }
 
-  /** The log is refused, or keeps at least its first entries. */
+  /** Asserts that the log is either rejected, or keeps exactly its first {@code whole} entries. */
   private void assertKeeps(int whole, byte[] content, String what) throws IOException {
     Files.write(file, content);
     try {
