@@ -19,28 +19,28 @@ public final class NoAnswer {
     }
     // The root cause is the most specific. Stop at a SocketException, though: it names the address,
     // and its cause does not.
-    String about = "";
+    String prefix = "";
     Throwable last = failure;
     while (last.getCause() != null && !(last instanceof SocketException)) {
-      about = last instanceof CertificateException ? "its certificate was rejected: " : about;
+      prefix = last instanceof CertificateException ? "its certificate was rejected: " : prefix;
       last = last.getCause();
     }
-    String words = last.getMessage();
-    if (words == null) {
+    String message = last.getMessage();
+    if (message == null) {
       return last.getClass().getSimpleName();
     }
-    if (words.startsWith("not an SSL/TLS record")) {
+    if (message.startsWith("not an SSL/TLS record")) {
       return "it uses plaintext, not TLS";
     }
-    if (words.startsWith("Network closed")) {
+    if (message.startsWith("Network closed")) {
       return "it closed the connection and may require TLS";
     }
-    if (words.toUpperCase(Locale.ROOT).contains("ALERT")) {
-      return "it rejected this server's certificate: " + words;
+    if (message.toUpperCase(Locale.ROOT).contains("ALERT")) {
+      return "it rejected this server's certificate: " + message;
     }
     // Strip the gRPC status code and the name of Netty's native function.
-    return about
-        + words
+    return prefix
+        + message
             .replaceFirst("^[A-Z_]+: ", "")
             .replaceFirst("^finishConnect.* failed with error.*?: ", "");
   }

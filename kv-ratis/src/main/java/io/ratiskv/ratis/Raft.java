@@ -51,7 +51,7 @@ public interface Raft {
   /** Returns when the state last advanced; see {@link KvStateMachine#appliedNanos}. */
   long appliedNanos();
 
-  /** Reads the state at exactly this log index; see {@link KvStateMachine#readAt}. */
+  /** Reads the state if this log index is applied; see {@link KvStateMachine#readAt}. */
   boolean readAt(long index, Consumer<KvState> reader);
 
   /** Returns the number of voting members. */

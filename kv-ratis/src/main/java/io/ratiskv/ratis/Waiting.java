@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 /** Reports which peers a server is waiting for: in its status, and in the log when that changes. */
 public final class Waiting {
   private static final Logger LOG = LoggerFactory.getLogger(Waiting.class);
-  private static final Duration BETWEEN_LINES = Duration.ofSeconds(10);
+  private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
 
   private final Consumer<String> status;
 
@@ -34,7 +34,7 @@ public final class Waiting {
     if (!line.equals(last) && System.nanoTime() - nextLineNanos > 0) {
       LOG.warn("{}", line);
       last = line;
-      nextLineNanos = System.nanoTime() + BETWEEN_LINES.toNanos();
+      nextLineNanos = System.nanoTime() + LOG_INTERVAL.toNanos();
     }
   }
 

@@ -16,7 +16,7 @@ class NoAnswerTest {
   }
 
   @Test
-  void theReasonTellsTheFaultsOfCertificatesApart() {
+  void theReasonDistinguishesCertificateErrors() {
     Exception unsigned =
         new CertificateException("invalid", new IOException("Signature does not match."));
     assertThat(
@@ -29,7 +29,7 @@ class NoAnswerTest {
   }
 
   @Test
-  void aServerThatSaysNothingMayBeBehindAFirewall() {
+  void aTimeoutSuggestsOverloadOrAFirewall() {
     Status late = Status.DEADLINE_EXCEEDED.withDescription("deadline exceeded after 3 s");
     assertThat(NoAnswer.reason(late.asRuntimeException()))
         .isEqualTo("timed out: the server may be overloaded or behind a firewall");

@@ -184,9 +184,9 @@ public final class RatisRegistries extends MetricRegistries {
               metrics.computeIfAbsent(
                   name, key -> build(Histogram.builder(PROPERTIES), key, "_seconds"));
       return () -> {
-        long begun = System.nanoTime();
+        long start = System.nanoTime();
         return () -> {
-          long took = System.nanoTime() - begun;
+          long took = System.nanoTime() - start;
           times.observe(took / 1e9);
           return took;
         };

@@ -38,7 +38,7 @@ final class FastFailover {
   private static final Logger LOG = LoggerFactory.getLogger(FastFailover.class);
 
   /** The delay before each check. The first one lets followers read the leader's last messages. */
-  private static final int PAUSE_MILLIS = 50;
+  private static final int CHECK_DELAY_MILLIS = 50;
 
   /** How often the port is checked: a stopping server closes its streams before its port. */
   private static final int CHECKS = 10;
@@ -76,11 +76,11 @@ final class FastFailover {
   void replace(RaftPeerId leader, RaftServer.Division division) {
     try {
       for (int i = 0; i < CHECKS && follows(division, leader); i++) {
-        Thread.sleep(PAUSE_MILLIS);
-        if (hasEnded(division.getRaftConf().getPeer(leader))) {
+        Thread.sleep(CHECK_DELAY_MILLIS);
+        if (hasExited(division.getRaftConf().getPeer(leader))) {
           TermIndex last = lastOf(division);
-          if (last != null && isFirst(division, leader, last) && follows(division, leader)) {
-            stand(division, leader, last);
+          if (last != null && isBestCandidate(division, leader, last) && follows(division, leader)) {
+            startElection(division, leader, last);
           }
           return;
         }
@@ -108,7 +108,7 @@ final class FastFailover {
   }
 
   /** Returns whether the leader's host refuses connections to its peer port. */
-  private static boolean hasEnded(@Nullable RaftPeer leader) {
+  private static boolean hasExited(@Nullable RaftPeer leader) {
     try {
       if (leader != null) {
         SilentPeers.connect(leader, CONNECT_MILLIS);
@@ -120,7 +120,7 @@ final class FastFailover {
   }
 
   /** Returns whether this server reaches a quorum, and is the best candidate in that quorum. */
-  private static boolean isFirst(RaftServer.Division division, RaftPeerId leader, TermIndex last) {
+  private static boolean isBestCandidate(RaftServer.Division division, RaftPeerId leader, TermIndex last) {
     RaftConfiguration members = division.getRaftConf();
     // During a membership change, an election needs both the old and the new majority.
     if (!members.getPreviousPeers().isEmpty() || members.getPeer(division.getId()) == null) {
@@ -135,9 +135,9 @@ final class FastFailover {
         continue;
       }
       try {
-        RequestVoteReplyProto answer = ask(division, other.getId());
-        if (answer.getTerm() == term) {
-          int ahead = TermIndex.valueOf(answer.getLastEntry()).compareTo(last);
+        RequestVoteReplyProto reply = ask(division, other.getId());
+        if (reply.getTerm() == term) {
+          int ahead = TermIndex.valueOf(reply.getLastEntry()).compareTo(last);
           if (ahead > 0 || (ahead == 0 && id.compareTo(self) < 0)) {
             return false;
           }
@@ -167,9 +167,9 @@ final class FastFailover {
                 .build());
   }
 
-  private static void stand(RaftServer.Division division, RaftPeerId leader, TermIndex last)
+  private static void startElection(RaftServer.Division division, RaftPeerId leader, TermIndex last)
       throws IOException {
-    boolean stands =
+    boolean started =
         division
             .getRaftServer()
             .startLeaderElection(
@@ -183,7 +183,7 @@ final class FastFailover {
         "{}: leader {} has exited; {} for election",
         division.getId(),
         leader,
-        stands ? "standing" : "waiting");
+        started ? "standing" : "waiting");
   }
 
   private static RaftRpcRequestProto request(

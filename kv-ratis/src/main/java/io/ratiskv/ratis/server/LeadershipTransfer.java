@@ -36,7 +36,7 @@ public final class LeadershipTransfer {
   /**
    * A transfer target must have responded within this time. Heartbeats are at most 250 ms apart.
    */
-  private static final Duration PRESENT = Duration.ofSeconds(1);
+  private static final Duration RESPONSIVE_WITHIN = Duration.ofSeconds(1);
 
   private final ClientId clientId = ClientId.randomId();
   private final RatisRaft raft;
@@ -62,7 +62,7 @@ public final class LeadershipTransfer {
     if (division.getRaftConf().getPeer(next) == null) {
       throw refused("there is no member " + id);
     }
-    if (!raft.present(PRESENT).contains(id)) {
+    if (!raft.present(RESPONSIVE_WITHIN).contains(id)) {
       throw refused(id + " is not responding and cannot become the leader");
     }
     return transfer(next)
@@ -96,7 +96,7 @@ public final class LeadershipTransfer {
   }
 
   private Optional<RaftPeerId> bestFollower() {
-    Set<String> present = raft.present(PRESENT);
+    Set<String> present = raft.present(RESPONSIVE_WITHIN);
     return division.getCommitInfos().stream()
         .sorted(Comparator.comparing(CommitInfoProto::getCommitIndex).reversed())
         .map(info -> RaftPeerId.valueOf(info.getServer().getId()))

@@ -137,7 +137,7 @@ final class PeerInterceptor implements ServerInterceptor {
     private volatile String from = "";
 
     /** The local division that follows the caller; null until it sends entries or a heartbeat. */
-    private volatile RaftServer.@Nullable Division led;
+    private volatile RaftServer.@Nullable Division followerDivision;
 
     private volatile boolean closed;
 
@@ -145,13 +145,13 @@ final class PeerInterceptor implements ServerInterceptor {
     private volatile boolean isInjecting;
 
     /** Whether the last snapshot chunk has arrived, so that a response signals its installation. */
-    private volatile boolean installs;
+    private volatile boolean hasLastChunk;
 
     /** Where Ratis stores the snapshot that arrives on this stream; null if none does. */
     private volatile @Nullable Path transfer;
 
     /** The call ids of the append requests that have no reply yet. Guarded by this. */
-    private final ArrayDeque<Long> unanswered = new ArrayDeque<>();
+    private final ArrayDeque<Long> pendingCallIds = new ArrayDeque<>();
 
     PeerCall(ServerCall<Q, A> call) {
       super(call);
@@ -170,8 +170,8 @@ final class PeerInterceptor implements ServerInterceptor {
       } else if (!gate.allows(from)) {
         close(Status.UNAVAILABLE.withDescription("cut off"), new Metadata());
       } else if (!closed && message instanceof AppendEntriesRequestProto append) {
-        led = led == null ? followerOf(request.getRaftGroupId()) : led;
-        if (led == null) {
+        followerDivision = followerDivision == null ? followerOf(request.getRaftGroupId()) : followerDivision;
+        if (followerDivision == null) {
           close(
               Status.UNAVAILABLE.withDescription(
                   self + " is starting or stopping, or belongs to another cluster"),
@@ -184,10 +184,10 @@ final class PeerInterceptor implements ServerInterceptor {
         }
         if (append.getEntriesCount() > 0) {
           appending.add(this);
-          awaitsAnswer(request.getCallId());
+          addPending(request.getCallId());
         }
       } else if (message instanceof InstallSnapshotRequestProto install) {
-        installs = install.getSnapshotChunk().getDone();
+        hasLastChunk = install.getSnapshotChunk().getDone();
         transfer = transfer == null ? transferDirectory(install) : transfer;
         if (division(request.getRaftGroupId()) != null) {
           leaderProgress.accumulateAndGet(
@@ -200,7 +200,7 @@ final class PeerInterceptor implements ServerInterceptor {
     /** Blocks while this server has no capacity for a request. Returns false if the call closed. */
     @SuppressWarnings("unchecked") // A heartbeat has the type of the request.
     boolean awaitCapacity(Q message, Consumer<Q> ratis) {
-      RaftServer.Division division = led;
+      RaftServer.Division division = followerDivision;
       if (division == null || !(message instanceof AppendEntriesRequestProto append)) {
         return true;
       }
@@ -238,8 +238,8 @@ final class PeerInterceptor implements ServerInterceptor {
     }
 
     /** Records an append request. Ratis replies to these in order. */
-    private synchronized void awaitsAnswer(long callId) {
-      unanswered.add(callId);
+    private synchronized void addPending(long callId) {
+      pendingCallIds.add(callId);
     }
 
     @Override
@@ -257,36 +257,36 @@ final class PeerInterceptor implements ServerInterceptor {
       if (!gate.allows(from)) {
         close(Status.UNAVAILABLE.withDescription("cut off"), new Metadata());
       } else if (message instanceof AppendEntriesReplyProto reply && isPremature(reply)) {
-        sendAgain(
+        requestResend(
             reply.getServerReply().getCallId(),
             "entry " + reply.getMatchIndex() + " is not on this disk yet");
       } else {
         if (message instanceof AppendEntriesReplyProto reply && !reply.getIsHearbeat()) {
-          unanswered.poll();
+          pendingCallIds.poll();
         }
-        if (installs) {
-          appending.forEach(PeerCall::forgotten);
+        if (hasLastChunk) {
+          appending.forEach(PeerCall::abortPending);
         }
         super.sendMessage(message);
       }
     }
 
     private boolean isPremature(AppendEntriesReplyProto reply) {
-      RaftServer.Division division = led;
+      RaftServer.Division division = followerDivision;
       return reply.getResult() == AppendResult.SUCCESS
           && !reply.getIsHearbeat()
           && (division == null || reply.getMatchIndex() > division.getRaftLog().getFlushIndex());
     }
 
-    private synchronized void forgotten() {
-      Long first = unanswered.peek();
+    private synchronized void abortPending() {
+      Long first = pendingCallIds.peek();
       if (first != null) {
-        sendAgain(first, "a snapshot was installed before the entries were on disk");
+        requestResend(first, "a snapshot was installed before the entries were on disk");
       }
     }
 
     /** Closes the stream as Ratis does for a failed request, so that the leader resends it. */
-    private void sendAgain(long callId, String why) {
+    private void requestResend(long callId, String why) {
       Metadata trailers = new Metadata();
       trailers.put(GrpcUtil.CALL_ID, String.valueOf(callId));
       trailers.put(GrpcUtil.HEARTBEAT, "false");
@@ -322,7 +322,7 @@ final class PeerInterceptor implements ServerInterceptor {
     void ended() {
       appending.remove(this);
       deleteTransfer();
-      RaftServer.Division division = led;
+      RaftServer.Division division = followerDivision;
       if (division != null) {
         failover.streamEnded(RaftPeerId.valueOf(from), division);
       }

@@ -23,7 +23,7 @@ final class PeerLink {
   static final long MIN_BYTES_PER_SECOND = 62_500;
 
   /** The timeout grows with each reconnect up to this factor, as a TLS handshake may be slow. */
-  private static final int MAX_PATIENCE = 3;
+  private static final int MAX_TIMEOUT_FACTOR = 3;
 
   /** A replication or snapshot stream. */
   interface Stream {
@@ -148,14 +148,14 @@ final class PeerLink {
   /** Returns whether the connections have to be replaced. */
   synchronized boolean isDead(Duration timeout) {
     long now = nanoTime.getAsLong();
-    long allowed = timeout.toNanos() * Math.min(reconnects + 1, MAX_PATIENCE);
+    long allowed = timeout.toNanos() * Math.min(reconnects + 1, MAX_TIMEOUT_FACTOR);
     long inTransit = 0;
     for (Queue<Sent> pending : streams.values()) {
       inTransit += pending.isEmpty() ? 0 : pending.element().bytes();
     }
     long transfer = TimeUnit.SECONDS.toNanos(inTransit) / MIN_BYTES_PER_SECOND;
     // While pings succeed, a busy peer is more likely than a dead heartbeat connection.
-    long heartbeatAllowed = data.nanos(now) > allowed ? allowed : timeout.toNanos() * MAX_PATIENCE;
+    long heartbeatAllowed = data.nanos(now) > allowed ? allowed : timeout.toNanos() * MAX_TIMEOUT_FACTOR;
     return heartbeats.nanos(now) > heartbeatAllowed || data.nanos(now) > allowed + transfer;
   }
 
@@ -163,7 +163,7 @@ final class PeerLink {
   synchronized List<Stream> reconnecting() {
     data.isWaiting = false;
     heartbeats.isWaiting = false;
-    reconnects = Math.min(reconnects + 1, MAX_PATIENCE);
+    reconnects = Math.min(reconnects + 1, MAX_TIMEOUT_FACTOR);
     return List.copyOf(streams.keySet());
   }
 

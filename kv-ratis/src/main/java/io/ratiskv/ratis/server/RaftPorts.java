@@ -36,7 +36,7 @@ public final class RaftPorts implements GrpcServices.Customizer {
   private static final long CONNECTION_DAYS = 1;
 
   /** The grace period for calls at the maximum age. A leader's streams never complete. */
-  private static final long LAST_CALLS_SECONDS = 1;
+  private static final long GRACE_SECONDS = 1;
 
   final PeerLinks links = new PeerLinks();
 
@@ -95,13 +95,13 @@ public final class RaftPorts implements GrpcServices.Customizer {
   public NettyServerBuilder customize(
       NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
     RaftServer raft = requireNonNull(server);
-    boolean isForServers = types.contains(GrpcServices.Type.SERVER);
-    RaftConfig.Port port = isForServers ? own : requireNonNull(admin);
-    PortTls shown = port.tls();
-    if (shown != null) {
+    boolean isPeerPort = types.contains(GrpcServices.Type.SERVER);
+    RaftConfig.Port port = isPeerPort ? own : requireNonNull(admin);
+    PortTls tls = port.tls();
+    if (tls != null) {
       // Replaces the context that Ratis builds from the same credentials. Ratis's context resumes
       // TLS sessions without rechecking the certificate, even if its CA is no longer trusted.
-      builder.sslContext(shown.listening());
+      builder.sslContext(tls.listening());
     }
     builder
         .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
@@ -110,8 +110,8 @@ public final class RaftPorts implements GrpcServices.Customizer {
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .maxConnectionAge(CONNECTION_DAYS, TimeUnit.DAYS)
-        .maxConnectionAgeGrace(LAST_CALLS_SECONDS, TimeUnit.SECONDS);
-    return isForServers
+        .maxConnectionAgeGrace(GRACE_SECONDS, TimeUnit.SECONDS);
+    return isPeerPort
         ? builder
             .intercept(new PeerInterceptor(raft, gate, leaderProgress))
             .intercept(new PeerPing(raft))

@@ -45,8 +45,8 @@ public final class RaftSettings {
   }
 
   /** Sets Ratis's storage directory. The default is inside the temporary directory. */
-  public static void storage(RaftProperties properties, Path folder) {
-    RaftServerConfigKeys.setStorageDir(properties, List.of(folder.toFile()));
+  public static void storage(RaftProperties properties, Path directory) {
+    RaftServerConfigKeys.setStorageDir(properties, List.of(directory.toFile()));
   }
 
   /** Sets the election timeout, and the timeouts that derive from it; see {@link Timeouts}. */

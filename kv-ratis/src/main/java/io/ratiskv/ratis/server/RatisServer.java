@@ -48,20 +48,20 @@ public final class RatisServer implements Closeable {
   /**
    * Creates a server that waits for {@link #start}.
    *
-   * @param folder the data directory, whose files must have been checked
+   * @param directory the data directory, whose files must have been checked
    * @param gate closed when this server stops or fails
    * @param fatal called when the server must halt because of a failure. The gate is closed first
    */
-  public RatisServer(RaftConfig config, DataDirectory folder, PeerGate gate, Fatal fatal)
+  public RatisServer(RaftConfig config, DataDirectory directory, PeerGate gate, Fatal fatal)
       throws IOException {
-    this.group = folder.incarnation().raftGroup();
+    this.group = directory.incarnation().raftGroup();
     this.gate = gate;
-    this.guard = new RaftMetaGuard(folder, gate::close, fatal);
+    this.guard = new RaftMetaGuard(directory, gate::close, fatal);
     guard.reserve();
     RaftProperties properties = new RaftProperties();
     RaftSettings.apply(properties, config.segmentBytes());
     RaftSettings.electionTimeout(properties, config.electionTimeout());
-    RaftSettings.storage(properties, folder.raft());
+    RaftSettings.storage(properties, directory.raft());
     RaftPorts ports = new RaftPorts(config.peerPort(), config.adminPort(), gate);
     Parameters parameters = ports.configure(properties);
     FormerCluster.Watch watch = new FormerCluster.Watch(config.self(), group, formerCluster::set);
@@ -74,7 +74,7 @@ public final class RatisServer implements Closeable {
     this.server =
         RaftServer.newBuilder()
             .setServerId(RaftPeerId.valueOf(config.self().id()))
-            .setGroup(RaftGroup.valueOf(group, firstMembers(config, folder)))
+            .setGroup(RaftGroup.valueOf(group, initialMembers(config, directory)))
             .setParameters(parameters)
             .setProperties(properties)
             .setStateMachineRegistry(
@@ -90,8 +90,8 @@ public final class RatisServer implements Closeable {
    * Returns the initial members, which Ratis uses unless the log or a snapshot has a configuration.
    * A joining server has none, so it cannot vote or become a candidate until the leader sends them.
    */
-  private static List<RaftPeer> firstMembers(RaftConfig config, DataDirectory folder) {
-    return folder.incarnation().status() == Incarnation.Status.JOINED
+  private static List<RaftPeer> initialMembers(RaftConfig config, DataDirectory directory) {
+    return directory.incarnation().status() == Incarnation.Status.JOINED
         ? List.of()
         : config.members().stream().map(Peer::raftPeer).toList();
   }

@@ -25,7 +25,7 @@ public final class SilentPeers {
   private final RaftServer.Division division;
 
   /** The peers that a thread is currently probing. */
-  private final Set<RaftPeerId> asked = ConcurrentHashMap.newKeySet();
+  private final Set<RaftPeerId> probing = ConcurrentHashMap.newKeySet();
 
   /** Why each peer does not respond, keyed by its id and address. Empty while there is a leader. */
   private final Map<String, String> reasons = new ConcurrentSkipListMap<>();
@@ -57,7 +57,7 @@ public final class SilentPeers {
   }
 
   private void ask(RaftPeer peer) {
-    if (asked.add(peer.getId())) {
+    if (probing.add(peer.getId())) {
       DaemonThreads.named(division.getId() + "-asks-" + peer.getId())
           .newThread(
               () -> {
@@ -74,7 +74,7 @@ public final class SilentPeers {
                 } catch (IOException | RuntimeException e) {
                   reasons.put(name, NoAnswer.reason(e));
                 } finally {
-                  asked.remove(peer.getId());
+                  probing.remove(peer.getId());
                 }
               })
           .start();

@@ -47,7 +47,7 @@ public final class DataDirectory implements AutoCloseable {
   /**
    * Files that are not server data: leftovers of an interrupted creation, and {@code lost+found}.
    */
-  private static final Set<String> OF_NO_SERVER =
+  private static final Set<String> IGNORED_FILES =
       Set.of(DirectoryLock.FILE_NAME, Incarnation.TEMPORARY_FILE_NAME, "lost+found");
 
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
@@ -79,31 +79,31 @@ public final class DataDirectory implements AutoCloseable {
    * @throws IOException if the file system fails or is full; this may be transient
    */
   public static DataDirectory open(Path root, ServerIdentity server) throws IOException {
-    Path folder = root.toAbsolutePath();
+    Path directory = root.toAbsolutePath();
     try {
-      DurableFiles.createFolder(folder);
+      DurableFiles.createFolder(directory);
       // Check before locking, which would leave a lock file in an unrelated directory.
-      refuseForeign(folder);
-      closeToOthers(folder);
-      DirectoryLock lock = DirectoryLock.take(folder);
+      rejectUnrelatedFiles(directory);
+      closeToOthers(directory);
+      DirectoryLock lock = DirectoryLock.take(directory);
       try {
-        return new DataDirectory(folder, lock, openLocked(folder, server));
+        return new DataDirectory(directory, lock, openLocked(directory, server));
       } catch (IOException | RuntimeException e) {
         lock.close();
         throw e;
       }
     } catch (IOException | UncheckedIOException e) {
-      throw explained(folder, e);
+      throw explained(directory, e);
     }
   }
 
-  private static void refuseForeign(Path folder) throws IOException {
-    List<Path> data = data(folder);
+  private static void rejectUnrelatedFiles(Path directory) throws IOException {
+    List<Path> data = data(directory);
     // List the files first: a process that is creating the directory writes the identity file
     // before any data.
-    if (!data.isEmpty() && !Files.exists(folder.resolve(Incarnation.FILE_NAME))) {
+    if (!data.isEmpty() && !Files.exists(directory.resolve(Incarnation.FILE_NAME))) {
       throw new DataDirectoryException(
-          folder,
+          directory,
           "an empty directory, or a data directory with its " + Incarnation.FILE_NAME,
           data.get(0).getFileName() + " and no " + Incarnation.FILE_NAME,
           "choose another directory; if a server has used this one, run 'kv rejoin'");
@@ -111,10 +111,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Returns the server's data and any unrelated files, ignoring the lock and set-aside data. */
-  private static List<Path> data(Path folder) throws IOException {
-    try (Stream<Path> files = Files.list(folder)) {
+  private static List<Path> data(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
       return files
-          .filter(file -> !OF_NO_SERVER.contains(String.valueOf(file.getFileName())))
+          .filter(file -> !IGNORED_FILES.contains(String.valueOf(file.getFileName())))
           .filter(file -> !String.valueOf(file.getFileName()).startsWith(ASIDE))
           .toList();
     }
@@ -124,63 +124,63 @@ public final class DataDirectory implements AutoCloseable {
    * Restricts the directory to its owner. This protects Ratis's files, which have the process's
    * default permissions. Kubernetes grants group access again on each mount ({@code fsGroup}).
    */
-  private static void closeToOthers(Path folder) throws IOException {
-    if (!DurableFiles.isOpenToOthers(folder)) {
+  private static void closeToOthers(Path directory) throws IOException {
+    if (!DurableFiles.isOpenToOthers(directory)) {
       return;
     }
-    String open = DurableFiles.permissions(folder);
+    String open = DurableFiles.permissions(directory);
     try {
-      DurableFiles.closeToOthers(folder);
+      DurableFiles.closeToOthers(directory);
     } catch (FileSystemException e) {
       throw new DataDirectoryException(
-          folder,
+          directory,
           "a directory that only its owner can access",
           open + ", and it belongs to another user",
-          "use a subdirectory, which the server creates: " + folder.resolve("kv"));
+          "use a subdirectory, which the server creates: " + directory.resolve("kv"));
     }
-    LOG.warn("{} was accessible to other users ({}); restricted it to its owner", folder, open);
+    LOG.warn("{} was accessible to other users ({}); restricted it to its owner", directory, open);
   }
 
-  private static Incarnation openLocked(Path folder, ServerIdentity server) throws IOException {
-    Incarnation found = Incarnation.read(folder);
+  private static Incarnation openLocked(Path directory, ServerIdentity server) throws IOException {
+    Incarnation found = Incarnation.read(directory);
     if (found == null) {
       found = Incarnation.create(server);
-      found.write(folder);
+      found.write(directory);
     } else if (!found.isOf(server)) {
-      throw ofAnother(folder, server, found);
+      throw wrongOwner(directory, server, found);
     }
     // Do not recreate it for a server that has run: an operator may have moved it, and must be able
     // to move it back.
     if (!found.ran()) {
-      DurableFiles.createFolder(folder.resolve(RAFT));
+      DurableFiles.createFolder(directory.resolve(RAFT));
     }
     return found;
   }
 
-  private static DataDirectoryException ofAnother(
-      Path folder, ServerIdentity expected, Incarnation found) {
+  private static DataDirectoryException wrongOwner(
+      Path directory, ServerIdentity expected, Incarnation found) {
     return new DataDirectoryException(
-        folder,
+        directory,
         "the data of " + expected,
         "the data of " + found.server(),
         "start the server with its own data directory, or with an absent or empty one");
   }
 
-  static boolean isAbsentOrEmpty(Path folder) throws IOException {
-    if (!Files.exists(folder)) {
+  static boolean isAbsentOrEmpty(Path directory) throws IOException {
+    if (!Files.exists(directory)) {
       return true;
     }
-    try (Stream<Path> files = Files.list(folder)) {
+    try (Stream<Path> files = Files.list(directory)) {
       return files.findAny().isEmpty();
     }
   }
 
   /** Adds troubleshooting advice to a file system failure. */
-  private static IOException explained(Path folder, Exception failure) {
+  private static IOException explained(Path directory, Exception failure) {
     return failure instanceof DataDirectoryException known
         ? known
         : new IOException(
-            folder
+            directory
                 + ": expected a directory that this server can read and write, found "
                 + failure
                 + "; check that it is a directory, that its owner and permissions are right, and"
@@ -206,36 +206,36 @@ public final class DataDirectory implements AutoCloseable {
   public static Optional<Path> setAside(
       Path root, ServerIdentity former, ServerIdentity next, long epoch, boolean isFirst)
       throws IOException {
-    Path folder = root.toAbsolutePath();
+    Path directory = root.toAbsolutePath();
     try {
-      DurableFiles.createFolder(folder);
-      closeToOthers(folder);
-      DirectoryLock lock = DirectoryLock.take(folder);
+      DurableFiles.createFolder(directory);
+      closeToOthers(directory);
+      DirectoryLock lock = DirectoryLock.take(directory);
       try (lock) {
-        Incarnation owner = readable(folder);
+        Incarnation owner = readable(directory);
         if (owner != null && owner.server().equals(next)) {
           return Optional.empty();
         }
         if (owner != null && !owner.isOf(former)) {
-          throw ofAnother(folder, former, owner);
+          throw wrongOwner(directory, former, owner);
         }
-        boolean isNew = owner != null && !owner.isMember() && isAbsentOrEmpty(folder.resolve(RAFT));
-        List<Path> data = isNew ? List.of() : data(folder);
-        Path aside = folder.resolve(ASIDE + former.server());
+        boolean isNew = owner != null && !owner.isMember() && isAbsentOrEmpty(directory.resolve(RAFT));
+        List<Path> data = isNew ? List.of() : data(directory);
+        Path aside = directory.resolve(ASIDE + former.server());
         Optional<Path> moved =
             data.isEmpty() ? Optional.empty() : Optional.of(SetAside.move(data, aside, isFirst));
-        Incarnation.create(next).asJoined(epoch).write(folder);
+        Incarnation.create(next).asJoined(epoch).write(directory);
         return moved;
       }
     } catch (IOException | UncheckedIOException e) {
-      throw explained(folder, e);
+      throw explained(directory, e);
     }
   }
 
   /** Returns the directory's incarnation, or null if the identity file is missing or unreadable. */
-  private static @Nullable Incarnation readable(Path folder) throws IOException {
+  private static @Nullable Incarnation readable(Path directory) throws IOException {
     try {
-      return Incarnation.read(folder);
+      return Incarnation.read(directory);
     } catch (DataDirectoryException e) {
       return null;
     }

@@ -29,11 +29,11 @@ final class DirectoryLock implements Closeable {
    */
   private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
-  private final Path folder;
+  private final Path directory;
   private final FileChannel channel;
 
-  private DirectoryLock(Path folder, FileChannel channel) {
-    this.folder = folder;
+  private DirectoryLock(Path directory, FileChannel channel) {
+    this.directory = directory;
     this.channel = channel;
   }
 
@@ -43,30 +43,30 @@ final class DirectoryLock implements Closeable {
    * @throws DataDirectoryException if this process or another one has locked it
    * @throws IOException if the lock file can't be opened, or the file system has no locks
    */
-  static DirectoryLock take(Path folder) throws IOException {
-    Path realFolder = folder.toRealPath();
-    if (!HELD.add(realFolder)) {
-      throw inUse(folder, "this process, " + ProcessHandle.current().pid() + ", uses it already");
+  static DirectoryLock take(Path directory) throws IOException {
+    Path realDirectory = directory.toRealPath();
+    if (!HELD.add(realDirectory)) {
+      throw inUse(directory, "this process, " + ProcessHandle.current().pid() + ", uses it already");
     }
     FileChannel channel = null;
     try {
       channel =
           DurableFiles.open(
-              realFolder.resolve(FILE_NAME),
+              realDirectory.resolve(FILE_NAME),
               StandardOpenOption.CREATE,
               StandardOpenOption.READ,
               StandardOpenOption.WRITE);
       if (channel.tryLock() == null) {
-        throw inUse(folder, holder(channel) + " has locked it");
+        throw inUse(directory, holder(channel) + " has locked it");
       }
       channel.truncate(0);
       channel.write(US_ASCII.encode(ProcessHandle.current().pid() + "\n"));
-      return new DirectoryLock(realFolder, channel);
+      return new DirectoryLock(realDirectory, channel);
     } catch (IOException | RuntimeException e) {
       if (channel != null) {
         channel.close();
       }
-      HELD.remove(realFolder);
+      HELD.remove(realDirectory);
       throw e;
     }
   }
@@ -79,9 +79,9 @@ final class DirectoryLock implements Closeable {
     return pid.isEmpty() ? "another process" : "process " + pid;
   }
 
-  private static DataDirectoryException inUse(Path folder, String found) {
+  private static DataDirectoryException inUse(Path directory, String found) {
     return new DataDirectoryException(
-        folder,
+        directory,
         "a data directory that no other server uses",
         found,
         "stop that server, or give each server its own data directory");
@@ -92,7 +92,7 @@ final class DirectoryLock implements Closeable {
   public synchronized void close() throws IOException {
     if (channel.isOpen()) {
       channel.close();
-      HELD.remove(folder);
+      HELD.remove(directory);
     }
   }
 }

@@ -120,13 +120,13 @@ public record Incarnation(
     String numbers = new TreeMap<>(members).toString();
     long hash = UUID.nameUUIDFromBytes(numbers.getBytes(UTF_8)).getMostSignificantBits();
     // 48 bits: short enough to read, long enough to avoid collisions.
-    long madeOf = 1 + (hash >>> 16);
-    return new Incarnation(server, number, Status.INITIAL, members, false, madeOf);
+    long newEpoch = 1 + (hash >>> 16);
+    return new Incarnation(server, number, Status.INITIAL, members, false, newEpoch);
   }
 
   /** Returns this incarnation as a member that joined a running cluster with the given epoch. */
-  public Incarnation asJoined(long ofCluster) {
-    return new Incarnation(server, number, Status.JOINED, Map.of(), false, ofCluster);
+  public Incarnation asJoined(long clusterEpoch) {
+    return new Incarnation(server, number, Status.JOINED, Map.of(), false, clusterEpoch);
   }
 
   public Incarnation asRunning() {
@@ -158,8 +158,8 @@ public record Incarnation(
    *
    * @throws DataDirectoryException if the file is corrupt or has a newer format
    */
-  static @Nullable Incarnation read(Path folder) throws IOException {
-    Path file = folder.resolve(FILE_NAME);
+  static @Nullable Incarnation read(Path directory) throws IOException {
+    Path file = directory.resolve(FILE_NAME);
     String text;
     try (InputStream in = Files.newInputStream(file)) {
       // Non-ASCII bytes decode to a replacement character, which fails the checksum.
@@ -168,8 +168,8 @@ public record Incarnation(
       return null;
     }
     String lines = text.substring(0, Math.max(0, text.lastIndexOf(CHECKSUM)));
-    boolean isWhole = text.equals(withChecksum(lines));
-    if (isWhole && !lines.startsWith(FORMAT)) {
+    boolean isIntact = text.equals(withChecksum(lines));
+    if (isIntact && !lines.startsWith(FORMAT)) {
       throw new DataDirectoryException(
           file,
           "format 1",
@@ -177,7 +177,7 @@ public record Incarnation(
           "start the server with the version of Ratis KV that wrote it, or a newer one");
     }
     Matcher found = LINES.matcher(lines);
-    if (!isWhole || !found.matches()) {
+    if (!isIntact || !found.matches()) {
       throw DataDirectoryException.lost(
           file, "the lines of format 1 and their checksum", text.length() + " other bytes");
     }
@@ -195,7 +195,7 @@ public record Incarnation(
   }
 
   /** Writes the identity file durably and atomically. */
-  void write(Path folder) throws IOException {
+  void write(Path directory) throws IOException {
     StringBuilder lines = new StringBuilder(FORMAT);
     lines.append("cluster=").append(server.cluster()).append('\n');
     lines.append("server=").append(server.server()).append('\n');
@@ -206,8 +206,8 @@ public record Incarnation(
     initialMembers.forEach(
         (id, each) -> lines.append("member.").append(id).append('=').append(each).append('\n'));
     DurableFiles.replace(
-        folder.resolve(FILE_NAME),
-        folder.resolve(TEMPORARY_FILE_NAME),
+        directory.resolve(FILE_NAME),
+        directory.resolve(TEMPORARY_FILE_NAME),
         withChecksum(lines.toString()).getBytes(US_ASCII));
   }
 

@@ -54,11 +54,11 @@ public final class NewCluster {
    * @param featureLevel the cluster's initial feature level
    */
   public static void write(
-      DataDirectory folder, Incarnation member, List<Peer> members, int featureLevel)
+      DataDirectory directory, Incarnation member, List<Peer> members, int featureLevel)
       throws IOException {
     SnapshotView state = KvState.empty(member.epoch(), featureLevel).view(TERM, INDEX);
     var unused =
-        write(RaftDirectory.in(folder.root(), member), members, state.summary(), state::writeTo);
+        write(RaftDirectory.in(directory.root(), member), members, state.summary(), state::writeTo);
   }
 
   private static Path write(
@@ -134,14 +134,14 @@ public final class NewCluster {
     try {
       for (Incarnation server : servers) {
         Incarnation member = server.asInitialMember(numbers);
-        Path folder = partial.resolve(member.server().server());
+        Path directory = partial.resolve(member.server().server());
         Path snapshot =
             write(
-                RaftDirectory.in(folder, member),
+                RaftDirectory.in(directory, member),
                 members,
                 data.summary(),
                 out -> data.writeInEpoch(epoch, start.version(), out));
-        member.write(folder);
+        member.write(directory);
         SnapshotReader.check(snapshot);
       }
       DurableFiles.forceFolder(partial);

@@ -70,20 +70,20 @@ public final class OfflineData implements AutoCloseable {
    * @throws DataDirectoryException if it is not a data directory, or a server is using it
    */
   public static OfflineData open(Path root) throws IOException {
-    Path folder = root.toAbsolutePath();
+    Path directory = root.toAbsolutePath();
     // A copy may lack the lock file; a server's own directory always has it.
     DirectoryLock lock =
-        Files.exists(folder.resolve(DirectoryLock.FILE_NAME)) ? DirectoryLock.take(folder) : null;
+        Files.exists(directory.resolve(DirectoryLock.FILE_NAME)) ? DirectoryLock.take(directory) : null;
     try {
-      Incarnation incarnation = Incarnation.read(folder);
+      Incarnation incarnation = Incarnation.read(directory);
       if (incarnation == null) {
         throw new DataDirectoryException(
-            folder,
+            directory,
             "the data directory of a server",
-            Files.isDirectory(folder) ? "no " + Incarnation.FILE_NAME : "no directory",
+            Files.isDirectory(directory) ? "no " + Incarnation.FILE_NAME : "no directory",
             "specify the server's --data directory");
       }
-      return new OfflineData(folder, lock, incarnation);
+      return new OfflineData(directory, lock, incarnation);
     } catch (IOException | RuntimeException e) {
       if (lock != null) {
         lock.close();

@@ -154,7 +154,7 @@ public record RaftDirectory(Path path, Incarnation owner) {
     if (log.entries() == 0 && owner.status() == Incarnation.Status.INITIAL) {
       NewCluster.updateEndpoints(this, members);
     }
-    doubt(self).ifPresent(LOG::warn);
+    addressWarning(self).ifPresent(LOG::warn);
   }
 
   /** Checks that the heap is at least as large as the data in the newest snapshot, if readable. */
@@ -263,7 +263,7 @@ public record RaftDirectory(Path path, Incarnation owner) {
    * configuration, which makes it unreachable. Hosts are not compared, because a host can have
    * several names.
    */
-  Optional<String> doubt(Peer self) throws IOException {
+  Optional<String> addressWarning(Peer self) throws IOException {
     String found = addresses(members()).get(self.id());
     String ports = ".*:" + port(self.client()) + "/.*:" + port(self.raft());
     return found == null || found.matches(ports)

@@ -38,7 +38,7 @@ public record RaftLog(
   private static final Logger LOG = LoggerFactory.getLogger(RaftLog.class);
 
   /** All file names that Ratis reads as segments, including some that it never creates. */
-  private static final Pattern FOR_RATIS =
+  private static final Pattern RATIS_SEGMENT_NAME =
       Pattern.compile("log_(\\d+-\\d+|inprogress_\\d+(\\..*)?)");
 
   private static final Pattern NAME =
@@ -69,11 +69,11 @@ public record RaftLog(
   /**
    * Reads and checks a log. Changes nothing.
    *
-   * @param folder the directory of the segments; it may be absent
+   * @param directory the directory of the segments; it may be absent
    * @throws DataDirectoryException at the first corruption that a crash cannot explain
    */
-  static RaftLog read(Path folder, Visitor visitor) throws IOException {
-    return read(folder, visitor, false);
+  static RaftLog read(Path directory, Visitor visitor) throws IOException {
+    return read(directory, visitor, false);
   }
 
   /**
@@ -81,23 +81,23 @@ public record RaftLog(
    * durable, including what a killed process wrote without an fsync: Ratis assumes that everything
    * it finds is durable. Nothing else may use the directory meanwhile.
    *
-   * @param folder the directory of the segments; it may be absent
+   * @param directory the directory of the segments; it may be absent
    * @return a summary of the log before the repair
    * @throws DataDirectoryException if the log has any other corruption; nothing is changed then
    * @throws IOException if the file system fails; the server must not start then either
    */
-  static RaftLog repair(Path folder) throws IOException {
-    RaftLog found = read(folder, null, true);
-    if (Files.isDirectory(folder)) {
-      DurableFiles.forceFolder(folder);
+  static RaftLog repair(Path directory) throws IOException {
+    RaftLog found = read(directory, null, true);
+    if (Files.isDirectory(directory)) {
+      DurableFiles.forceFolder(directory);
     }
     return found;
   }
 
   /** Scans the log, holding one segment at a time in memory. */
-  private static RaftLog read(Path folder, @Nullable Visitor visitor, boolean repairs)
+  private static RaftLog read(Path directory, @Nullable Visitor visitor, boolean repairs)
       throws IOException {
-    List<Segment> segments = segments(folder);
+    List<Segment> segments = segments(directory);
     long first = -1;
     long last = -1;
     long term = -1;
@@ -135,13 +135,13 @@ public record RaftLog(
   }
 
   /** Returns the segments in log order, and checks that they are contiguous. */
-  private static List<Segment> segments(Path folder) throws IOException {
+  private static List<Segment> segments(Path directory) throws IOException {
     List<Segment> segments = new ArrayList<>();
-    if (Files.isDirectory(folder)) {
-      try (Stream<Path> files = Files.list(folder)) {
+    if (Files.isDirectory(directory)) {
+      try (Stream<Path> files = Files.list(directory)) {
         for (Path file : files.toList()) {
           String name = String.valueOf(file.getFileName());
-          if (FOR_RATIS.matcher(name).matches()) {
+          if (RATIS_SEGMENT_NAME.matcher(name).matches()) {
             segments.add(segment(file, name));
           }
         }

@@ -53,7 +53,7 @@ public final class RaftMetaGuard implements Fatal {
   private final String server;
   private final Path voteReserve;
   private final Path membersReserve;
-  private final Runnable cutOff;
+  private final Runnable disconnect;
   private final Fatal fatal;
 
   /** The latest configuration that Ratis has written or tried to write. Guarded by this. */
@@ -68,16 +68,16 @@ public final class RaftMetaGuard implements Fatal {
    * Creates a guard for a {@linkplain DataDirectory#prepareRaft prepared} directory. Reserves
    * nothing yet.
    *
-   * @param cutOff blocks all communication with peers
+   * @param disconnect blocks all communication with peers
    * @param fatal called when the server must halt, after the files were restored
    * @throws IOException if the members can't be read
    */
-  public RaftMetaGuard(DataDirectory folder, Runnable cutOff, Fatal fatal) throws IOException {
-    this.raft = folder.raftDirectory();
-    this.server = folder.incarnation().server().server();
-    this.voteReserve = folder.root().resolve("reserve-vote");
-    this.membersReserve = folder.root().resolve("reserve-members");
-    this.cutOff = cutOff;
+  public RaftMetaGuard(DataDirectory directory, Runnable disconnect, Fatal fatal) throws IOException {
+    this.raft = directory.raftDirectory();
+    this.server = directory.incarnation().server().server();
+    this.voteReserve = directory.root().resolve("reserve-vote");
+    this.membersReserve = directory.root().resolve("reserve-members");
+    this.disconnect = disconnect;
     this.fatal = fatal;
     this.members = raft.members();
   }
@@ -205,7 +205,7 @@ public final class RaftMetaGuard implements Fatal {
   @Override
   public void halt(Reason reason, String message, Throwable cause) {
     try {
-      cutOff.run();
+      disconnect.run();
       Thread last = DaemonThreads.named("kv-raft-meta").newThread(this::checkStopped);
       last.start();
       last.join(TIMEOUT_MILLIS);

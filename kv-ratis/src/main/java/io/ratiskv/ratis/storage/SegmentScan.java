@@ -114,7 +114,7 @@ final class SegmentScan {
     boolean isNew = bytes < HEADER.length && segment.isOpen();
     if (!Arrays.equals(data, 0, bytes, HEADER, 0, isNew ? bytes : HEADER.length)) {
       // Ratis deletes a segment without a header, even one with acknowledged entries.
-      throw damage("the header \"RaftLog1\"", "other bytes");
+      throw corruption("the header \"RaftLog1\"", "other bytes");
     }
     if (isNew) {
       return;
@@ -123,16 +123,16 @@ final class SegmentScan {
     // In a closed segment, Ratis reads nothing after the last entry in its name.
     while (next <= segment.last() && end < written) {
       Content content = content();
-      if (content == null || !isWhole(content)) {
-        isTorn = segment.isOpen() && isCutShort(content);
+      if (content == null || !isIntact(content)) {
+        isTorn = segment.isOpen() && isTornWrite(content);
         if (!isTorn) {
-          throw damage("entry " + next + " or a torn write of it", "other bytes");
+          throw corruption("entry " + next + " or a torn write of it", "other bytes");
         }
         return;
       }
       TermIndex found = positionAt(content.start());
       if (found == null || found.getIndex() != next) {
-        throw damage("entry " + next, found == null ? "no entry" : "entry " + found.getIndex());
+        throw corruption("entry " + next, found == null ? "no entry" : "entry " + found.getIndex());
       }
       if (visitor != null) {
         visitor.visit(LogEntryProto.parser().parseFrom(data, content.start(), content.length()));
@@ -142,11 +142,11 @@ final class SegmentScan {
       next++;
     }
     if (!segment.isOpen() && next <= segment.last()) {
-      throw damage("entry " + next, end < data.length ? "zeros" : "the end of the file");
+      throw corruption("entry " + next, end < data.length ? "zeros" : "the end of the file");
     }
   }
 
-  private DataDirectoryException damage(String expected, String found) {
+  private DataDirectoryException corruption(String expected, String found) {
     return DataDirectoryException.lost(segment.file() + ", offset " + end, expected, found);
   }
 
@@ -176,7 +176,7 @@ final class SegmentScan {
     }
   }
 
-  private boolean isWhole(Content content) {
+  private boolean isIntact(Content content) {
     return content.end() + CHECKSUM_BYTES <= data.length && hasChecksum(content, data.length);
   }
 
@@ -214,10 +214,10 @@ final class SegmentScan {
   }
 
   /** Returns whether the next entry, which is not intact, was torn by a crash. */
-  private boolean isCutShort(@Nullable Content content) {
+  private boolean isTornWrite(@Nullable Content content) {
     return beginsLikeNext(content != null)
         && (content == null || hasChecksum(content, written))
-        && !hasWholeEntry();
+        && !hasIntactEntry();
   }
 
   /** Returns whether the written bytes are a valid prefix of the next entry. */
@@ -236,12 +236,12 @@ final class SegmentScan {
   }
 
   /** Returns whether the next entry or a later one is intact, apart from its length prefix. */
-  private boolean hasWholeEntry() {
+  private boolean hasIntactEntry() {
     for (int at = end + 1; at < written; at++) {
       TermIndex found = data[at] == TERM_TAG ? positionAt(at) : null;
       long ahead = found == null ? -1 : found.getIndex() - next;
       // Each entry in between takes at least a byte. This cheap check avoids most checksums.
-      if (ahead >= 0 && ahead < at - end && isWholeByItsFields(at)) {
+      if (ahead >= 0 && ahead < at - end && isIntactByItsFields(at)) {
         return true;
       }
     }
@@ -249,11 +249,11 @@ final class SegmentScan {
   }
 
   /** Returns whether the checksum matches for the length that the entry's own fields imply. */
-  private boolean isWholeByItsFields(int start) {
+  private boolean isIntactByItsFields(int start) {
     CodedInputStream in = read(start, data.length);
     try {
       for (int field = 0; field < ENTRY_FIELDS && in.skipField(in.readTag()); field++) {
-        if (isWhole(new Content(start, in.getTotalBytesRead()))) {
+        if (isIntact(new Content(start, in.getTotalBytesRead()))) {
           return true;
         }
       }

@@ -65,7 +65,7 @@ class RatisRegistriesTest {
   }
 
   @Test
-  void aPeerInANameOfRatisBecomesALabel() {
+  void aPeerIdInARatisMetricNameBecomesALabel() {
     assertThat(name("follower_n2_match_index"))
         .isEqualTo(new RatisRegistries.Name("ratis_part_follower_match_index", N2));
     assertThat(name("n1@group-1->n2_latency_heartbeat"))
@@ -79,8 +79,8 @@ class RatisRegistriesTest {
         .isEqualTo(new RatisRegistries.Name("ratis_part_install_snapshot", Labels.EMPTY));
   }
 
-  private static RatisRegistries.Name name(String ofRatis) {
-    return RatisRegistries.Name.of(info(MEMBER), ofRatis);
+  private static RatisRegistries.Name name(String ratisName) {
+    return RatisRegistries.Name.of(info(MEMBER), ratisName);
   }
 
   private static MetricRegistryInfo info(String member) {
@@ -92,11 +92,11 @@ class RatisRegistriesTest {
   }
 
   private static String text() {
-    PrometheusRegistry shown = new PrometheusRegistry();
-    shown.register(RatisRegistries.of(MEMBER));
+    PrometheusRegistry exported = new PrometheusRegistry();
+    exported.register(RatisRegistries.of(MEMBER));
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     try {
-      PrometheusTextFormatWriter.create().write(text, shown.scrape());
+      PrometheusTextFormatWriter.create().write(text, exported.scrape());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -47,7 +47,7 @@ class BackpressureTest {
   /** The number of entries that exceeds the limit. */
   private static final int FULL = (int) (Backpressure.MAX_BYTES / ApplyBacklog.ENTRY_BYTES) + 2;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final CompletableFuture<Void> applying = new CompletableFuture<>();
   private final KvStateMachine machine =
@@ -68,7 +68,7 @@ class BackpressureTest {
   void start() throws IOException {
     servers =
         RaftServers.start(
-            folder,
+            directory,
             1,
             true,
             properties -> RaftSettings.electionTimeout(properties, Duration.ofMillis(200)),
@@ -133,7 +133,7 @@ class BackpressureTest {
   }
 
   @Test
-  void theEntriesThatAnInstalledSnapshotSkipsLeaveTheHeap() throws Exception {
+  void entriesSkippedByAnInstalledSnapshotAreGarbageCollected() throws Exception {
     var stream = open();
     stream.onNext(entries(0, 3).build());
     // Send a second request, because Ratis keeps a reference to the last request of a stream.

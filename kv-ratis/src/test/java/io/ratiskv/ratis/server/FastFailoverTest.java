@@ -30,14 +30,14 @@ class FastFailoverTest {
 
   private ServerSocket leaderPort;
   private RaftPeerId leader = N1;
-  private boolean hears = true;
+  private boolean isConnected = true;
   private boolean changing;
   private @Nullable TermIndex lastOfN2 = TermIndex.valueOf(TERM, 10);
   private @Nullable TermIndex snapshotOfN2;
   private TermIndex lastOfN3 = TermIndex.valueOf(TERM, 10);
   private long termOfN3 = TERM;
-  private boolean answersOfN3 = true;
-  private final List<RequestVoteRequestProto> questions = new ArrayList<>();
+  private boolean n3Responds = true;
+  private final List<RequestVoteRequestProto> voteRequests = new ArrayList<>();
   private final List<StartLeaderElectionRequestProto> elections = new ArrayList<>();
 
   @BeforeEach
@@ -50,95 +50,95 @@ class FastFailoverTest {
     leaderPort.close();
   }
 
-  private void leaderEnds() throws IOException {
+  private void leaderExits() throws IOException {
     leaderPort.close();
-    streamEnds();
+    streamCloses();
   }
 
-  private void streamEnds() {
-    new FastFailover(new PeerGate(other -> hears)).replace(N1, division());
+  private void streamCloses() {
+    new FastFailover(new PeerGate(other -> isConnected)).replace(N1, division());
   }
 
   @Test
-  void theFollowerWithTheLongerLogStandsAsIfTheLeaderHadAskedItTo() throws IOException {
+  void theFollowerWithTheLongerLogStartsAnElectionAsInALeadershipTransfer() throws IOException {
     lastOfN3 = TermIndex.valueOf(TERM, 9);
-    leaderEnds();
+    leaderExits();
     assertThat(elections).hasSize(1);
     StartLeaderElectionRequestProto election = elections.get(0);
     assertThat(election.getServerRequest().getRequestorId()).isEqualTo(N1.toByteString());
     assertThat(election.getServerRequest().getReplyId()).isEqualTo(N2.toByteString());
     assertThat(TermIndex.valueOf(election.getLeaderLastEntry())).isEqualTo(lastOfN2);
-    assertThat(questions).as("which change no term").allMatch(RequestVoteRequestProto::getPreVote);
+    assertThat(voteRequests).as("which change no term").allMatch(RequestVoteRequestProto::getPreVote);
   }
 
   @Test
-  void theFollowerWithTheShorterLogDoesNotStand() throws IOException {
+  void theFollowerWithTheShorterLogStartsNoElection() throws IOException {
     lastOfN3 = TermIndex.valueOf(TERM, 11);
-    leaderEnds();
+    leaderExits();
     assertThat(elections).isEmpty();
   }
 
   @Test
-  void aFollowerWhoseLogEndsInAnEarlierTermDoesNotStand() throws IOException {
+  void aFollowerWhoseLogEndsInAnEarlierTermStartsNoElection() throws IOException {
     lastOfN3 = TermIndex.valueOf(TERM + 1, 2);
-    leaderEnds();
+    leaderExits();
     assertThat(elections).isEmpty();
   }
 
   @Test
-  void ofTwoFollowersWithEqualLogsTheFirstByNameStands() throws IOException {
-    leaderEnds();
+  void withEqualLogsTheFollowerWithTheLowestIdStartsTheElection() throws IOException {
+    leaderExits();
     assertThat(elections).hasSize(1);
   }
 
   @Test
-  void aFollowerWithASnapshotInPlaceOfALogStands() throws IOException {
+  void aFollowerWithASnapshotAndAnEmptyLogStartsAnElection() throws IOException {
     snapshotOfN2 = lastOfN2;
     lastOfN2 = null;
-    leaderEnds();
+    leaderExits();
     assertThat(elections).hasSize(1);
   }
 
   @Test
-  void aFollowerDoesNotStandWhileTheLeaderListens() {
-    streamEnds();
-    assertThat(questions).isEmpty();
+  void aFollowerStartsNoElectionWhileTheLeadersPortIsOpen() {
+    streamCloses();
+    assertThat(voteRequests).isEmpty();
     assertThat(elections).isEmpty();
   }
 
   @Test
-  void aFollowerDoesNotStandWhileAnElectionIsUnderWay() throws IOException {
+  void aFollowerStartsNoElectionWhileAnotherIsInProgress() throws IOException {
     termOfN3 = TERM + 1;
-    leaderEnds();
-    assertThat(questions).hasSize(1);
+    leaderExits();
+    assertThat(voteRequests).hasSize(1);
     assertThat(elections).isEmpty();
   }
 
   @Test
-  void aFollowerDoesNotStandWithoutAMajority() throws IOException {
-    answersOfN3 = false;
-    leaderEnds();
+  void aFollowerStartsNoElectionWithoutAQuorum() throws IOException {
+    n3Responds = false;
+    leaderExits();
     assertThat(elections).isEmpty();
   }
 
   @Test
-  void aFollowerDoesNotStandWhileTheMembersChange() throws IOException {
+  void aFollowerStartsNoElectionDuringAMembershipChange() throws IOException {
     changing = true;
-    leaderEnds();
+    leaderExits();
     assertThat(elections).isEmpty();
   }
 
   @Test
-  void aFollowerOfAnotherLeaderDoesNotStand() throws IOException {
+  void aFollowerOfAnotherLeaderStartsNoElection() throws IOException {
     leader = RaftPeerId.valueOf("n3");
-    leaderEnds();
+    leaderExits();
     assertThat(elections).isEmpty();
   }
 
   @Test
-  void aFollowerThatIsCutOffFromTheLeaderDoesNotStand() throws IOException {
-    hears = false;
-    leaderEnds();
+  void aFollowerPartitionedFromTheLeaderStartsNoEarlyElection() throws IOException {
+    isConnected = false;
+    leaderExits();
     assertThat(elections).isEmpty();
   }
 
@@ -160,7 +160,7 @@ class FastFailoverTest {
         .answer(
             "getLatestSnapshot",
             any -> snapshotOfN2 == null ? null : new FileListSnapshotInfo(List.of(), snapshotOfN2))
-        .answer("requestVote", question -> answer((RequestVoteRequestProto) question))
+        .answer("requestVote", request -> answer((RequestVoteRequestProto) request))
         .answer(
             "startLeaderElection",
             election -> {
@@ -174,11 +174,11 @@ class FastFailoverTest {
     return RaftPeer.newBuilder().setId(id).build();
   }
 
-  private RequestVoteReplyProto answer(RequestVoteRequestProto question) throws IOException {
-    if (!answersOfN3) {
+  private RequestVoteReplyProto answer(RequestVoteRequestProto request) throws IOException {
+    if (!n3Responds) {
       throw new IOException("n3 is down");
     }
-    questions.add(question);
+    voteRequests.add(request);
     return RequestVoteReplyProto.newBuilder()
         .setTerm(termOfN3)
         .setLastEntry(lastOfN3.toProto())

@@ -22,7 +22,7 @@ class FormerClusterTest {
   private static final FormerCluster CLAIM = new FormerCluster("n1", List.of(), new UUID(1, 2));
 
   @Test
-  void theRequestsOfAClusterThatOnlyTriesToAddThisServerAreNoClaim() {
+  void aClusterThatIsOnlyAddingThisServerIsNotAFormerCluster() {
     RaftRpcRequestProto to =
         RaftRpcRequestProto.newBuilder()
             .setRequestorId(ByteString.copyFromUtf8("n1"))
@@ -41,7 +41,7 @@ class FormerClusterTest {
   }
 
   @Test
-  void aFirstStartIsRefusedOnlyForAConfirmedClaimOrAPersistentOneThatCannotBeVerified()
+  void bootstrapIsBlockedOnlyByAConfirmedOrRepeatedlyUnverifiableMembershipClaim()
       throws InterruptedException {
     assertThat(listen(Verdict.CONFIRMED, false)).contains(CLAIM);
     assertThat(listen(Verdict.UNKNOWN, true)).contains(CLAIM);

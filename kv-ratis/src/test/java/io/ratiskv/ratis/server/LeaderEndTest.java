@@ -30,7 +30,7 @@ class LeaderEndTest {
   /** Allows for further elections if the first has no winner. */
   private static final Duration SOME_TIMEOUTS = Duration.ofMinutes(5);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static boolean isWrittenEverywhere(RaftServers servers) throws IOException {
     for (RaftServer server : servers.running()) {
@@ -60,8 +60,8 @@ class LeaderEndTest {
   }
 
   @Test
-  void aLeaderThatEndsIsReplacedWithoutAnElectionTimeout() throws Exception {
-    try (RaftServers servers = RaftServers.start(folder, SERVERS, true, longTimeouts())) {
+  void aStoppedLeaderIsReplacedBeforeTheElectionTimeout() throws Exception {
+    try (RaftServers servers = RaftServers.start(directory, SERVERS, true, longTimeouts())) {
       RaftServer first = servers.awaitLeader(SOME_TIMEOUTS);
       // A follower with an empty log does not start an early election.
       await().until(() -> isWrittenEverywhere(servers));

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** The leader is n1. Followers n2 and n4 respond, and n3 does not. */
 class LeadershipTransferTest {
-  private final List<TransferLeadershipRequest> asked = new ArrayList<>();
+  private final List<TransferLeadershipRequest> requests = new ArrayList<>();
 
   /** The failure that Ratis returns for the first request; null for success. */
   private @Nullable TransferLeadershipException failure;
@@ -61,34 +61,34 @@ class LeadershipTransferTest {
   @SuppressWarnings("FutureReturnValueIgnored") // The fake returns the future.
   private Object answer(TransferLeadershipRequest request) {
     RaftClientReply.Builder reply = RaftClientReply.newBuilder().setRequest(request);
-    boolean fails = asked.isEmpty() && failure != null;
-    asked.add(request);
+    boolean fails = requests.isEmpty() && failure != null;
+    requests.add(request);
     return CompletableFuture.completedFuture(
         fails ? reply.setException(failure).build() : reply.setSuccess().build());
   }
 
   @Test
-  void leadershipGoesToAMemberThatAnswers() {
+  void leadershipIsTransferredToAResponsiveMember() {
     leadershipTransfer.to("n2").join();
-    assertThat(asked)
+    assertThat(requests)
         .extracting(request -> request.getNewLeader().toString())
         .containsExactly("n2");
   }
 
   @Test
-  void beforeTheLeaderStopsTheMostAdvancedOfThoseThatAnswerTakesOver() {
+  void theMostUpToDateResponsiveFollowerTakesOverBeforeTheLeaderStops() {
     assertThat(leadershipTransfer.beforeStop()).contains("n4");
   }
 
   @Test
-  void aMemberThatDoesNotAnswerIsNotAskedToLead() {
+  void aTransferToAnUnresponsiveMemberIsRejected() {
     assertThatThrownBy(() -> leadershipTransfer.to("n3"))
         .satisfies(
             e ->
                 assertThat(Status.fromThrowable(e).getCode())
                     .isEqualTo(Status.Code.FAILED_PRECONDITION))
         .hasMessageContaining("n3 is not responding");
-    assertThat(asked).isEmpty();
+    assertThat(requests).isEmpty();
   }
 
   @Test
@@ -98,18 +98,18 @@ class LeadershipTransferTest {
             "n1@group: Failed to transfer leadership to n2 (the current leader is n1):"
                 + " COMPLETED_EXCEPTIONALLY: Failed to startLeaderElection");
     assertNotDone();
-    assertThat(asked).hasSize(2);
-    assertThat(asked.get(1).getNewLeader()).isNull();
+    assertThat(requests).hasSize(2);
+    assertThat(requests.get(1).getNewLeader()).isNull();
   }
 
   @Test
-  void aLeaderStaysLeaderIfRatisRefusesATransfer() {
+  void aLeaderStaysLeaderIfRatisRejectsATransfer() {
     failure =
         new TransferLeadershipException(
             "n1@group refused to transfer leadership to peer n2 when raft reconfiguration in"
                 + " progress.");
     assertNotDone();
-    assertThat(asked).hasSize(1);
+    assertThat(requests).hasSize(1);
   }
 
   private void assertNotDone() {

@@ -30,7 +30,7 @@ class PeerLinkTest {
   }
 
   @Test
-  void heartbeatsDoNotProveTheConnectionThatCarriesEntries() {
+  void heartbeatResponsesDoNotHideADeadEntryConnection() {
     link.pinged();
     link.sent(heartbeats, 0);
     assertThat(isDeadAfter(900)).isFalse();
@@ -40,7 +40,7 @@ class PeerLinkTest {
   }
 
   @Test
-  void pingsDoNotProveTheConnectionThatCarriesHeartbeats() {
+  void pingResponsesDoNotHideADeadHeartbeatConnection() {
     link.sent(heartbeats, 0);
     link.closed(heartbeats);
     link.pingAnswered(link.pinged());

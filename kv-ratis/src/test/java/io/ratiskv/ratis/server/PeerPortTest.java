@@ -52,10 +52,10 @@ import org.junit.jupiter.api.io.TempDir;
 class PeerPortTest {
   private static final String LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final CountDownLatch disk = new CountDownLatch(1);
-  private final BlockingQueue<Object> answers = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Object> replies = new LinkedBlockingQueue<>();
   private RaftServers servers;
   private ManagedChannel channel;
 
@@ -66,7 +66,7 @@ class PeerPortTest {
   private void start(boolean checked, int count) throws IOException {
     servers =
         RaftServers.start(
-            folder,
+            directory,
             count,
             checked,
             properties -> {
@@ -114,13 +114,13 @@ class PeerPortTest {
   private <A> StreamObserver<A> observer(Function<A, Object> result) {
     return new StreamObserver<>() {
       @Override
-      public void onNext(A answer) {
-        answers.add(result.apply(answer));
+      public void onNext(A reply) {
+        replies.add(result.apply(reply));
       }
 
       @Override
       public void onError(Throwable failure) {
-        answers.add(Status.fromThrowable(failure).getCode());
+        replies.add(Status.fromThrowable(failure).getCode());
       }
 
       @Override
@@ -163,7 +163,7 @@ class PeerPortTest {
   private RaftServer.Division replaceEntriesWhileTheDiskHangs() throws Exception {
     RaftServer.Division n1 = servers.division(servers.running().get(0));
     append(1, 5);
-    assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+    assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
     RaftServers.stallTruncations(n1, disk);
     append(2);
     await().until(() -> TermIndex.valueOf(2, 0).equals(n1.getRaftLog().getLastEntryTermIndex()));
@@ -171,7 +171,7 @@ class PeerPortTest {
   }
 
   /** Sends the first entry, and resends it while the first copy is waiting for the disk. */
-  private void appendAndAgain() throws IOException {
+  private void appendAndResend() throws IOException {
     RaftLog log = servers.division(servers.running().get(0)).getRaftLog();
     append();
     await().until(() -> log.getNextIndex() == 1);
@@ -203,20 +203,20 @@ class PeerPortTest {
     return stream;
   }
 
-  private Object answer() throws InterruptedException {
-    return answers.poll(10, TimeUnit.SECONDS);
+  private Object reply() throws InterruptedException {
+    return replies.poll(10, TimeUnit.SECONDS);
   }
 
   @Test
-  void aFollowerAcknowledgesAnEntryThatIsSentAgainOnlyOnceItIsOnDisk() throws Exception {
+  void aFollowerAcknowledgesAResentEntryOnlyOnceItIsOnDisk() throws Exception {
     stallDisk();
     start(true);
-    appendAndAgain();
-    assertThat(answer()).isEqualTo(Status.Code.ABORTED);
+    appendAndResend();
+    assertThat(reply()).isEqualTo(Status.Code.ABORTED);
     disk.countDown();
-    assertThat(answer()).as("to the first one").isEqualTo(AppendResult.SUCCESS);
+    assertThat(reply()).as("to the first one").isEqualTo(AppendResult.SUCCESS);
     append();
-    assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+    assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
   }
 
   /** Ratis's flush index already covers this index, but only because of the old, replaced entry. */
@@ -225,18 +225,18 @@ class PeerPortTest {
     start(true);
     RaftServer.Division follower = servers.division(servers.running().get(0));
     append(1);
-    assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+    assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
     RaftLog log = follower.getRaftLog();
     RaftServers.stallTruncations(follower, disk);
     append(2);
     await().until(() -> TermIndex.valueOf(2, 0).equals(log.getLastEntryTermIndex()));
 
     append(2);
-    assertThat(answer()).isEqualTo(Status.Code.ABORTED);
+    assertThat(reply()).isEqualTo(Status.Code.ABORTED);
     disk.countDown();
-    assertThat(answer()).as("to the first copy").isEqualTo(AppendResult.SUCCESS);
+    assertThat(reply()).as("to the first copy").isEqualTo(AppendResult.SUCCESS);
     append(2);
-    assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+    assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
   }
 
   @Test
@@ -273,7 +273,7 @@ class PeerPortTest {
     assertThat(log.getLastCommittedIndex()).isEqualTo(-1);
 
     disk.countDown();
-    assertThat(answer()).as("to the entry").isEqualTo(AppendResult.SUCCESS);
+    assertThat(reply()).as("to the entry").isEqualTo(AppendResult.SUCCESS);
     sendHeartbeatThatCommitsTheFirstEntry();
     assertThat(log.getLastCommittedIndex()).isZero();
   }
@@ -284,7 +284,7 @@ class PeerPortTest {
             .setLeaderTerm(2)
             .setLeaderCommit(0)
             .setPreviousLog(TermIndex.valueOf(2, 0).toProto()));
-    assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+    assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
   }
 
   @Test
@@ -322,7 +322,7 @@ class PeerPortTest {
   void aServerVotesForAnUnknownCandidateWithALongerLogButOnlyOnceInATerm() throws Exception {
     start(true);
     append();
-    assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+    assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
 
     assertThat(votesFor("n4", 2, 0)).as("its log is not longer").isFalse();
     assertThat(votesFor("n4", 2, 5)).isTrue();
@@ -353,7 +353,7 @@ class PeerPortTest {
     File temporary =
         servers.division(servers.running().get(0)).getRaftStorage().getStorageDir().getTmpDir();
     var stream = install(false);
-    assertThat(answer()).isEqualTo(InstallSnapshotResult.SUCCESS);
+    assertThat(reply()).isEqualTo(InstallSnapshotResult.SUCCESS);
     assertThat(temporary).isNotEmptyDirectory();
 
     stream.onError(new IOException("the leader has failed"));
@@ -363,20 +363,20 @@ class PeerPortTest {
 
   /** If this fails, Ratis now waits for the disk itself: remove the check in PeerInterceptor. */
   @Test
-  void ratisItselfAcknowledgesAnEntryThatIsSentAgainBeforeItIsOnDisk() throws Exception {
+  void ratisItselfAcknowledgesAResentEntryBeforeItIsOnDisk() throws Exception {
     stallDisk();
     start(false);
-    appendAndAgain();
-    assertThat(answer()).isEqualTo(AppendResult.SUCCESS);
+    appendAndResend();
+    assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
   }
 
   /** Otherwise the follower would never acknowledge anything on that stream again. */
   @Test
-  void aSnapshotEndsTheStreamOfAnEntryThatWaitsForTheDisk() throws Exception {
+  void installingASnapshotClosesTheStreamOfAnUnflushedEntry() throws Exception {
     stallDisk();
     start(true);
     installDuringAppend();
-    assertThat(List.of(answer(), answer()))
+    assertThat(List.of(reply(), reply()))
         .containsExactlyInAnyOrder(Status.Code.ABORTED, InstallSnapshotResult.SUCCESS);
   }
 
@@ -384,17 +384,17 @@ class PeerPortTest {
    * If this fails, Ratis now replies to the entry, and PeerInterceptor need not close the stream.
    */
   @Test
-  void ratisItselfNeverAnswersAnEntryThatWaitsForTheDiskWhenASnapshotComes() throws Exception {
+  void ratisItselfNeverRepliesToAnUnflushedEntryAfterInstallingASnapshot() throws Exception {
     stallDisk();
     start(false);
     installDuringAppend();
-    assertThat(answer()).isEqualTo(InstallSnapshotResult.SUCCESS);
+    assertThat(reply()).isEqualTo(InstallSnapshotResult.SUCCESS);
     disk.countDown();
-    await().during(Duration.ofMillis(300)).until(answers::isEmpty);
+    await().during(Duration.ofMillis(300)).until(replies::isEmpty);
   }
 
   @Test
-  void aServerRefusesRequestsForTheServerThatHadItsAddressBefore() throws Exception {
+  void aServerRejectsRequestsForThePreviousOwnerOfItsAddress() throws Exception {
     start(true);
     RequestVoteRequestProto vote =
         RequestVoteRequestProto.newBuilder()
@@ -413,7 +413,7 @@ class PeerPortTest {
   }
 
   @Test
-  void ratisClientsAndAdministratorsAreRefusedAtThePortForServers() throws Exception {
+  void thePeerPortRejectsRatisClientAndAdminCalls() throws Exception {
     start(true);
     assertThatThrownBy(
             () ->
@@ -423,6 +423,6 @@ class PeerPortTest {
     RaftClientProtocolServiceGrpc.newStub(channel)
         .unordered(observer(reply -> reply))
         .onNext(RaftClientRequestProto.getDefaultInstance());
-    assertThat(answer()).isEqualTo(Status.Code.PERMISSION_DENIED);
+    assertThat(reply()).isEqualTo(Status.Code.PERMISSION_DENIED);
   }
 }

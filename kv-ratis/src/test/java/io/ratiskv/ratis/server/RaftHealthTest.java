@@ -36,7 +36,7 @@ class RaftHealthTest {
   }
 
   @Test
-  void aLeaderWithASlowDiskHandsOverOnlyToFollowersThatAreMuchFaster() {
+  void aLeaderWithASlowDiskTransfersLeadershipOnlyToMuchFasterFollowers() {
     List<PeerLink> followers = List.of(writing(5), writing(400), writing(2_500));
 
     assertThat(RaftHealth.fasterThan(Duration.ofSeconds(2), followers)).isEqualTo(2);

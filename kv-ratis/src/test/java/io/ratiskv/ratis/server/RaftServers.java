@@ -104,14 +104,14 @@ final class RaftServers implements AutoCloseable {
    * @param checked whether their ports have our interceptors; if not, they are stock Ratis
    */
   static RaftServers start(
-      Path folder, int count, boolean checked, Consumer<RaftProperties> settings)
+      Path directory, int count, boolean checked, Consumer<RaftProperties> settings)
       throws IOException {
-    return start(folder, count, checked, settings, EmptyStateMachine::new);
+    return start(directory, count, checked, settings, EmptyStateMachine::new);
   }
 
   /** Starts servers with custom state machines. */
   static RaftServers start(
-      Path folder,
+      Path directory,
       int count,
       boolean checked,
       Consumer<RaftProperties> settings,
@@ -133,7 +133,7 @@ final class RaftServers implements AutoCloseable {
       RaftProperties properties = new RaftProperties();
       RaftSettings.apply(properties, 1 << 20);
       RaftServerConfigKeys.setStorageDir(
-          properties, List.of(folder.resolve(peer.toString()).toFile()));
+          properties, List.of(directory.resolve(peer.toString()).toFile()));
       settings.accept(properties);
       RaftConfig.Port port = new RaftConfig.Port("127.0.0.1", ports.get(i), null);
       RaftPorts own = new RaftPorts(port, null, new PeerGate());

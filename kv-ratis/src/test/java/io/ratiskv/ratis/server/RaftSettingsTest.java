@@ -26,7 +26,7 @@ class RaftSettingsTest {
   }
 
   @Test
-  void aSnapshotTransferOutlastsNoTimeoutAtHalfAMegabitPerSecond() {
+  void aSnapshotTransferDoesNotTimeOutAtHalfAMegabitPerSecond() {
     RaftProperties settings = new RaftProperties();
     RaftSettings.apply(settings, 1 << 20);
     long chunkBits = 8 * RaftServerConfigKeys.Log.Appender.snapshotChunkSizeMax(settings).getSize();
@@ -47,7 +47,7 @@ class RaftSettingsTest {
 
   /** After a pause of more than a minute Ratis closes the division, and the process exits. */
   @Test
-  void aMachineMaySleepForAMinute() {
+  void aServerToleratesAPauseOfOneMinute() {
     RaftProperties settings = new RaftProperties();
     RaftSettings.apply(settings, 1 << 20);
     assertThat(RaftServerConfigKeys.closeThreshold(settings).toLong(TimeUnit.SECONDS))

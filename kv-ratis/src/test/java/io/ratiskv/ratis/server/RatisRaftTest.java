@@ -28,7 +28,7 @@ class RatisRaftTest {
   }
 
   @Test
-  void aLeaderBelievesThatAllWritesUpToItsCommitIndexAreThere() {
+  void aReadyLeaderReportsItsTermCommitIndexAndVoters() {
     assertThat(ratis.raft().lead())
         .isEqualTo(
             new RatisRaft.Lead(
@@ -39,31 +39,31 @@ class RatisRaftTest {
   }
 
   @Test
-  void aLeaderThatIsNotReadyBelievesNothing() {
+  void aLeaderThatIsNotReadyReportsNoLeaderState() {
     assertThat(ratis.answer("isLeaderReady", false).raft().lead()).isNull();
   }
 
   /** This holds even if Ratis reports that the leader is ready. */
   @Test
-  void aLeaderThatHasCommittedNoEntryOfItsTermBelievesNothing() {
+  void aLeaderThatHasCommittedNoEntryOfItsTermReportsNoLeaderState() {
     ratis.answer("getTermIndex", TermIndex.valueOf(TERM - 1, COMMITTED));
     assertThat(ratis.raft().lead()).isNull();
   }
 
   @Test
-  void aLeaderWhoseLastCommittedEntryIsNoLongerInTheLogBelievesNothing() {
+  void aLeaderWhoseLastCommittedEntryWasCompactedReportsNoLeaderState() {
     assertThat(ratis.answer("getTermIndex", null).raft().lead()).isNull();
   }
 
   @Test
-  void aLeaderBelievesNothingWhileTheVotersAreBeingChanged() {
+  void aLeaderReportsNoLeaderStateDuringAMembershipChange() {
     ratis.answer("getPreviousPeers", List.of(peers("n1", "n2")));
     assertThat(ratis.raft().lead()).isNull();
   }
 
   /** Otherwise a load balancer would send nothing to the followers during the membership change. */
   @Test
-  void whileAServerTakesThePlaceOfAnotherTheRestCountAsMembers() {
+  void theOtherServersRemainVotersWhileAMemberIsReplaced() {
     List<RaftPeer> before = List.of(peers("n1", "n2", "lost"));
     assertThat(votes("n2", before)).isTrue();
     assertThat(votes("new", before)).isFalse();

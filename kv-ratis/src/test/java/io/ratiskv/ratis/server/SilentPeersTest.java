@@ -15,11 +15,11 @@ import org.junit.jupiter.api.io.TempDir;
 class SilentPeersTest {
   private static final Duration AT_MOST = Duration.ofSeconds(30);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
-  void aServerThatLostItsLeaderSaysWhyTheOthersDoNotAnswer() throws IOException {
-    try (RaftServers servers = RaftServers.start(folder, 3, true, settings -> {})) {
+  void aServerThatLostItsLeaderReportsWhyItsPeersDoNotRespond() throws IOException {
+    try (RaftServers servers = RaftServers.start(directory, 3, true, settings -> {})) {
       servers.awaitLeader(AT_MOST);
       RaftServer last = servers.running().get(0);
       await().until(() -> servers.division(last).getRaftLog().getFlushIndex() >= 0);

@@ -81,7 +81,7 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void chunksInFlightKeepTheirDataAndOlderOnesGiveUpTheirBuffers() {
+  void aBufferIsReusedOnlyAfterItsChunkHasLeftTheWindow() {
     List<InstallSnapshotRequestProto> original =
         IntStream.range(100, 200).mapToObj(SnapshotTransferTest::chunk).toList();
     List<InstallSnapshotRequestProto> sent = new ArrayList<>();

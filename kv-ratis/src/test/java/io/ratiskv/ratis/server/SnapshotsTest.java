@@ -112,7 +112,7 @@ class SnapshotsTest {
   }
 
   /** Applies an entry that is large enough to make a snapshot due once the server is idle. */
-  private void applyMuch(long index) {
+  private void applyLargeEntry(long index) {
     StateMachineLogEntryProto data =
         StateMachineLogEntryProto.newBuilder()
             .setLogData(ByteString.copyFrom(new byte[2 << 20]))
@@ -130,11 +130,11 @@ class SnapshotsTest {
 
   @Test
   void anIdleServerTakesOneSnapshotUntilItAppliesMoreEntries() {
-    applyMuch(6);
+    applyLargeEntry(6);
     stayIdle();
     await().until(machine::awaitsSnapshot);
     machine.takeSnapshot();
-    applyMuch(7);
+    applyLargeEntry(7);
     stayIdle();
     assertThat(machine.awaitsSnapshot()).isFalse();
     ratis.answer("getLastAppliedIndex", 8L).answer("getNextIndex", 9L);
@@ -145,7 +145,7 @@ class SnapshotsTest {
   @Test
   void aServerThatIsBusyOrHasFewEntriesTakesNoSnapshot() {
     stayIdle();
-    applyMuch(7);
+    applyLargeEntry(7);
     for (long i = 0; i < 10 * Snapshots.IDLE_CHECKS; i++) {
       ratis.answer("getLastAppliedIndex", 10 + i / 2);
       snapshots.check();

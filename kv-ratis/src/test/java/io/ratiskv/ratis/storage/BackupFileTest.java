@@ -19,26 +19,26 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A backup file is either complete or absent. */
 class BackupFileTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Path file;
   private byte[] snapshot;
 
   @BeforeEach
   void make() throws IOException {
-    file = folder.resolve("backup");
+    file = directory.resolve("backup");
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     SmallState.view().writeTo(out);
     snapshot = out.toByteArray();
   }
 
   @Test
-  void aBackupIsReadAgainAfterItWasWritten() throws IOException {
+  void aBackupIsVerifiedAfterItIsWritten() throws IOException {
     assertThat(BackupFile.write(file, out -> out.write(snapshot)))
         .isEqualTo(SmallState.view().summary());
     assertThat(file).hasBinaryContent(snapshot);
     assertThat(SnapshotReader.check(file).keys()).isEqualTo(1);
-    assertThat(folder.toFile().list()).containsExactly("backup");
+    assertThat(directory.toFile().list()).containsExactly("backup");
   }
 
   @Test
@@ -50,7 +50,7 @@ class BackupFileTest {
     assertThat(file).hasContent("the backup of last week");
 
     // Nor is a file overwritten that appears while the backup is being written.
-    Path raced = folder.resolve("raced");
+    Path raced = directory.resolve("raced");
     assertThatThrownBy(
             () ->
                 BackupFile.write(
@@ -61,18 +61,18 @@ class BackupFileTest {
                     }))
         .isInstanceOf(FileAlreadyExistsException.class);
     assertThat(raced).hasContent("another's");
-    assertThat(folder.toFile().list()).containsExactlyInAnyOrder("backup", "raced");
+    assertThat(directory.toFile().list()).containsExactlyInAnyOrder("backup", "raced");
   }
 
   @Test
-  void aMissingFolderIsNamed() {
-    Path nowhere = folder.resolve("nowhere");
+  void theErrorNamesAMissingDirectory() {
+    Path nowhere = directory.resolve("nowhere");
     assertThatThrownBy(() -> BackupFile.refuseExisting(nowhere.resolve("backup")))
         .hasMessage(nowhere + ": no such directory");
   }
 
   @Test
-  void aDamagedBackupLeavesNoFile() {
+  void aCorruptBackupLeavesNoFile() {
     byte[] flipped = snapshot.clone();
     flipped[snapshot.length / 2] ^= 0x10;
     assertThatThrownBy(() -> BackupFile.write(file, out -> out.write(flipped)))
@@ -81,7 +81,7 @@ class BackupFileTest {
     assertThatThrownBy(() -> BackupFile.write(file, out -> out.write(cut)))
         .isInstanceOf(CorruptSnapshotException.class)
         .hasMessageContaining("the end of the file");
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 
   @Test
@@ -95,11 +95,11 @@ class BackupFileTest {
                       throw new IOException("No space left on device");
                     }))
         .hasMessage("No space left on device");
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 
   @Test
-  void aBackupOfANewerVersionIsRefusedAsSuch() throws IOException {
+  void aBackupInANewerFormatIsRejectedWithItsVersion() throws IOException {
     byte[] newer = snapshot.clone();
     ByteBuffer bytes = ByteBuffer.wrap(newer);
     int header = 8;

@@ -33,19 +33,19 @@ class DataDirectoryTest {
 
   /** Opens the directory, prints a line, and holds the lock until the process is killed. */
   public static void main(String[] arguments) throws IOException {
-    DataDirectory folder =
+    DataDirectory directory =
         DataDirectory.open(Path.of(arguments[0]), new ServerIdentity(arguments[1], arguments[2]));
-    System.out.println("open " + folder.raft());
+    System.out.println("open " + directory.raft());
     while (System.in.read() >= 0) {
       // Blocks until killed: the test never closes standard input.
     }
-    folder.close();
+    directory.close();
   }
 
   @Test
-  void anAbsentFolderIsCreatedForItsOwnerOnly() throws IOException {
-    try (DataDirectory folder = DataDirectory.open(root, S1)) {
-      assertThat(folder.raft()).isEqualTo(root.resolve("raft")).isEmptyDirectory();
+  void anAbsentDirectoryIsCreatedWithOwnerOnlyPermissions() throws IOException {
+    try (DataDirectory directory = DataDirectory.open(root, S1)) {
+      assertThat(directory.raft()).isEqualTo(root.resolve("raft")).isEmptyDirectory();
     }
     for (Path path : new Path[] {root.getParent(), root, root.resolve("raft")}) {
       assertThat(permissions(path)).isEqualTo("rwx------");
@@ -64,24 +64,24 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aClosedFolderOpensAgainWithItsFiles() throws IOException {
+  void aReopenedDirectoryKeepsItsFiles() throws IOException {
     DataDirectory.open(root, S1).close();
     Files.writeString(root.resolve("raft").resolve("a"), "kept");
-    try (DataDirectory folder = DataDirectory.open(root, S1)) {
-      assertThat(folder.raft().resolve("a")).hasContent("kept");
+    try (DataDirectory directory = DataDirectory.open(root, S1)) {
+      assertThat(directory.raft().resolve("a")).hasContent("kept");
     }
   }
 
   /** Opening must not recreate {@code raft}, or {@code mv} would move the data into the new one. */
   @Test
   void theDataOfAServerThatHasRunCanBeMovedAwayAndBack() throws IOException {
-    try (DataDirectory folder = DataDirectory.open(root, S1)) {
-      folder.update(folder.incarnation().asJoined(1).asRunning());
+    try (DataDirectory directory = DataDirectory.open(root, S1)) {
+      directory.update(directory.incarnation().asJoined(1).asRunning());
     }
     Files.delete(root.resolve("raft"));
     Peer self = new Peer("s1", "127.0.0.1:1", "127.0.0.1:2");
-    try (DataDirectory folder = DataDirectory.open(root, S1)) {
-      assertThatThrownBy(() -> folder.prepareRaft(self, List.of(self)))
+    try (DataDirectory directory = DataDirectory.open(root, S1)) {
+      assertThatThrownBy(() -> directory.prepareRaft(self, List.of(self)))
           .hasMessageContaining("If the files were moved, move them back");
     }
     assertThat(root.resolve("raft")).doesNotExist();
@@ -89,7 +89,7 @@ class DataDirectoryTest {
 
   /** Kubernetes grants such permissions at each start, and mkdir does by default. */
   @Test
-  void aFolderThatOthersCanEnterIsClosedToThem() throws IOException {
+  void aDirectoryThatOthersCanAccessIsRestrictedToItsOwner() throws IOException {
     Files.createDirectories(root);
     for (String open : new String[] {"rwxr-xr-x", "rwx--x---", "rwx---r--", "rwxrwxrwx"}) {
       Files.setPosixFilePermissions(root, PosixFilePermissions.fromString(open));
@@ -99,12 +99,12 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aLinkToAFolderIsFollowedAndLocksTheSameFolder() throws IOException {
+  void aSymbolicLinkIsFollowedAndLocksItsTarget() throws IOException {
     Path target = Files.createDirectory(parent.resolve("target"));
     Files.setPosixFilePermissions(target, PosixFilePermissions.fromString("rwx------"));
     Files.createSymbolicLink(parent.resolve("link"), target);
-    try (DataDirectory folder = DataDirectory.open(parent.resolve("link"), S1)) {
-      assertThat(folder.raft()).isDirectory();
+    try (DataDirectory directory = DataDirectory.open(parent.resolve("link"), S1)) {
+      assertThat(directory.raft()).isDirectory();
       // The link and its target share one lock.
       assertThatThrownBy(() -> DataDirectory.open(target, S1))
           .isInstanceOf(DataDirectoryException.class)
@@ -114,7 +114,7 @@ class DataDirectoryTest {
 
   /** Simulates a kill after taking the lock but before the identity file was written. */
   @Test
-  void aFolderThatAKillLeftIncompleteIsCompleted() throws IOException {
+  void anInterruptedDirectoryCreationIsCompleted() throws IOException {
     Files.createDirectories(root);
     Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx------"));
     Files.writeString(root.resolve("lock"), "12");
@@ -126,7 +126,7 @@ class DataDirectoryTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"orders/s2", "invoices/s1"})
-  void theFolderOfAnotherServerIsRefused(String name) throws IOException {
+  void theDirectoryOfAnotherServerIsRejected(String name) throws IOException {
     String[] names = name.split("/", -1);
     DataDirectory.open(root, new ServerIdentity(names[0], names[1])).close();
     String content = Files.readString(identityFile);
@@ -147,7 +147,7 @@ class DataDirectoryTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"raft", "photos"})
-  void aFolderWithForeignFilesIsRefusedAndNotChanged(String name) throws IOException {
+  void aDirectoryWithUnrelatedFilesIsRejectedAndNotChanged(String name) throws IOException {
     Files.createDirectories(root.resolve(name));
     assertThatThrownBy(() -> DataDirectory.open(root, S1))
         .isInstanceOf(DataDirectoryException.class)
@@ -173,8 +173,8 @@ class DataDirectoryTest {
   /** A failed second attempt in this process must not release the lock for other processes. */
   @Slow
   @Test
-  void anOpenFolderCannotBeOpenedAgain() throws Exception {
-    try (DataDirectory folder = DataDirectory.open(root, S1)) {
+  void anOpenDirectoryCannotBeOpenedAgain() throws Exception {
+    try (DataDirectory directory = DataDirectory.open(root, S1)) {
       assertThatThrownBy(() -> DataDirectory.open(root, S1))
           .isInstanceOf(DataDirectoryException.class)
           .hasMessageContaining(root + ": ")
@@ -182,14 +182,14 @@ class DataDirectoryTest {
       try (ChildProcess other = open(root)) {
         assertThat(other.readLine()).isNull();
       }
-      assertThat(folder.raft()).isDirectory();
+      assertThat(directory.raft()).isDirectory();
     }
     DataDirectory.open(root, S1).close();
   }
 
   @Slow
   @Test
-  void aFolderInUseIsRefusedUntilTheOtherProcessIsKilled() throws Exception {
+  void aDirectoryInUseIsRejectedUntilTheOtherProcessIsKilled() throws Exception {
     try (ChildProcess other = open(root)) {
       assertThat(other.readLine()).isEqualTo("open " + root.resolve("raft"));
       for (int i = 0; i < 2; i++) {
@@ -212,7 +212,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aFileInPlaceOfTheFolderIsRefused() throws IOException {
+  void aRegularFileIsRejectedAsADataDirectory() throws IOException {
     Files.createDirectories(root.getParent());
     Files.writeString(root, "a file");
     assertThatThrownBy(() -> DataDirectory.open(root, S1))
@@ -224,7 +224,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aSecondCloseLeavesTheLockOfTheNextOwner() throws IOException {
+  void aSecondCloseDoesNotReleaseTheNextOwnersLock() throws IOException {
     DataDirectory first = DataDirectory.open(root, S1);
     first.close();
     try (DataDirectory second = DataDirectory.open(root, S1)) {
@@ -237,7 +237,7 @@ class DataDirectoryTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "a b", "a\nb", "a\\b", "ä"})
-  void namesThatTheIdentityFileCannotHoldAreRefused(String name) {
+  void namesThatTheIdentityFileCannotHoldAreRejected(String name) {
     assertThatThrownBy(() -> new ServerIdentity(name, "s1"))
         .hasMessageStartingWith("cluster: expected");
     assertThatThrownBy(() -> new ServerIdentity("orders", name))

@@ -24,18 +24,18 @@ class IncarnationTest {
       new Incarnation(
           N1, NUMBER, Incarnation.Status.INITIAL, Map.of("n1", NUMBER, "n2", OTHER), true, 0);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Path path;
 
   @BeforeEach
   void open() {
-    path = folder.resolve("identity.properties");
+    path = directory.resolve("identity.properties");
   }
 
   @Test
-  void aFirstMemberKeepsTheIncarnationsOfAllFirstMembers() throws IOException {
-    INITIAL.write(folder);
+  void anInitialMemberStoresTheIncarnationsOfAllInitialMembers() throws IOException {
+    INITIAL.write(directory);
     assertThat(path)
         .hasContent(
             """
@@ -50,22 +50,22 @@ class IncarnationTest {
             member.n2=fedcba9876543210fedcba9876543210
             crc32c=a116e278
             """);
-    assertThat(Incarnation.read(folder)).isEqualTo(INITIAL);
+    assertThat(Incarnation.read(directory)).isEqualTo(INITIAL);
   }
 
   @Test
-  void aServerThatJoinedKeepsTheEpochUnsigned() throws IOException {
+  void aJoinedServerStoresTheEpochAsAnUnsignedNumber() throws IOException {
     Incarnation joined =
         new Incarnation(N1, NUMBER, Incarnation.Status.JOINED, Map.of(), false, -1);
-    joined.write(folder);
+    joined.write(directory);
     assertThat(path).content().contains("status=joined\nran=false\nepoch=18446744073709551615\n");
-    assertThat(Incarnation.read(folder)).isEqualTo(joined);
+    assertThat(Incarnation.read(directory)).isEqualTo(joined);
   }
 
   @Test
-  void aNewerFormatIsRefusedButNotTakenForDamage() throws IOException {
+  void aNewerFormatIsRejectedButNotReportedAsCorruption() throws IOException {
     Files.writeString(path, withChecksum("format=2\nanything\n"));
-    assertThatThrownBy(() -> Incarnation.read(folder))
+    assertThatThrownBy(() -> Incarnation.read(directory))
         .isInstanceOf(DataDirectoryException.class)
         .hasMessage(
             path
@@ -75,42 +75,42 @@ class IncarnationTest {
   }
 
   @Test
-  void everyFlippedBitIsFound() throws IOException {
-    INITIAL.write(folder);
+  void everyFlippedBitIsDetected() throws IOException {
+    INITIAL.write(directory);
     byte[] whole = Files.readAllBytes(path);
     for (int bit = 0; bit < whole.length * Byte.SIZE; bit++) {
       byte[] flipped = whole.clone();
       flipped[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
-      assertDamaged(flipped);
+      assertCorrupt(flipped);
     }
   }
 
   @Test
-  void aFileOfAnyOtherLengthIsFound() throws IOException {
-    INITIAL.write(folder);
+  void aTruncatedOrExtendedFileIsDetected() throws IOException {
+    INITIAL.write(directory);
     byte[] whole = Files.readAllBytes(path);
     for (int length = 0; length < whole.length; length++) {
-      assertDamaged(Arrays.copyOf(whole, length));
+      assertCorrupt(Arrays.copyOf(whole, length));
     }
-    assertDamaged(Arrays.copyOf(whole, whole.length + 1));
-    assertDamaged(new byte[4 << 20]);
+    assertCorrupt(Arrays.copyOf(whole, whole.length + 1));
+    assertCorrupt(new byte[4 << 20]);
   }
 
   @Test
-  void linesThatThisVersionWouldNotWriteAreFound() throws IOException {
-    INITIAL.write(folder);
+  void malformedLinesWithAValidChecksumAreDetected() throws IOException {
+    INITIAL.write(directory);
     String whole = Files.readString(path);
     String body = whole.substring(0, whole.indexOf("crc32c="));
     for (String changed :
         new String[] {
           "format=1\n", body + "x=y\n", body.replace("initial", "other"), body.replace("=n1", "=")
         }) {
-      assertDamaged(withChecksum(changed).getBytes(US_ASCII));
+      assertCorrupt(withChecksum(changed).getBytes(US_ASCII));
     }
   }
 
   @Test
-  void theFirstMembersOfAClusterAgreeOnAnEpochThatNoClusterOfThisNameHadBefore() {
+  void theInitialMembersAgreeOnAnEpochThatIsUniqueToTheirCluster() {
     Incarnation n1 = Incarnation.create(new ServerIdentity("c", "n1"));
     Incarnation n2 = Incarnation.create(new ServerIdentity("c", "n2"));
     Map<String, String> members = Map.of("n1", n1.number(), "n2", n2.number());
@@ -138,9 +138,9 @@ class IncarnationTest {
     assertThat(Incarnation.raftGroup("c", 1)).isNotEqualTo(Incarnation.raftGroup("c", 2));
   }
 
-  private void assertDamaged(byte[] content) throws IOException {
+  private void assertCorrupt(byte[] content) throws IOException {
     Files.write(path, content);
-    assertThatThrownBy(() -> Incarnation.read(folder))
+    assertThatThrownBy(() -> Incarnation.read(directory))
         .as(() -> new String(content, 0, Math.min(content.length, 1000), US_ASCII))
         .isInstanceOfSatisfying(
             DataDirectoryException.class, e -> assertThat(e.isDataLost()).isTrue())

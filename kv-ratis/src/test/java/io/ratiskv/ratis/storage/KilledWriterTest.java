@@ -48,8 +48,8 @@ class KilledWriterTest {
     Random random = new Random(seed);
     int torn = 0;
     for (int i = 0; i < KILLS; i++) {
-      Path folder = Files.createDirectory(root.resolve("kill" + i));
-      Path file = folder.resolve("log_inprogress_0");
+      Path directory = Files.createDirectory(root.resolve("kill" + i));
+      Path file = directory.resolve("log_inprogress_0");
       long flushed = -1;
       try (ChildProcess writer =
           ChildProcess.start(
@@ -65,7 +65,7 @@ class KilledWriterTest {
         }
       }
 
-      RaftLog log = RaftLog.repair(folder);
+      RaftLog log = RaftLog.repair(directory);
 
       assertThat(log.lastIndex()).as("seed %d", seed).isGreaterThanOrEqualTo(flushed);
       List<LogEntryProto> entries = RatisSegment.read(file);

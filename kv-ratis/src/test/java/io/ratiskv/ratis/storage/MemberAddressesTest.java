@@ -21,24 +21,24 @@ import org.junit.jupiter.api.io.TempDir;
 class MemberAddressesTest {
   @TempDir Path temp;
 
-  private DataDirectory folder;
+  private DataDirectory directory;
   private RaftDirectory raft;
 
   @BeforeEach
   void write() throws IOException {
-    folder = DataDirectory.open(temp.resolve("data"), new ServerIdentity("orders", "n1"));
-    raft = folder.raftDirectory();
+    directory = DataDirectory.open(temp.resolve("data"), new ServerIdentity("orders", "n1"));
+    raft = directory.raftDirectory();
     NewCluster.write(
-        folder, folder.incarnation(), members("n1=h:1/a:1", "n2=h:2/b:1"), FeatureLevel.NEWEST);
+        directory, directory.incarnation(), members("n1=h:1/a:1", "n2=h:2/b:1"), FeatureLevel.NEWEST);
   }
 
   @AfterEach
   void close() throws IOException {
-    folder.close();
+    directory.close();
   }
 
   @Test
-  void anEmptyClusterTakesOverNewEndpointsOfItsMembers() throws IOException {
+  void anEmptyClusterAdoptsItsMembersNewAddresses() throws IOException {
     NewCluster.updateEndpoints(raft, members("n1=h:1/a:1", "n2=h:3/c:2"));
     assertThat(addresses()).containsExactly("a:1", "c:2");
   }
@@ -60,21 +60,21 @@ class MemberAddressesTest {
   }
 
   @Test
-  void aServerThatClientsFindIsNotDoubted() throws IOException {
-    assertThat(raft.doubt(peer("n1=h:1/a:1"))).isEmpty();
-    assertThat(raft.doubt(peer("n1=10.0.0.1:1/10.0.0.1:1"))).isEmpty();
+  void matchingPortsCauseNoWarningEvenIfTheHostDiffers() throws IOException {
+    assertThat(raft.addressWarning(peer("n1=h:1/a:1"))).isEmpty();
+    assertThat(raft.addressWarning(peer("n1=10.0.0.1:1/10.0.0.1:1"))).isEmpty();
   }
 
   @Test
-  void anotherPortIsNamedWithTheOneThatClientsUse() throws IOException {
-    assertThat(raft.doubt(peer("n1=h:8001/a:1")).orElseThrow())
+  void aChangedPortCausesAWarningThatNamesBothAddresses() throws IOException {
+    assertThat(raft.addressWarning(peer("n1=h:8001/a:1")).orElseThrow())
         .contains("n1", "h:8001", "h:1", "kv rejoin");
-    assertThat(raft.doubt(peer("n1=h:1/a:8101")).orElseThrow()).contains("a:8101", "a:1");
+    assertThat(raft.addressWarning(peer("n1=h:1/a:8101")).orElseThrow()).contains("a:8101", "a:1");
   }
 
   @Test
-  void aServerThatJoinsHasNoPortsYet() throws IOException {
-    assertThat(raft.doubt(peer("n3=h:3/a:3"))).isEmpty();
+  void aJoiningServerGetsNoAddressWarning() throws IOException {
+    assertThat(raft.addressWarning(peer("n3=h:3/a:3"))).isEmpty();
   }
 
   private List<String> addresses() throws IOException {

@@ -36,9 +36,9 @@ class OfflineDataTest {
     epoch = create(into);
   }
 
-  private static long create(Path folder) throws IOException {
+  private static long create(Path directory) throws IOException {
     List<Peer> members = List.of(new Peer("n1", "h1:1", "h1:2"), new Peer("n2", "h2:1", "h2:2"));
-    return NewCluster.create("orders", members, SmallState.view(), folder).epoch();
+    return NewCluster.create("orders", members, SmallState.view(), directory).epoch();
   }
 
   private Path current() {
@@ -64,27 +64,27 @@ class OfflineDataTest {
   @Test
   void aNewClusterHasTheDataInANewEpoch() throws IOException {
     for (String id : List.of("n1", "n2")) {
-      try (OfflineData folder = OfflineData.open(into.resolve(id))) {
-        assertThat(folder.incarnation().server()).isEqualTo(new ServerIdentity("orders", id));
-        assertThat(folder.incarnation().epoch()).isEqualTo(epoch).isNotZero();
-        assertThat(folder.incarnation().initialMembers()).containsOnlyKeys("n1", "n2");
-        assertThat(folder.contents().members()).containsExactly("n1=h1:1/h1:2", "n2=h2:1/h2:2");
-        SnapshotView state = folder.state();
+      try (OfflineData directory = OfflineData.open(into.resolve(id))) {
+        assertThat(directory.incarnation().server()).isEqualTo(new ServerIdentity("orders", id));
+        assertThat(directory.incarnation().epoch()).isEqualTo(epoch).isNotZero();
+        assertThat(directory.incarnation().initialMembers()).containsOnlyKeys("n1", "n2");
+        assertThat(directory.contents().members()).containsExactly("n1=h1:1/h1:2", "n2=h2:1/h2:2");
+        SnapshotView state = directory.state();
         assertThat(state.summary().epoch()).isEqualTo(epoch);
         assertThat(state.summary().keys()).isEqualTo(1);
         assertThat(state.summary().sessions()).isZero();
       }
     }
     // A server accepts the directory as its own, as a member that has never run.
-    try (DataDirectory folder = DataDirectory.open(n1, N1)) {
-      assertThat(folder.incarnation().isMember()).isTrue();
-      assertThat(folder.incarnation().ran()).isFalse();
-      folder.raftDirectory().check(-1);
+    try (DataDirectory directory = DataDirectory.open(n1, N1)) {
+      assertThat(directory.incarnation().isMember()).isTrue();
+      assertThat(directory.incarnation().ran()).isFalse();
+      directory.raftDirectory().check(-1);
     }
   }
 
   @Test
-  void aNewClusterIsNotCreatedInAFolderWithFiles() throws IOException {
+  void aNewClusterIsNotCreatedInANonEmptyDirectory() throws IOException {
     assertThatThrownBy(() -> create(into))
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("absent or empty");
@@ -95,18 +95,18 @@ class OfflineDataTest {
   }
 
   @Test
-  void entriesAfterTheSnapshotCountAsContents() throws IOException {
+  void theContentsIncludeEntriesAfterTheSnapshot() throws IOException {
     log(3, 9);
-    try (OfflineData folder = open()) {
-      OfflineData.Contents contents = folder.contents();
+    try (OfflineData directory = open()) {
+      OfflineData.Contents contents = directory.contents();
       assertThat(contents.lastTerm()).isEqualTo(3);
       assertThat(contents.lastIndex()).isEqualTo(9);
       assertThat(contents.log()).isEqualTo(new RaftLog(1, 3, 9, 3, 0));
       assertThat(contents.snapshots()).hasSize(1);
       assertThat(contents.vote()).isEqualTo(new RaftDirectory.Vote(3, ""));
-      assertThat(folder.state().index()).isEqualTo(9);
+      assertThat(directory.state().index()).isEqualTo(9);
       // The entries' session does not exist in this epoch, so they change nothing.
-      assertThat(folder.state().summary().keys()).isEqualTo(1);
+      assertThat(directory.state().summary().keys()).isEqualTo(1);
     }
   }
 
@@ -122,8 +122,8 @@ class OfflineDataTest {
     BackupFile.write(snapshot(), plain::writeTo);
     log(2, 9);
     SnapshotView state;
-    try (OfflineData folder = open()) {
-      state = folder.state();
+    try (OfflineData directory = open()) {
+      state = directory.state();
     }
     assertThat(state.index()).isEqualTo(9);
     assertThat(state.summary().keys()).isEqualTo(plain.summary().keys() + 7);
@@ -138,36 +138,36 @@ class OfflineDataTest {
     Arrays.fill(torn, segment.offset(2) + 9, torn.length, (byte) 0);
     Path file = current().resolve("log_inprogress_3");
     Files.write(file, torn);
-    try (OfflineData folder = open()) {
-      assertThat(folder.contents().log()).isEqualTo(new RaftLog(1, 3, 4, 3, 9));
-      assertThat(folder.state().index()).isEqualTo(4);
+    try (OfflineData directory = open()) {
+      assertThat(directory.contents().log()).isEqualTo(new RaftLog(1, 3, 4, 3, 9));
+      assertThat(directory.state().index()).isEqualTo(4);
     }
     assertThat(file).hasBinaryContent(torn);
   }
 
   @Test
-  void aFlippedByteInTheLogIsFound() throws IOException {
+  void aFlippedByteInTheLogIsDetected() throws IOException {
     RatisSegment segment = RatisSegment.of(SmallState.log(3, 5));
     byte[] flipped = segment.padded();
     flipped[segment.offset(1) + 6] ^= 0x10;
     Files.write(current().resolve("log_inprogress_3"), flipped);
-    try (OfflineData folder = open()) {
-      assertThatThrownBy(folder::contents).isInstanceOf(DataDirectoryException.class);
-      assertThatThrownBy(folder::state).isInstanceOf(DataDirectoryException.class);
+    try (OfflineData directory = open()) {
+      assertThatThrownBy(directory::contents).isInstanceOf(DataDirectoryException.class);
+      assertThatThrownBy(directory::state).isInstanceOf(DataDirectoryException.class);
     }
   }
 
   @Test
-  void aDamagedSnapshotIsReportedAndNotUsed() throws IOException {
+  void aCorruptSnapshotIsReportedAndNotUsed() throws IOException {
     log(3, 5);
     byte[] flipped = Files.readAllBytes(snapshot());
     flipped[flipped.length / 2] ^= 0x10;
     Files.write(snapshot(), flipped);
-    try (OfflineData folder = open()) {
-      OfflineData.Snapshot found = folder.contents().snapshots().get(0);
+    try (OfflineData directory = open()) {
+      OfflineData.Snapshot found = directory.contents().snapshots().get(0);
       assertThat(found.summary()).isNull();
       assertThat(found.fault()).contains("snapshot.3_2", "offset");
-      assertThatThrownBy(folder::state)
+      assertThatThrownBy(directory::state)
           .isInstanceOf(DamagedSnapshotsException.class)
           .hasMessageContaining("the log, which begins at index 3");
     }
@@ -175,20 +175,20 @@ class OfflineDataTest {
   }
 
   @Test
-  void aGapBetweenSnapshotAndLogIsFound() throws IOException {
+  void aGapBetweenSnapshotAndLogIsDetected() throws IOException {
     log(4, 5);
-    try (OfflineData folder = open()) {
-      assertThatThrownBy(folder::state)
+    try (OfflineData directory = open()) {
+      assertThatThrownBy(directory::state)
           .isInstanceOf(DamagedSnapshotsException.class)
           .hasMessageContaining("the log, which begins at index 4");
     }
   }
 
   @Test
-  void aCopyWithoutSnapshotAndLogIsNotTakenForAnEmptyCluster() throws IOException {
+  void aCopyWithoutSnapshotAndLogIsNotMistakenForAnEmptyCluster() throws IOException {
     Files.delete(snapshot());
-    try (OfflineData folder = open()) {
-      assertThatThrownBy(folder::contents)
+    try (OfflineData directory = open()) {
+      assertThatThrownBy(directory::contents)
           .isInstanceOfSatisfying(
               DataDirectoryException.class, e -> assertThat(e.isDataLost()).isTrue())
           .hasMessageContaining("expected a snapshot or a log")
@@ -202,17 +202,17 @@ class OfflineDataTest {
     Incarnation incarnation =
         new Incarnation(N1, "0".repeat(32), Incarnation.Status.JOINED, Map.of(), true, epoch);
     incarnation.write(n1);
-    try (OfflineData folder = open()) {
-      assertThat(folder.contents().lastIndex()).isEqualTo(-1);
+    try (OfflineData directory = open()) {
+      assertThat(directory.contents().lastIndex()).isEqualTo(-1);
     }
   }
 
   @Test
-  void aSnapshotOfAnotherEpochIsFound() throws IOException {
+  void aSnapshotOfAnotherEpochIsDetected() throws IOException {
     Files.delete(snapshot());
     BackupFile.write(snapshot(), SmallState.view()::writeTo);
-    try (OfflineData folder = open()) {
-      assertThatThrownBy(folder::contents)
+    try (OfflineData directory = open()) {
+      assertThatThrownBy(directory::contents)
           .isInstanceOf(DataDirectoryException.class)
           .hasMessageContaining("expected a snapshot of epoch " + epoch)
           .hasMessageContaining("found one of epoch 0");
@@ -224,8 +224,8 @@ class OfflineDataTest {
     log(3, 5);
     Path newest = snapshot().resolveSibling("snapshot.3_9");
     Files.writeString(newest, "damaged");
-    try (OfflineData folder = open()) {
-      assertThatThrownBy(folder::state)
+    try (OfflineData directory = open()) {
+      assertThatThrownBy(directory::state)
           .isInstanceOf(DataDirectoryException.class)
           .hasMessageStartingWith(newest + ": expected an intact snapshot, since the log ends");
     }
@@ -233,19 +233,19 @@ class OfflineDataTest {
 
   /** Such entries were never committed; the leader sent a snapshot of a later term instead. */
   @Test
-  void laterEntriesOfALowerTermThanTheSnapshotDoNotCount() throws IOException {
+  void laterEntriesWithALowerTermThanTheSnapshotAreIgnored() throws IOException {
     List<LogEntryProto> stale =
         SmallState.log(3, 9).stream().map(entry -> entry.toBuilder().setTerm(2).build()).toList();
     Files.write(current().resolve("log_inprogress_3"), RatisSegment.of(stale).padded());
-    try (OfflineData folder = open()) {
-      assertThat(folder.contents().lastTerm()).isEqualTo(3);
-      assertThat(folder.contents().lastIndex()).isEqualTo(2);
-      assertThat(folder.state().index()).isEqualTo(2);
+    try (OfflineData directory = open()) {
+      assertThat(directory.contents().lastTerm()).isEqualTo(3);
+      assertThat(directory.contents().lastIndex()).isEqualTo(2);
+      assertThat(directory.state().index()).isEqualTo(2);
     }
   }
 
   @Test
-  void aFolderIsOpenedEitherByAServerOrOffline() throws IOException {
+  void aServerAndAnOfflineToolCannotOpenADirectoryConcurrently() throws IOException {
     try (DataDirectory used = DataDirectory.open(n1, N1)) {
       assertThat(used.incarnation().isMember()).isTrue();
       assertThatThrownBy(this::open)
@@ -253,15 +253,15 @@ class OfflineDataTest {
           .hasMessageContaining("uses it already");
     }
     // Conversely, a server cannot open the directory while an offline tool has it open.
-    try (OfflineData folder = open()) {
-      assertThat(folder.incarnation().server()).isEqualTo(N1);
+    try (OfflineData directory = open()) {
+      assertThat(directory.incarnation().server()).isEqualTo(N1);
       assertThatThrownBy(() -> DataDirectory.open(n1, N1))
           .isInstanceOf(DataDirectoryException.class);
     }
   }
 
   @Test
-  void aFolderWithoutIdentityIsRefused() {
+  void aDirectoryWithoutAnIdentityFileIsRejected() {
     assertThatThrownBy(() -> OfflineData.open(temporary))
         .hasMessageContaining("no identity.properties");
     assertThatThrownBy(() -> OfflineData.open(temporary.resolve("none")))

@@ -21,12 +21,12 @@ import org.junit.jupiter.api.io.TempDir;
 class RaftDirectoryTest {
   private static final long NO_LOG = -1;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private RaftDirectory raft;
 
   @BeforeEach
   void make() throws IOException {
-    raft = raft(folder, true);
+    raft = raft(directory, true);
     Files.createDirectory(raft.log());
   }
 
@@ -47,53 +47,53 @@ class RaftDirectoryTest {
 
   @Test
   void aServerThatNeverRanNeedsNoVote() {
-    assertThatCode(() -> raft(folder.resolve("absent"), false).check(NO_LOG))
+    assertThatCode(() -> raft(directory.resolve("absent"), false).check(NO_LOG))
         .doesNotThrowAnyException();
   }
 
   @Test
-  void aLogWithoutAVoteIsRefused() {
-    refuses(1, "raft-meta", "no such file");
+  void aLogWithoutAVoteFileIsRejected() {
+    assertRejected(1, "raft-meta", "no such file");
   }
 
   /** Without this check Ratis would format the directory and delete the snapshots. */
   @Test
-  void aMissingVoteIsRefusedIfTheServerHasRun() {
+  void aMissingVoteFileIsRejectedIfTheServerHasRun() {
     assertThatThrownBy(() -> raft.check(NO_LOG))
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("expected the term and vote of a server that has run");
   }
 
   @Test
-  void aTermBelowThatOfTheLogIsRefused() throws IOException {
+  void aTermBelowThatOfTheLogIsRejected() throws IOException {
     write("term=6\nvotedFor=n2\n");
 
-    refuses(7, "raft-meta", "expected a term of 7 or more, as in the log, found term 6");
+    assertRejected(7, "raft-meta", "expected a term of 7 or more, as in the log, found term 6");
   }
 
   @Test
-  void aVoteWithoutTermOrServerIsRefused() throws IOException {
+  void aVoteWithoutTermOrServerIsRejected() throws IOException {
     write("");
-    refuses(NO_LOG, "raft-meta", "expected the lines term=NUMBER and votedFor=SERVER");
+    assertRejected(NO_LOG, "raft-meta", "expected the lines term=NUMBER and votedFor=SERVER");
 
     write("term=x\nvotedFor=n2\n");
-    refuses(NO_LOG, "raft-meta", "expected the lines term=NUMBER and votedFor=SERVER");
+    assertRejected(NO_LOG, "raft-meta", "expected the lines term=NUMBER and votedFor=SERVER");
 
     write("term=7\nvoteeFor=n2\n");
-    refuses(NO_LOG, "raft-meta", "expected the lines term=NUMBER and votedFor=SERVER");
+    assertRejected(NO_LOG, "raft-meta", "expected the lines term=NUMBER and votedFor=SERVER");
   }
 
   @Test
-  void damagedMembersAreRefused() throws IOException {
+  void aCorruptConfigurationFileIsRejected() throws IOException {
     byte[] whole = members();
     write("term=7\nvotedFor=\n");
     Files.write(raft.membersFile(), Arrays.copyOf(whole, whole.length - 1));
 
-    refuses(7, "raft-meta.conf", "found other bytes");
+    assertRejected(7, "raft-meta.conf", "found other bytes");
   }
 
   @Test
-  void aTermOrVoteThatChangedOnDiskIsRefused() throws IOException {
+  void aTermOrVoteThatChangedOnDiskIsRejected() throws IOException {
     write("term=16\nvotedFor=\n");
     VoteChecksum.persist(raft.log());
     write("term=17\nvotedFor=n2\n");
@@ -101,11 +101,11 @@ class RaftDirectoryTest {
     assertThat(raft.log().toFile().list()).as("raft-meta and one record").hasSize(2);
 
     write("term=16\nvotedFor=n2\n");
-    refuses(1, "raft-meta", "found term 16");
+    assertRejected(1, "raft-meta", "found term 16");
     write("term=17\nvotedFor=n3\n");
-    refuses(1, "raft-meta", "a vote for 'n3'");
+    assertRejected(1, "raft-meta", "a vote for 'n3'");
     write("term=17\nvotedFor=\n");
-    refuses(1, "raft-meta", "a vote for ''");
+    assertRejected(1, "raft-meta", "a vote for ''");
   }
 
   @Test
@@ -133,8 +133,8 @@ class RaftDirectoryTest {
         .toByteArray();
   }
 
-  private void refuses(long lastTerm, String file, String found) {
-    assertThatThrownBy(() -> raft(folder, false).check(lastTerm))
+  private void assertRejected(long lastTerm, String file, String found) {
+    assertThatThrownBy(() -> raft(directory, false).check(lastTerm))
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining(raft.log().resolve(file).toString())
         .hasMessageContaining(found);

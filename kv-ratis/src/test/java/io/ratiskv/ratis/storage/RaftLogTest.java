@@ -24,7 +24,7 @@ class RaftLogTest {
   /** Passed instead of an offset when the file name is at fault. */
   private static final int NAME = -1;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /** The three segments hold the entries 0 to 3, 4 to 6, and 7 to 8. */
   private RatisSegment first;
@@ -45,19 +45,19 @@ class RaftLogTest {
   }
 
   @Test
-  void aWholeLogIsNotChanged() throws IOException {
+  void anIntactLogIsNotChanged() throws IOException {
     assertThat(repair()).isEqualTo(clean(3, 8, 3));
   }
 
   @Test
   void aMissingLogIsEmpty() throws IOException {
-    assertThat(RaftLog.repair(folder.resolve("current"))).isEqualTo(clean(0, -1, -1));
-    assertThat(folder.resolve("current")).doesNotExist();
+    assertThat(RaftLog.repair(directory.resolve("current"))).isEqualTo(clean(0, -1, -1));
+    assertThat(directory.resolve("current")).doesNotExist();
   }
 
   /** Simulates a kill between renaming a full segment and creating the next one. */
   @Test
-  void aLogWithoutAnOpenSegmentIsWhole() throws IOException {
+  void aLogWithoutAnOpenSegmentIsIntact() throws IOException {
     Files.delete(file("log_inprogress_7"));
     assertThat(repair()).isEqualTo(clean(2, 6, 3));
   }
@@ -112,27 +112,27 @@ class RaftLogTest {
   /** Ratis would mistake such a segment for a new one and delete it. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 7})
-  void aSegmentWithEntriesButWithoutHeaderIsRefused(int from) throws IOException {
+  void aSegmentWithEntriesButNoHeaderIsRejected(int from) throws IOException {
     Path open = file("log_inprogress_7");
     byte[] content = last.padded();
     Arrays.fill(content, from, 8, (byte) 0);
     Files.write(open, content);
-    assertRefused(open, 0, "expected the header \"RaftLog1\", found other bytes");
+    assertRejected(open, 0, "expected the header \"RaftLog1\", found other bytes");
     assertThat(RatisSegment.read(open)).isEmpty();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"log_0-3", "log_4-6"})
-  void aTornEntryInAClosedSegmentIsRefused(String name) throws IOException {
+  void aTornEntryInAClosedSegmentIsRejected(String name) throws IOException {
     Path closed = file(name);
     byte[] content = Files.readAllBytes(closed);
     for (int size = 0; size < content.length; size++) {
       Files.write(closed, Arrays.copyOf(content, size));
-      assertDamaged();
+      assertCorrupt();
       Files.write(closed, Arrays.copyOf(Arrays.copyOf(content, size), content.length + 4096));
       // Overwriting zeros with zeros corrupts nothing.
       if (!Arrays.equals(content, Arrays.copyOf(Files.readAllBytes(closed), content.length))) {
-        assertDamaged();
+        assertCorrupt();
       }
     }
     Files.write(closed, content);
@@ -141,23 +141,23 @@ class RaftLogTest {
 
   /** Ratis would mistake this for a torn write and silently drop the entry. */
   @Test
-  void aLengthBeyondTheEndOfAClosedSegmentIsRefused() throws IOException {
+  void aLengthBeyondTheEndOfAClosedSegmentIsRejected() throws IOException {
     Path closed = file("log_4-6");
     byte[] content = second.exact();
     content[second.offset(1)] = 0x7f;
     Files.write(closed, content);
     assertThat(RatisSegment.read(closed)).hasSize(1);
 
-    assertRefused(closed, second.offset(1), "expected entry 5");
+    assertRejected(closed, second.offset(1), "expected entry 5");
   }
 
   @Test
-  void aClosedSegmentWithFewerEntriesThanInItsNameIsRefused() throws IOException {
+  void aClosedSegmentWithFewerEntriesThanInItsNameIsRejected() throws IOException {
     Path closed = file("log_4-6");
     Files.write(closed, Arrays.copyOf(second.exact(), second.offset(2)));
-    assertRefused(closed, second.offset(2), "expected entry 6, found the end of the file");
+    assertRejected(closed, second.offset(2), "expected entry 6, found the end of the file");
     Files.write(closed, Arrays.copyOf(Files.readAllBytes(closed), 4096));
-    assertRefused(closed, second.offset(2), "expected entry 6, found zeros");
+    assertRejected(closed, second.offset(2), "expected entry 6, found zeros");
   }
 
   /** Ratis also ignores such bytes, and removes them. */
@@ -173,19 +173,19 @@ class RaftLogTest {
   }
 
   @Test
-  void anEntryWithAnUnexpectedIndexIsRefused() throws IOException {
+  void anEntryWithAnUnexpectedIndexIsRejected() throws IOException {
     Files.move(file("log_inprogress_7"), file("log_inprogress_8"));
     Files.move(file("log_4-6"), file("log_4-7"));
     Files.write(
         file("log_4-7"),
         RatisSegment.of(RatisSegment.entries(new Random(2), 4, 30, 30, 30, 30)).exact());
-    assertRefused(file("log_inprogress_8"), 8, "expected entry 8, found entry 7");
+    assertRejected(file("log_inprogress_8"), 8, "expected entry 8, found entry 7");
   }
 
   @Test
-  void aGapBetweenSegmentsIsRefused() throws IOException {
+  void aGapBetweenSegmentsIsRejected() throws IOException {
     Files.delete(file("log_4-6"));
-    assertRefused(
+    assertRejected(
         file("log_inprogress_7"),
         NAME,
         "expected a segment that continues "
@@ -194,17 +194,17 @@ class RaftLogTest {
   }
 
   @Test
-  void overlappingSegmentsAreRefused() throws IOException {
+  void overlappingSegmentsAreRejected() throws IOException {
     Files.write(file("log_4-4"), second.exact());
-    assertRefused(file("log_4-6"), NAME, "expected a segment that continues " + file("log_4-4"));
+    assertRejected(file("log_4-6"), NAME, "expected a segment that continues " + file("log_4-4"));
   }
 
   @Test
-  void aSegmentAfterTheOpenOneIsRefusedAndNothingIsRemoved() throws IOException {
+  void aSegmentAfterTheOpenOneIsRejectedAndNothingIsRemoved() throws IOException {
     byte[] torn = Arrays.copyOf(last.padded(), last.offset(1) + 50);
     Files.write(file("log_inprogress_7"), torn);
     Files.write(file("log_inprogress_9"), last.padded());
-    assertRefused(
+    assertRejected(
         file("log_inprogress_9"),
         NAME,
         "expected a segment that continues " + file("log_inprogress_7"));
@@ -219,13 +219,13 @@ class RaftLogTest {
         "log_1-99999999999999999999",
         "log_inprogress_9."
       })
-  void nameThatRatisWouldTakeForASegmentIsRefused(String name) throws IOException {
+  void aMalformedNameThatRatisWouldReadAsASegmentIsRejected(String name) throws IOException {
     Files.write(file(name), last.padded());
-    assertRefused(file(name), NAME, "found " + name);
+    assertRejected(file(name), NAME, "found " + name);
   }
 
   @Test
-  void otherFilesInTheFolderAreIgnored() throws IOException {
+  void otherFilesInTheDirectoryAreIgnored() throws IOException {
     for (String name :
         new String[] {"raft-meta.conf", "log_0-3.bak", "xlog_0-3", "log_inprogress_"}) {
       Files.write(file(name), new byte[] {1, 2, 3});
@@ -234,21 +234,21 @@ class RaftLogTest {
   }
 
   @Test
-  void aTornEntryIsNotRemovedFromADamagedLog() throws IOException {
+  void aTornEntryIsNotRemovedFromACorruptLog() throws IOException {
     byte[] torn = Arrays.copyOf(last.padded(), last.offset(1) + 50);
     Files.write(file("log_inprogress_7"), torn);
-    byte[] damaged = first.exact();
-    damaged[60] ^= 1;
-    Files.write(file("log_0-3"), damaged);
-    assertDamaged();
+    byte[] corrupt = first.exact();
+    corrupt[60] ^= 1;
+    Files.write(file("log_0-3"), corrupt);
+    assertCorrupt();
     assertThat(file("log_inprogress_7")).hasBinaryContent(torn);
   }
 
   @Test
-  void aDamagedLogIsReportedWithTheFileAndWhatToDo() throws IOException {
-    byte[] damaged = first.exact();
-    damaged[first.offset(2) + 20] ^= 1;
-    Files.write(file("log_0-3"), damaged);
+  void aCorruptLogIsReportedWithTheFileAndTheRemedy() throws IOException {
+    byte[] corrupt = first.exact();
+    corrupt[first.offset(2) + 20] ^= 1;
+    Files.write(file("log_0-3"), corrupt);
     assertThatThrownBy(this::repair)
         .hasMessageStartingWith(
             file("log_0-3") + ", offset " + first.offset(2) + ": expected entry 2 or ")
@@ -257,7 +257,7 @@ class RaftLogTest {
   }
 
   private Path file(String name) {
-    return folder.resolve(name);
+    return directory.resolve(name);
   }
 
   /** Returns the expected summary of a log without a torn entry. */
@@ -266,14 +266,14 @@ class RaftLogTest {
   }
 
   private RaftLog repair() throws IOException {
-    return RaftLog.repair(folder);
+    return RaftLog.repair(directory);
   }
 
-  private void assertDamaged() {
+  private void assertCorrupt() {
     assertThatThrownBy(this::repair).isInstanceOf(DataDirectoryException.class);
   }
 
-  private void assertRefused(Path file, int offset, String finding) {
+  private void assertRejected(Path file, int offset, String finding) {
     assertThatThrownBy(this::repair)
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageStartingWith(file + (offset < 0 ? ": " : ", offset " + offset + ": "))

@@ -22,15 +22,15 @@ import org.junit.jupiter.api.io.TempDir;
 class RaftMetaGuardTest {
   @TempDir Path temp;
 
-  private DataDirectory folder;
+  private DataDirectory directory;
   private Path files;
   private RaftDirectory raft;
   private RaftMetaGuard guard;
 
   @BeforeEach
   void open() throws IOException {
-    folder = DataDirectory.open(temp.resolve("data"), new ServerIdentity("cluster", "n1"));
-    raft = folder.raftDirectory();
+    directory = DataDirectory.open(temp.resolve("data"), new ServerIdentity("cluster", "n1"));
+    raft = directory.raftDirectory();
     files = raft.log();
     Files.createDirectories(files);
     Files.writeString(files.resolve("raft-meta"), "#\nterm=7\nvotedFor=n2\n");
@@ -41,7 +41,7 @@ class RaftMetaGuardTest {
 
   private RaftMetaGuard guard() throws IOException {
     return new RaftMetaGuard(
-        folder,
+        directory,
         () -> {},
         (reason, message, cause) -> {
           throw new AssertionError(message, cause);
@@ -50,11 +50,11 @@ class RaftMetaGuardTest {
 
   @AfterEach
   void close() throws IOException {
-    folder.close();
+    directory.close();
   }
 
   @Test
-  void filesThatAreWholeAreNotChanged() throws IOException {
+  void intactFilesAreNotChanged() throws IOException {
     guard.restore(() -> 7);
 
     assertThat(guard.isOutdated(7)).isFalse();
@@ -64,7 +64,7 @@ class RaftMetaGuardTest {
   }
 
   @Test
-  void aLostVoteBecomesOneForTheServerItself() throws IOException {
+  void aLostVoteIsRestoredAsAVoteForTheServerItself() throws IOException {
     Files.writeString(files.resolve("raft-meta"), "");
     assertThat(guard.isOutdated(7)).isTrue();
 
@@ -114,7 +114,7 @@ class RaftMetaGuardTest {
 
   /** Ratis writes the configuration from two threads while a snapshot is installed. */
   @Test
-  void olderMembersDoNotReplaceNewerOnes() throws IOException {
+  void anOlderConfigurationDoesNotReplaceANewerOne() throws IOException {
     Files.write(files.resolve("raft-meta.conf"), members(60, "host:7103").toByteArray());
     guard.membersWritten(members(60, "host:7103"));
     guard.membersWritten(members(50, "host:7102"));
@@ -127,7 +127,7 @@ class RaftMetaGuardTest {
   }
 
   @Test
-  void membersThatDidNotFitOnTheDiskAreWrittenWhenThereIsSpace() throws IOException {
+  void aConfigurationThatDidNotFitOnDiskIsWrittenWhenSpaceIsFreed() throws IOException {
     Path reserve = temp.resolve("data/reserve-members");
     Files.delete(reserve);
     Files.createDirectory(reserve);
@@ -141,7 +141,7 @@ class RaftMetaGuardTest {
   }
 
   @Test
-  void lostMembersBecomeThoseThatWereReadAtTheStart() throws IOException {
+  void aLostConfigurationIsRestoredToTheOneReadAtStartup() throws IOException {
     Files.writeString(files.resolve("raft-meta.conf"), "");
     assertThat(guard.isOutdated(7)).isTrue();
 
@@ -153,7 +153,7 @@ class RaftMetaGuardTest {
 
   /** Ratis rewrites old configurations while it replays the log, which is not a failure. */
   @Test
-  void olderMembersThatRatisWritesAfterAStartAreReplacedWithoutAWarning() throws IOException {
+  void anOlderConfigurationWrittenDuringReplayIsReplacedWithoutAWarning() throws IOException {
     Files.write(files.resolve("raft-meta.conf"), members(60, "host:7103").toByteArray());
     guard.membersWritten(members(60, "host:7103"));
     Files.write(files.resolve("raft-meta.conf"), members(50, "host:7102").toByteArray());
@@ -164,7 +164,7 @@ class RaftMetaGuardTest {
   }
 
   @Test
-  void membersThatRatisFailedToWriteAreWritten() throws IOException {
+  void aConfigurationThatRatisFailedToWriteIsRestored() throws IOException {
     Files.writeString(files.resolve("raft-meta.conf"), "");
     guard.membersWritten(members(50, "host:7102"));
     assertThat(raft.members()).isEqualTo(members(50, "host:7102"));
@@ -176,7 +176,7 @@ class RaftMetaGuardTest {
   }
 
   @Test
-  void membersThatRatisHasWrittenLeaveTheReserveUnused() throws IOException {
+  void aConfigurationThatRatisHasWrittenLeavesTheReserveUnused() throws IOException {
     Files.write(files.resolve("raft-meta.conf"), members(50, "host:7102").toByteArray());
     guard.membersWritten(members(50, "host:7102"));
 
@@ -184,7 +184,7 @@ class RaftMetaGuardTest {
   }
 
   @Test
-  void aServerThatNeverHadMembersGetsNone() throws IOException {
+  void noConfigurationFileIsCreatedIfThereNeverWasOne() throws IOException {
     Files.delete(files.resolve("raft-meta.conf"));
     guard = guard();
     guard.restore(() -> 7);
@@ -195,7 +195,7 @@ class RaftMetaGuardTest {
 
   /** A temporary read error, such as a lack of file descriptors, must not cause a rewrite. */
   @Test
-  void aFileThatCannotBeReadIsNotTakenForDamaged() throws IOException {
+  void anUnreadableFileIsNotTreatedAsCorrupt() throws IOException {
     Files.delete(files.resolve("raft-meta"));
     Files.createDirectory(files.resolve("raft-meta"));
 
@@ -222,7 +222,7 @@ class RaftMetaGuardTest {
   }
 
   @Test
-  void membersThatNeedMoreThanTheReserveAreNotWritten() throws IOException {
+  void aConfigurationLargerThanTheReserveIsNotWritten() throws IOException {
     guard.membersWritten(members(60, "h".repeat(RaftMetaGuard.RESERVED_BYTES)));
 
     assertThat(raft.members()).isEqualTo(members(3, "host:7101"));

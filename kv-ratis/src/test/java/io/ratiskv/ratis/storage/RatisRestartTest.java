@@ -70,12 +70,12 @@ class RatisRestartTest {
   void aServerStartsWithAllAcknowledgedWritesAfterARepair() throws Exception {
     // Simulate a power loss by copying the disk after some acknowledged writes.
     Path crashed = temporary.resolve("crashed");
-    try (DataDirectory folder = DataDirectory.open(temporary.resolve("s1"), S1);
-        RaftServer server = start(folder, new Recorder())) {
+    try (DataDirectory directory = DataDirectory.open(temporary.resolve("s1"), S1);
+        RaftServer server = start(directory, new Recorder())) {
       for (int i = 0; i < WRITES; i++) {
         assertThat(write(server, "write " + i).isSuccess()).isTrue();
       }
-      copy(folder.raft(), DataDirectory.open(crashed, S1));
+      copy(directory.raft(), DataDirectory.open(crashed, S1));
     }
     // Add a torn entry: only the start of one more write reached the disk.
     Path current = crashed.resolve("raft").resolve(group.getGroupId().getUuid() + "/current");
@@ -91,19 +91,19 @@ class RatisRestartTest {
     Files.write(segment, torn);
 
     // Ratis alone fails to start with the torn entry.
-    try (DataDirectory folder = DataDirectory.open(crashed, S1)) {
-      assertThatThrownBy(() -> start(folder, new Recorder()).close())
+    try (DataDirectory directory = DataDirectory.open(crashed, S1)) {
+      assertThatThrownBy(() -> start(directory, new Recorder()).close())
           .hasStackTraceContaining("ChecksumException");
     }
     assertThat(segment).hasBinaryContent(torn);
 
     // After the repair, Ratis starts and accepts writes.
     Recorder recorder = new Recorder();
-    try (DataDirectory folder = DataDirectory.open(crashed, S1)) {
+    try (DataDirectory directory = DataDirectory.open(crashed, S1)) {
       RaftLog log = RaftLog.repair(current);
       assertThat(log.lastIndex()).isEqualTo(next - 1);
       assertThat(log.tornBytes()).isPositive();
-      try (RaftServer server = start(folder, recorder)) {
+      try (RaftServer server = start(directory, recorder)) {
         assertThat(write(server, "after the crash").isSuccess()).isTrue();
       }
     }
@@ -118,14 +118,14 @@ class RatisRestartTest {
     assertThat(log.lastIndex()).isGreaterThan(next);
   }
 
-  private RaftServer start(DataDirectory folder, Recorder recorder) throws IOException {
+  private RaftServer start(DataDirectory directory, Recorder recorder) throws IOException {
     RaftPeer peer = group.getPeers().iterator().next();
     String address = String.valueOf(peer.getAddress());
     RaftProperties properties = new RaftProperties();
     GrpcConfigKeys.Server.setHost(properties, "127.0.0.1");
     GrpcConfigKeys.Server.setPort(
         properties, Integer.parseInt(address.substring(address.indexOf(':') + 1)));
-    RaftServerConfigKeys.setStorageDir(properties, List.of(folder.raft().toFile()));
+    RaftServerConfigKeys.setStorageDir(properties, List.of(directory.raft().toFile()));
     RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("64KB"));
     RaftServer server =
         RaftServer.newBuilder()

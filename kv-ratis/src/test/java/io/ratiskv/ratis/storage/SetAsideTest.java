@@ -29,8 +29,8 @@ class SetAsideTest {
     Files.writeString(root.resolve("raft").resolve("log"), "entries");
   }
 
-  private static List<String> names(Path folder) throws IOException {
-    try (Stream<Path> files = Files.list(folder)) {
+  private static List<String> names(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     }
   }
@@ -44,7 +44,7 @@ class SetAsideTest {
   }
 
   @Test
-  void theDataIsMovedIntoAFolderBesideTheNewData() throws IOException {
+  void theOldDataIsMovedIntoASubdirectory() throws IOException {
     Path root = temporary.resolve("data");
     fill(root);
     Files.createDirectory(root.resolve("lost+found"));
@@ -60,7 +60,7 @@ class SetAsideTest {
   }
 
   @Test
-  void aServerByItselfMovesNothingAfterAnEarlierDamage() throws IOException {
+  void anAutomaticRejoinMovesNothingAfterASecondCorruption() throws IOException {
     Path root = temporary.resolve("data");
     fill(root);
     ServerIdentity second = new ServerIdentity("orders", "n1-0a1b2c3d");
@@ -81,8 +81,8 @@ class SetAsideTest {
   void aMoveThatWasInterruptedAfterAnyFileIsCompleted(int moved) throws IOException {
     Path root = temporary.resolve("data");
     fill(root);
-    try (DataDirectory folder = DataDirectory.open(root, FORMER)) {
-      folder.update(folder.incarnation().asJoined(7));
+    try (DataDirectory directory = DataDirectory.open(root, FORMER)) {
+      directory.update(directory.incarnation().asJoined(7));
     }
     Files.writeString(root.resolve("reserve-vote"), "");
     List<String> files = List.of("raft", "reserve-vote", "identity.properties");
@@ -100,7 +100,7 @@ class SetAsideTest {
   }
 
   @Test
-  void theDataOfALinkedFolderStaysOnItsDisk() throws IOException {
+  void theDataOfASymlinkedDirectoryStaysOnItsDisk() throws IOException {
     Path disk = temporary.resolve("disk");
     fill(disk);
     Path root = Files.createSymbolicLink(temporary.resolve("data"), disk);
@@ -112,7 +112,7 @@ class SetAsideTest {
 
   @Slow
   @Test
-  void aMountPointCanRejoin() throws Exception {
+  void aServerWhoseDataDirectoryIsAMountPointCanRejoin() throws Exception {
     Path root = Files.createDirectory(temporary.resolve("data"));
     assumeTrue(run("mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", root.toString()));
     try {
@@ -125,7 +125,7 @@ class SetAsideTest {
 
   @Slow
   @Test
-  void everythingStaysIfSomethingCannotBeMoved() throws Exception {
+  void nothingIsMovedIfOneFileCannotBeMoved() throws Exception {
     Path root = temporary.resolve("data");
     fill(root);
     Path raft = root.resolve("raft");
@@ -142,7 +142,7 @@ class SetAsideTest {
   }
 
   @Test
-  void theFolderOfAThirdServerIsLeftAlone() throws IOException {
+  void theDataOfAnotherServerIsNotMoved() throws IOException {
     Path root = temporary.resolve("data");
     fill(root);
     ServerIdentity third = new ServerIdentity("orders", "n3");

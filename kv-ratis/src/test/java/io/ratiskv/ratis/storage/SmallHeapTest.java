@@ -34,9 +34,9 @@ class SmallHeapTest {
 
   @BeforeEach
   void write() throws IOException {
-    try (DataDirectory folder =
+    try (DataDirectory directory =
         DataDirectory.open(temp.resolve("data"), new ServerIdentity("c", "n1"))) {
-      raft = folder.raftDirectory();
+      raft = directory.raftDirectory();
     }
     KvState state = KvState.empty();
     state.apply(1, 1, entry(), EntryListener.NONE);

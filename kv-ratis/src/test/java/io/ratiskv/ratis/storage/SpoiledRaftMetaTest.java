@@ -25,35 +25,35 @@ import org.junit.jupiter.api.io.TempDir;
 class SpoiledRaftMetaTest {
   @TempDir Path temp;
 
-  private volatile boolean isCutOff;
-  private final List<String> ends = new ArrayList<>();
-  private LongSupplier present = () -> 8;
-  private boolean stands;
-  private DataDirectory folder;
+  private volatile boolean isDisconnected;
+  private final List<String> halts = new ArrayList<>();
+  private LongSupplier currentTerm = () -> 8;
+  private boolean isCandidate;
+  private DataDirectory directory;
   private Path vote;
-  private RaftMetaGuard watch;
+  private RaftMetaGuard guard;
 
   @BeforeEach
   void open() throws IOException {
-    folder = DataDirectory.open(temp.resolve("data"), new ServerIdentity("cluster", "n1"));
+    directory = DataDirectory.open(temp.resolve("data"), new ServerIdentity("cluster", "n1"));
     Path files =
-        folder
+        directory
             .raft()
-            .resolve(folder.incarnation().raftGroup().getUuid().toString())
+            .resolve(directory.incarnation().raftGroup().getUuid().toString())
             .resolve("current");
     Files.createDirectories(files);
     vote = files.resolve("raft-meta");
     Files.writeString(vote, "term=7\nvotedFor=n2\n");
-    watch = new RaftMetaGuard(folder, () -> isCutOff = true, this::ended);
+    guard = new RaftMetaGuard(directory, () -> isDisconnected = true, this::halted);
   }
 
   @AfterEach
   void close() throws IOException {
-    folder.close();
+    directory.close();
   }
 
-  private void ended(Fatal.Reason reason, String message, Throwable cause) {
-    ends.add(reason + ", heard: " + !isCutOff + ", " + read());
+  private void halted(Fatal.Reason reason, String message, Throwable cause) {
+    halts.add(reason + ", heard: " + !isDisconnected + ", " + read());
   }
 
   private String read() {
@@ -65,15 +65,15 @@ class SpoiledRaftMetaTest {
   }
 
   private void emptyVote() throws IOException {
-    watch.reserve();
-    watch.start(raft(), folder.incarnation().raftGroup());
+    guard.reserve();
+    guard.start(raft(), directory.incarnation().raftGroup());
     Files.writeString(vote, "");
   }
 
   @Test
   void anEmptiedVoteIsRestoredWhileTheServerRuns() throws IOException {
     emptyVote();
-    watch.check();
+    guard.check();
 
     assertThat(read()).isEqualTo("term=8 votedFor=n1");
     assertThat(temp.resolve("data/reserve-vote")).as("for the next time").exists();
@@ -81,50 +81,50 @@ class SpoiledRaftMetaTest {
 
   /** Otherwise Ratis would remain a candidate forever, without starting another election. */
   @Test
-  void aCandidateThatCannotWriteItsVoteEnds() throws IOException {
+  void aCandidateThatCannotWriteItsVoteHalts() throws IOException {
     emptyVote();
-    stands = true;
-    watch.check();
+    isCandidate = true;
+    guard.check();
 
-    assertThat(ends).containsExactly("LOG_FAILED, heard: false, term=8 votedFor=n1");
+    assertThat(halts).containsExactly("LOG_FAILED, heard: false, term=8 votedFor=n1");
   }
 
   @Test
-  void aServerThatFailsDisconnectsAndRestoresItsVoteBeforeItEnds() throws IOException {
+  void aFailingServerDisconnectsAndRestoresItsVoteBeforeItHalts() throws IOException {
     emptyVote();
-    watch.halt(Fatal.Reason.LOG_FAILED, "full", new IOException("full"));
+    guard.halt(Fatal.Reason.LOG_FAILED, "full", new IOException("full"));
 
-    assertThat(ends).containsExactly("LOG_FAILED, heard: false, term=8 votedFor=n1");
+    assertThat(halts).containsExactly("LOG_FAILED, heard: false, term=8 votedFor=n1");
   }
 
   @Test
-  void aServerThatFailsEndsEvenIfItsVoteCannotBeRestored() throws IOException {
+  void aFailingServerHaltsEvenIfItsVoteCannotBeRestored() throws IOException {
     emptyVote();
-    present =
+    currentTerm =
         () -> {
           throw new OutOfMemoryError("no memory");
         };
-    watch.halt(Fatal.Reason.SERVICE_FAILED, "no memory", new OutOfMemoryError("no memory"));
+    guard.halt(Fatal.Reason.SERVICE_FAILED, "no memory", new OutOfMemoryError("no memory"));
 
-    assertThat(ends).containsExactly("SERVICE_FAILED, heard: false, ");
+    assertThat(halts).containsExactly("SERVICE_FAILED, heard: false, ");
   }
 
   @Test
   void aServerThatFailsWhileItStartsChangesNoFile() throws IOException {
     Files.writeString(vote, "");
-    watch.halt(Fatal.Reason.APPLY_FAILED, "no", new IOException("no"));
+    guard.halt(Fatal.Reason.APPLY_FAILED, "no", new IOException("no"));
 
-    assertThat(ends).containsExactly("APPLY_FAILED, heard: false, ");
+    assertThat(halts).containsExactly("APPLY_FAILED, heard: false, ");
   }
 
   @Test
-  void aServerEndsIfItCannotReserveSpace() throws IOException {
+  void aServerHaltsIfItCannotReserveSpace() throws IOException {
     Files.createDirectory(temp.resolve("data/reserve-vote"));
 
-    assertThatThrownBy(() -> watch.reserve())
+    assertThatThrownBy(() -> guard.reserve())
         .isInstanceOf(IOException.class)
         .hasMessageContaining("cannot reserve space in the data directory");
-    assertThat(ends).singleElement().asString().startsWith("LOG_FAILED");
+    assertThat(halts).singleElement().asString().startsWith("LOG_FAILED");
   }
 
   private RaftServer raft() {
@@ -133,8 +133,8 @@ class SpoiledRaftMetaTest {
             switch (method.getName()) {
               case "getDivision", "getInfo" -> proxy;
               case "getId" -> RaftPeerId.valueOf("n1");
-              case "isCandidate" -> stands;
-              case "getCurrentTerm" -> present.getAsLong();
+              case "isCandidate" -> isCandidate;
+              case "getCurrentTerm" -> currentTerm.getAsLong();
               default -> throw new UnsupportedOperationException(method.getName());
             };
     return (RaftServer)

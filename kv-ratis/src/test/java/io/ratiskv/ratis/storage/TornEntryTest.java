@@ -40,7 +40,7 @@ class TornEntryTest {
 
   private final Random random = new Random(seed);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Path file;
 
@@ -58,16 +58,16 @@ class TornEntryTest {
   void prepare() throws IOException {
     log.setLevel(Level.ERROR);
     segment = RatisSegment.of(RatisSegment.entries(random, 1000, 40, 0, 200, 90, 17, 60, 140));
-    file = folder.resolve("log_inprogress_1000");
+    file = directory.resolve("log_inprogress_1000");
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aWholeLogIsNotChanged(boolean padded) throws IOException {
+  void anIntactLogIsNotChanged(boolean padded) throws IOException {
     byte[] content = image(padded);
     Files.write(file, content);
 
-    RaftLog found = RaftLog.repair(folder);
+    RaftLog found = RaftLog.repair(directory);
 
     assertThat(found).isEqualTo(new RaftLog(1, 1000, 1006, 3, 0));
     assertThat(file).hasBinaryContent(content);
@@ -100,14 +100,14 @@ class TornEntryTest {
 
   /** A crash can destroy several entries that were written together. */
   @Test
-  void zerosFromAnyOffsetKeepAllEntriesBefore() throws IOException {
+  void zeroingTheLogFromAnyOffsetKeepsAllEarlierEntries() throws IOException {
     for (int at = 8; at < segment.end(); at++) {
       assertTrimmed(zeroFrom(segment.padded(), at), "zeros from " + at);
     }
   }
 
   @Test
-  void aLargeEntryWithMissingPagesIsNeverTakenForWhole() throws IOException {
+  void aLargeEntryWithMissingPagesIsNeverTreatedAsIntact() throws IOException {
     segment = RatisSegment.of(RatisSegment.entries(random, 1000, 40, 200, 30_000));
     int start = segment.offset(2);
     for (int at = 512; at < segment.end(); at += 512) {
@@ -120,17 +120,17 @@ class TornEntryTest {
     // A page in the middle was lost, but the end was written.
     byte[] hole = segment.padded();
     Arrays.fill(hole, 2 * 4096, 3 * 4096, (byte) 0);
-    assertRefused(hole, "a hole", start);
+    assertRejected(hole, "a hole", start);
     // The start of the entry was lost.
     byte[] headless = segment.padded();
     Arrays.fill(headless, start, 4096, (byte) 0);
-    assertRefused(headless, "no beginning", start);
+    assertRejected(headless, "no beginning", start);
   }
 
   @Slow
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void everyFlippedBitInAWholeEntryIsRefused(boolean padded) throws IOException {
+  void everyFlippedBitInACompleteEntryIsRejected(boolean padded) throws IOException {
     byte[] original = image(padded);
     for (int i : new int[] {0, 1, 3, 5, 6}) {
       for (int bit = 8 * segment.offset(i); bit < 8 * segment.offset(i + 1); bit++) {
@@ -141,7 +141,7 @@ class TornEntryTest {
           // The last byte became zero, as after a crash.
           assertTrimmed(flipped, what);
         } else {
-          assertRefused(flipped, what, segment.offset(i));
+          assertRejected(flipped, what, segment.offset(i));
         }
       }
     }
@@ -149,48 +149,48 @@ class TornEntryTest {
 
   /** A barrier entry is this short, because it has no commands. */
   @Test
-  void everyFlippedBitInAShortLastEntryIsRefused() throws IOException {
+  void everyFlippedBitInAShortLastEntryIsRejected() throws IOException {
     segment = RatisSegment.of(RatisSegment.entries(random, 1000, 40, 0));
     byte[] original = segment.padded();
     for (int bit = 8 * segment.offset(1); bit < 8 * segment.end(); bit++) {
       byte[] flipped = original.clone();
       flipped[bit / 8] ^= (byte) (1 << bit % 8);
       if (!isTearOf(flipped, original)) {
-        assertRefused(flipped, "bit " + bit, segment.offset(1));
+        assertRejected(flipped, "bit " + bit, segment.offset(1));
       }
     }
   }
 
   @Test
-  void aByteAfterTheZerosIsRefused() throws IOException {
+  void aNonZeroByteInThePreallocatedSpaceIsRejected() throws IOException {
     byte[] torn = zeroFrom(segment.padded(), segment.offset(6) + 20);
     for (int at = segment.end() + 1; at < torn.length; at += 1 + random.nextInt(200)) {
-      byte[] damaged = torn.clone();
-      damaged[at] = (byte) (1 + random.nextInt(255));
-      assertRefused(damaged, "torn, a byte at " + at + ", seed " + seed, segment.offset(6));
+      byte[] corrupt = torn.clone();
+      corrupt[at] = (byte) (1 + random.nextInt(255));
+      assertRejected(corrupt, "torn, a byte at " + at + ", seed " + seed, segment.offset(6));
 
-      damaged = segment.padded();
-      damaged[at] = (byte) (1 + random.nextInt(255));
-      assertRefused(damaged, "whole, a byte at " + at + ", seed " + seed, segment.end());
+      corrupt = segment.padded();
+      corrupt[at] = (byte) (1 + random.nextInt(255));
+      assertRejected(corrupt, "whole, a byte at " + at + ", seed " + seed, segment.end());
     }
   }
 
   /** One checksum in 256 ends in a zero byte. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void anEntryWhoseChecksumEndsInZerosIsWhole(int zeros) throws IOException {
+  void anEntryWhoseChecksumEndsInZerosIsIntact(int zeros) throws IOException {
     int mask = (1 << (8 * zeros)) - 1;
     searchChecksum(checksum -> (checksum & mask) == 0);
     byte[] original = segment.padded();
     Files.write(file, original);
-    assertThat(RaftLog.repair(folder).tornBytes()).isZero();
+    assertThat(RaftLog.repair(directory).tornBytes()).isZero();
     assertThat(RatisSegment.read(file)).isEqualTo(segment.entries());
 
     // Corrupt content is not mistaken for a torn write: the non-zero checksum bytes reveal it.
     for (int at = segment.offset(1); at < segment.end() - 4; at++) {
       byte[] flipped = original.clone();
       flipped[at] ^= 4;
-      assertRefused(flipped, "byte " + at + ", seed " + seed, segment.offset(1));
+      assertRejected(flipped, "byte " + at + ", seed " + seed, segment.offset(1));
     }
   }
 
@@ -221,26 +221,26 @@ class TornEntryTest {
 
   /** The intact entries after the corrupt one must not be removed. */
   @Test
-  void aDamagedLengthThatReachesIntoTheZerosIsRefused() throws IOException {
+  void aCorruptLengthThatReachesIntoThePreallocatedSpaceIsRejected() throws IOException {
     for (int i = 0; i < segment.count(); i++) {
       for (int length : new int[] {1 << 10, 4 << 10, 1 << 20}) {
         // The second round also corrupts the entry's content.
         for (int extra = 0; extra < 2; extra++) {
-          byte[] damaged = segment.padded();
-          int content = segment.offset(i) + varint(damaged, segment.offset(i)).length;
-          byte[] rest = Arrays.copyOfRange(damaged, content, segment.end());
+          byte[] corrupt = segment.padded();
+          int content = segment.offset(i) + varint(corrupt, segment.offset(i)).length;
+          byte[] rest = Arrays.copyOfRange(corrupt, content, segment.end());
           byte[] lengthBytes = varint(length);
           int at = segment.offset(i);
-          System.arraycopy(lengthBytes, 0, damaged, at, lengthBytes.length);
-          System.arraycopy(rest, 0, damaged, at + lengthBytes.length, rest.length);
+          System.arraycopy(lengthBytes, 0, corrupt, at, lengthBytes.length);
+          System.arraycopy(rest, 0, corrupt, at + lengthBytes.length, rest.length);
           if (extra == 1 && i < segment.count() - 1) {
-            damaged[at + lengthBytes.length + 12] ^= 1;
+            corrupt[at + lengthBytes.length + 12] ^= 1;
           }
           if (i == segment.count() - 1) {
             // No intact entry follows the last one, so the repair may treat it as torn.
-            assertKeeps(i, damaged, "length " + length + " of " + i);
+            assertKeeps(i, corrupt, "length " + length + " of " + i);
           } else {
-            assertRefused(damaged, "length " + length + " of entry " + i, at);
+            assertRejected(corrupt, "length " + length + " of entry " + i, at);
           }
         }
       }
@@ -248,26 +248,26 @@ class TornEntryTest {
   }
 
   @Test
-  void aDamagedLengthBeforeATornEntryIsRefused() throws IOException {
-    byte[] damaged = zeroFrom(segment.padded(), segment.offset(6) + 30);
+  void aCorruptLengthBeforeATornEntryIsRejected() throws IOException {
+    byte[] corrupt = zeroFrom(segment.padded(), segment.offset(6) + 30);
     // The length (60 bytes of data plus 13) grows beyond 200, past the end of the torn entry.
-    damaged[segment.offset(5)] |= (byte) 0x80;
-    assertRefused(damaged, "length", segment.offset(5));
+    corrupt[segment.offset(5)] |= (byte) 0x80;
+    assertRejected(corrupt, "length", segment.offset(5));
   }
 
   @Test
-  void garbageInAWholeEntryIsRefused() throws IOException {
+  void garbageInACompleteEntryIsRejected() throws IOException {
     for (int i = 0; i < RANDOM_CASES; i++) {
       byte[] original = image(random.nextBoolean());
-      byte[] damaged = original.clone();
+      byte[] corrupt = original.clone();
       int at = random.nextInt(segment.end());
-      int length = 1 + random.nextInt(Math.min(80, damaged.length - at));
+      int length = 1 + random.nextInt(Math.min(80, corrupt.length - at));
       for (int j = at; j < at + length; j++) {
-        damaged[j] = (byte) (1 + random.nextInt(255));
+        corrupt[j] = (byte) (1 + random.nextInt(255));
       }
-      if (!Arrays.equals(damaged, original)) {
+      if (!Arrays.equals(corrupt, original)) {
         String what = "garbage from " + at + " to " + (at + length) + ", seed " + seed;
-        assertRefused(damaged, what, at < 8 ? 0 : segment.offset(whole(damaged)));
+        assertRejected(corrupt, what, at < 8 ? 0 : segment.offset(whole(corrupt)));
       }
     }
   }
@@ -286,17 +286,17 @@ class TornEntryTest {
   }
 
   @Test
-  void zerosNeverRemoveEntriesBeforeThem() throws IOException {
+  void aZeroedRangeNeverRemovesEarlierEntries() throws IOException {
     for (int i = 0; i < RANDOM_CASES; i++) {
-      byte[] damaged = image(random.nextBoolean());
+      byte[] corrupt = image(random.nextBoolean());
       int at = 8 + random.nextInt(segment.end() - 8);
-      int end = at + 1 + random.nextInt(Math.min(400, damaged.length - at));
-      Arrays.fill(damaged, at, end, (byte) 0);
+      int end = at + 1 + random.nextInt(Math.min(400, corrupt.length - at));
+      Arrays.fill(corrupt, at, end, (byte) 0);
       String what = "zeros from " + at + " to " + end + ", seed " + seed;
-      if (isZero(damaged, at, segment.end())) {
-        assertTrimmed(damaged, what);
-      } else if (!Arrays.equals(damaged, image(damaged.length > segment.end()))) {
-        assertRefused(damaged, what, segment.offset(whole(damaged)));
+      if (isZero(corrupt, at, segment.end())) {
+        assertTrimmed(corrupt, what);
+      } else if (!Arrays.equals(corrupt, image(corrupt.length > segment.end()))) {
+        assertRejected(corrupt, what, segment.offset(whole(corrupt)));
       }
     }
   }
@@ -304,12 +304,12 @@ class TornEntryTest {
   @Test
   void garbageAfterTheLastEntryRemovesNoEntry() throws IOException {
     for (int i = 0; i < RANDOM_CASES; i++) {
-      byte[] damaged = segment.padded();
+      byte[] corrupt = segment.padded();
       int length = 1 + random.nextInt(100);
       for (int j = 0; j < length; j++) {
-        damaged[segment.end() + j] = (byte) random.nextInt();
+        corrupt[segment.end() + j] = (byte) random.nextInt();
       }
-      assertKeeps(7, damaged, length + " bytes, seed " + seed);
+      assertKeeps(7, corrupt, length + " bytes, seed " + seed);
     }
   }
 
@@ -369,7 +369,7 @@ class TornEntryTest {
       written--;
     }
 
-    RaftLog found = RaftLog.repair(folder);
+    RaftLog found = RaftLog.repair(directory);
 
     assertThat(found.entries()).as(what).isEqualTo(kept);
     assertThat(found.tornBytes()).as(what).isEqualTo(Math.max(0, written - offset));
@@ -382,9 +382,9 @@ class TornEntryTest {
     assertThat(RatisSegment.read(file)).as(what).isEqualTo(segment.entries().subList(0, kept));
   }
 
-  private void assertRefused(byte[] content, String what, int offset) throws IOException {
+  private void assertRejected(byte[] content, String what, int offset) throws IOException {
     Files.write(file, content);
-    assertThat(catchThrowable(() -> RaftLog.repair(folder)))
+    assertThat(catchThrowable(() -> RaftLog.repair(directory)))
         .as(what)
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining(file + ", offset " + offset + ": expected ")
@@ -396,7 +396,7 @@ class TornEntryTest {
   private void assertKeeps(int whole, byte[] content, String what) throws IOException {
     Files.write(file, content);
     try {
-      RaftLog.repair(folder);
+      RaftLog.repair(directory);
     } catch (DataDirectoryException e) {
       assertThat(file).as(what).hasBinaryContent(content);
       return;
