@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * can open it.
  *
  * <pre>
- * identity.properties   which server it belongs to, and how that became a member of its cluster
+ * identity.properties   which server it belongs to, and how that server became a member
  * lock                  which process has it open
  * reserve-vote          disk space for a vote that doesn't fit on a full disk; see RaftMetaGuard
  * reserve-members
@@ -149,8 +149,8 @@ public final class DataDirectory implements AutoCloseable {
     } else if (!found.isOf(server)) {
       throw wrongOwner(directory, server, found);
     }
-    // Do not recreate it for a server that has run: an operator may have moved it, and must be able
-    // to move it back.
+    // Do not recreate Ratis's directory for a server that has run: an operator may have moved it,
+    // and must be able to move it back.
     if (!found.ran()) {
       DurableFiles.createFolder(directory.resolve(RAFT));
     }

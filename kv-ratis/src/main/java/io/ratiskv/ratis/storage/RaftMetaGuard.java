@@ -34,9 +34,9 @@ import org.slf4j.LoggerFactory;
  * reserve-members}. The new content overwrites the reserve in place, which takes no space unless
  * the file system copies on write; then the reserve is renamed.
  *
- * <p>The restored vote is one for the server itself, in its current term. It may have promised its
- * vote in that term to another server, so it must not vote for a third. It gains nothing itself:
- * after a restart it is a candidate only in later terms.
+ * <p>The restored vote is for the server itself, in its current term. The server may already have
+ * voted for a peer in that term, so it must not vote for a third server. The vote gives it no
+ * advantage: after a restart it is a candidate only in later terms.
  *
  * <p>Thread-safe.
  */

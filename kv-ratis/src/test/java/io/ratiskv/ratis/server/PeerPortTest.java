@@ -262,7 +262,8 @@ class PeerPortTest {
   }
 
   /**
-   * Otherwise it would apply the entry, and could take a snapshot that contradicts its log on disk.
+   * Otherwise the follower would apply the entry, and could take a snapshot that contradicts its
+   * log on disk.
    */
   @Test
   void aFollowerDoesNotCommitAReplacedEntryBeforeItHasTruncatedItsLog() throws Exception {

@@ -43,7 +43,7 @@ class RatisRaftTest {
     assertThat(ratis.answer("isLeaderReady", false).raft().lead()).isNull();
   }
 
-  /** This holds even if Ratis reports that the leader is ready. */
+  /** Ratis may report a leader as ready because of an earlier term. */
   @Test
   void aLeaderThatHasCommittedNoEntryOfItsTermReportsNoLeaderState() {
     ratis.answer("getTermIndex", TermIndex.valueOf(TERM - 1, COMMITTED));

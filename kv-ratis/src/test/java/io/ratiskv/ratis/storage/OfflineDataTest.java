@@ -231,7 +231,7 @@ class OfflineDataTest {
     }
   }
 
-  /** Such entries were never committed; the leader sent a snapshot of a later term instead. */
+  /** Entries of a lower term were never committed; the leader replaced them with a snapshot. */
   @Test
   void laterEntriesWithALowerTermThanTheSnapshotAreIgnored() throws IOException {
     List<LogEntryProto> stale =

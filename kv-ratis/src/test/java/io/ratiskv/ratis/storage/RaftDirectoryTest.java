@@ -56,7 +56,7 @@ class RaftDirectoryTest {
     assertRejected(1, "raft-meta", "no such file");
   }
 
-  /** Without this check Ratis would format the directory and delete the snapshots. */
+  /** Without a vote file, Ratis would format the directory and delete the snapshots. */
   @Test
   void aMissingVoteFileIsRejectedIfTheServerHasRun() {
     assertThatThrownBy(() -> raft.check(NO_LOG))

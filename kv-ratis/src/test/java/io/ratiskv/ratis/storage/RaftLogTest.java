@@ -109,7 +109,7 @@ class RaftLogTest {
     }
   }
 
-  /** Ratis would mistake such a segment for a new one and delete it. */
+  /** Ratis would mistake a segment without a header for a new one and delete it. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 7})
   void aSegmentWithEntriesButNoHeaderIsRejected(int from) throws IOException {
@@ -139,7 +139,7 @@ class RaftLogTest {
     assertThat(repair().entries()).isEqualTo(9);
   }
 
-  /** Ratis would mistake this for a torn write and silently drop the entry. */
+  /** Ratis would mistake the corrupt length for a torn write and silently drop the entry. */
   @Test
   void aLengthBeyondTheEndOfAClosedSegmentIsRejected() throws IOException {
     Path closed = file("log_4-6");
@@ -160,7 +160,7 @@ class RaftLogTest {
     assertRejected(closed, second.offset(2), "expected entry 6, found zeros");
   }
 
-  /** Ratis also ignores such bytes, and removes them. */
+  /** Ratis also ignores and removes bytes after a closed segment's last entry. */
   @Test
   void bytesAfterTheLastEntryOfAClosedSegmentAreIgnored() throws IOException {
     Path closed = file("log_4-6");
