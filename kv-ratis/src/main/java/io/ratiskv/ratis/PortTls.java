@@ -15,7 +15,7 @@ public interface PortTls {
   @Nullable X509ExtendedTrustManager trust();
 
   /** Returns the context for accepting gRPC connections. */
-  SslContext listening();
+  SslContext serverContext();
 
   /** Returns whether the other side of a connection has a certificate with the admin role. */
   boolean isAdmin(@Nullable SSLSession session);

@@ -93,7 +93,7 @@ public final class KvServer implements AutoCloseable {
     ServerContext context = ServerContext.open(config, fatal, TestHooks.of(isReachable), status);
     KvServer server = null;
     try {
-      Rejoin rejoin = Rejoin.byItself(config, context.security(), context.status());
+      Rejoin rejoin = Rejoin.automatic(config, context.security(), context.status());
       server = rejoin.open(() -> open(config, context, rejoin));
       String id = server.directory.incarnation().server().server();
       // A leader failure can roll back the membership change even after the new member was listed.

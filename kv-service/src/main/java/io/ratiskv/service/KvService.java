@@ -9,11 +9,11 @@ import io.ratiskv.ratis.metrics.RatisRegistries;
 import io.ratiskv.ratis.server.LeadershipTransfer;
 import io.ratiskv.ratis.server.RaftHealth;
 import io.ratiskv.ratis.server.RatisRaft;
-import io.ratiskv.ratis.server.SilentPeers;
+import io.ratiskv.ratis.server.UnreachablePeers;
 import io.ratiskv.ratis.server.Snapshots;
 import io.ratiskv.ratis.server.StalledCommit;
 import io.ratiskv.service.admin.AdminHandler;
-import io.ratiskv.service.admin.FeatureLevelRaise;
+import io.ratiskv.service.admin.FeatureLevelUpgrade;
 import io.ratiskv.service.admin.Membership;
 import io.ratiskv.service.admin.ReplicatedParameters;
 import io.ratiskv.service.bootstrap.PeerAdminClient;
@@ -28,7 +28,7 @@ import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.grpc.ClientPort;
 import io.ratiskv.service.grpc.EpochCheck;
 import io.ratiskv.service.metrics.Metrics;
-import io.ratiskv.service.monitor.DiskUse;
+import io.ratiskv.service.monitor.DiskUsage;
 import io.ratiskv.service.monitor.RecentLoad;
 import io.ratiskv.service.monitor.ServerGauges;
 import io.ratiskv.service.monitor.StatusReport;
@@ -72,7 +72,7 @@ public final class KvService implements AutoCloseable {
   private final Scans scans;
   private final Watches watches;
   private final LeadershipTransfer leadershipTransfer;
-  private final DiskUse disk;
+  private final DiskUsage disk;
   private final StatusReport status;
   private final Server server;
   private final InetSocketAddress address;
@@ -132,15 +132,15 @@ public final class KvService implements AutoCloseable {
         new KvGrpcService(identity, committer, sessions, scans, watches, security);
 
     // Monitoring
-    disk = new DiskUse(raft);
-    SilentPeers silent = new SilentPeers(raft);
+    disk = new DiskUsage(raft);
+    UnreachablePeers silent = new UnreachablePeers(raft);
     RecentLoad recent =
         new RecentLoad(() -> raft.state().operations().all(), requests::writes, System::nanoTime);
     status =
         new StatusReport(
             identity, metrics, raft, committer, requests, disk, recent, silent, health);
     metrics.register(new ServerGauges(status, limits, sessions, scans, watches, security));
-    metrics.register(RatisRegistries.of(raft.nameInGroup()));
+    metrics.register(RatisRegistries.of(raft.ratisMemberId()));
 
     // Administration
     Snapshots snapshots = new Snapshots(raft);
@@ -155,8 +155,8 @@ public final class KvService implements AutoCloseable {
             leadershipTransfer,
             self,
             others::status);
-    FeatureLevelRaise featureLevel =
-        new FeatureLevelRaise(
+    FeatureLevelUpgrade featureLevel =
+        new FeatureLevelUpgrade(
             PeerAdminClient.featureLevel(self),
             () -> others.commonFeatureLevel(self.getCluster(), raft.endpoints()),
             committer,

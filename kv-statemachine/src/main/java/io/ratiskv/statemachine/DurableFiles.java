@@ -33,12 +33,12 @@ public final class DurableFiles {
   }
 
   /** Creates {@code directory} and any missing parents. */
-  public static void createFolder(Path directory) throws IOException {
+  public static void createDirectory(Path directory) throws IOException {
     if (Files.exists(directory)) {
       return;
     }
     if (directory.getParent() != null) {
-      createFolder(directory.getParent());
+      createDirectory(directory.getParent());
     }
     try {
       Files.createDirectory(directory, attributes(directory, "rwx------"));
@@ -84,7 +84,7 @@ public final class DurableFiles {
   }
 
   /** Fsyncs {@code directory}, which makes its entries durable. */
-  public static void forceFolder(Path directory) throws IOException {
+  public static void forceDirectory(Path directory) throws IOException {
     // Non-POSIX systems cannot open a directory as a file, and need no fsync for it.
     if (isPosix(directory)) {
       try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
@@ -103,17 +103,17 @@ public final class DurableFiles {
   public static void forceParent(Path path) throws IOException {
     Path parent = path.getParent();
     if (parent != null) {
-      forceFolder(parent);
+      forceDirectory(parent);
     }
   }
 
   /** Returns whether anyone but the owner has any permission. */
-  public static boolean isOpenToOthers(Path path) throws IOException {
+  public static boolean isAccessibleToOthers(Path path) throws IOException {
     return isPosix(path) && !permissions(path).endsWith("------");
   }
 
   /** Removes all group and other permissions. Only the owner may do this. */
-  public static void closeToOthers(Path path) throws IOException {
+  public static void restrictToOwner(Path path) throws IOException {
     Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx------"));
   }
 

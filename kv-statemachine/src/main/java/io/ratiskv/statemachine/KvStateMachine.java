@@ -382,7 +382,7 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /** Returns whether a requested snapshot has not started yet. Thread-safe. */
-  public boolean awaitsSnapshot() {
+  public boolean isSnapshotRequested() {
     return snapshotRequest.get() != null;
   }
 
@@ -399,7 +399,7 @@ public final class KvStateMachine extends BaseStateMachine {
     long finished = files.finished();
     long purgeable = finished < 0 ? finished : retention.limit(finished);
     if (!files.isBeingWritten()
-        && (policy.isDue(bytesSince, entriesSince, files.latestBytes()) || awaitsSnapshot())) {
+        && (policy.isDue(bytesSince, entriesSince, files.latestBytes()) || isSnapshotRequested())) {
       CompletableFuture<Long> request = snapshotRequest.getAndSet(null);
       files.begin(view(), request == null ? new CompletableFuture<>() : request);
     }

@@ -156,7 +156,7 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     try (FileChannel channel = FileChannel.open(installed.file(), StandardOpenOption.WRITE)) {
       channel.force(true);
     }
-    DurableFiles.forceFolder(snapshotDirectory());
+    DurableFiles.forceDirectory(snapshotDirectory());
     DurableFiles.forceParent(snapshotDirectory());
     SnapshotReader.Loaded loaded = installed.load();
     latest = info(installed);
@@ -207,7 +207,7 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     } finally {
       Files.deleteIfExists(partial);
     }
-    DurableFiles.forceFolder(snapshotDirectory());
+    DurableFiles.forceDirectory(snapshotDirectory());
     synchronized (this) {
       SnapshotInfo newest = latest;
       if (newest == null || newest.getIndex() < view.index()) {

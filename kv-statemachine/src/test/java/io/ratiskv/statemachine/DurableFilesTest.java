@@ -14,7 +14,7 @@ class DurableFilesTest {
     Path outside = Files.createDirectory(root.resolve("outside"));
     Path kept = Files.writeString(outside.resolve("kept"), "data");
     Path tree = root.resolve("tree");
-    DurableFiles.createFolder(tree.resolve("inner"));
+    DurableFiles.createDirectory(tree.resolve("inner"));
     Files.createSymbolicLink(tree.resolve("inner").resolve("folder"), outside);
     Files.createSymbolicLink(tree.resolve("file"), kept);
 

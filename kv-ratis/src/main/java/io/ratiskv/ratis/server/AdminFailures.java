@@ -25,7 +25,7 @@ public final class AdminFailures {
    * Returns a retryable error: nothing changed, and the request may succeed later or on another
    * server.
    */
-  public static StatusRuntimeException notNow(String why) {
+  public static StatusRuntimeException retryable(String why) {
     return Status.ABORTED.withDescription(why).asRuntimeException();
   }
 
@@ -38,7 +38,7 @@ public final class AdminFailures {
     @Nullable Throwable cause =
         failure instanceof CompletionException ? failure.getCause() : failure;
     if (cause instanceof ReconfigurationInProgressException) {
-      return notNow("another membership change is in progress");
+      return retryable("another membership change is in progress");
     }
     if (cause instanceof ReconfigurationTimeoutException) {
       return refused("the new server is not responding or not catching up: start it with --join");

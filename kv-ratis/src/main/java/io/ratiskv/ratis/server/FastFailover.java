@@ -111,7 +111,7 @@ final class FastFailover {
   private static boolean hasExited(@Nullable RaftPeer leader) {
     try {
       if (leader != null) {
-        SilentPeers.connect(leader, CONNECT_MILLIS);
+        UnreachablePeers.connect(leader, CONNECT_MILLIS);
       }
       return false;
     } catch (IOException e) {

@@ -117,7 +117,7 @@ public record FormerCluster(String sender, List<Peer> members, UUID group) {
             .intercept(new Rejection(request -> of(request, self).ifPresent(found::offer)));
     PortTls credentials = port.tls();
     if (credentials != null) {
-      builder.sslContext(credentials.listening());
+      builder.sslContext(credentials.serverContext());
     }
     Server server = builder.build();
     try {

@@ -1,6 +1,6 @@
 package io.ratiskv.ratis.server;
 
-import static io.ratiskv.ratis.server.AdminFailures.notNow;
+import static io.ratiskv.ratis.server.AdminFailures.retryable;
 import static io.ratiskv.ratis.server.AdminFailures.refused;
 
 import java.io.IOException;
@@ -56,20 +56,20 @@ public final class LeadershipTransfer {
    */
   public CompletableFuture<Void> to(String id) {
     if (!raft.isLeader()) {
-      throw notNow("this server is not the leader");
+      throw retryable("this server is not the leader");
     }
     RaftPeerId next = RaftPeerId.valueOf(id);
     if (division.getRaftConf().getPeer(next) == null) {
       throw refused("there is no member " + id);
     }
-    if (!raft.present(RESPONSIVE_WITHIN).contains(id)) {
+    if (!raft.responsivePeers(RESPONSIVE_WITHIN).contains(id)) {
       throw refused(id + " is not responding and cannot become the leader");
     }
     return transfer(next)
         .thenAccept(
             done -> {
               if (!done) {
-                throw notNow(id + " did not take over in time, or is not up to date");
+                throw retryable(id + " did not take over in time, or is not up to date");
               }
             });
   }
@@ -96,7 +96,7 @@ public final class LeadershipTransfer {
   }
 
   private Optional<RaftPeerId> bestFollower() {
-    Set<String> present = raft.present(RESPONSIVE_WITHIN);
+    Set<String> present = raft.responsivePeers(RESPONSIVE_WITHIN);
     return division.getCommitInfos().stream()
         .sorted(Comparator.comparing(CommitInfoProto::getCommitIndex).reversed())
         .map(info -> RaftPeerId.valueOf(info.getServer().getId()))

@@ -101,7 +101,7 @@ public final class RaftPorts implements GrpcServices.Customizer {
     if (tls != null) {
       // Replaces the context that Ratis builds from the same credentials. Ratis's context resumes
       // TLS sessions without rechecking the certificate, even if its CA is no longer trusted.
-      builder.sslContext(tls.listening());
+      builder.sslContext(tls.serverContext());
     }
     builder
         .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)

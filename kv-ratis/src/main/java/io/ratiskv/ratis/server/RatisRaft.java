@@ -74,7 +74,7 @@ public final class RatisRaft implements Raft {
   }
 
   /** Returns this server's Ratis member id, such as {@code n1@group-…}. */
-  public String nameInGroup() {
+  public String ratisMemberId() {
     return division.getMemberId().toString();
   }
 
@@ -100,7 +100,7 @@ public final class RatisRaft implements Raft {
 
   @Override
   public boolean hasQuorum() {
-    return isLeader() && present(Timeouts.of(division).election()).size() > size() / 2;
+    return isLeader() && responsivePeers(Timeouts.of(division).election()).size() > size() / 2;
   }
 
   @Override
@@ -144,7 +144,7 @@ public final class RatisRaft implements Raft {
    * Returns whether a membership change appears to be in progress. Ratis checks this again for each
    * {@link #change}.
    */
-  public boolean isChanging() {
+  public boolean isMembershipChanging() {
     RaftConfiguration members = division.getRaftConf();
     return members.getLogEntryIndex() > division.getRaftLog().getLastCommittedIndex()
         || !members.getPreviousPeers().isEmpty()
@@ -245,7 +245,7 @@ public final class RatisRaft implements Raft {
    * Returns the ids of this leader and of the servers that responded to it within the given time.
    * May include a server that is being added.
    */
-  public Set<String> present(Duration within) {
+  public Set<String> responsivePeers(Duration within) {
     Set<String> present = new HashSet<>(Set.of(id()));
     for (ServerRpcProto follower : followers()) {
       if (follower.getLastRpcElapsedTimeMs() < within.toMillis()) {

@@ -87,7 +87,7 @@ public final class Snapshots {
     waiting.removeIf(request -> request.taken().isDone());
     // Ratis starts no snapshot while another is being written, and does not retry until the next
     // entry is applied.
-    if (machine.awaitsSnapshot()) {
+    if (machine.isSnapshotRequested()) {
       wakeUpdater();
     }
   }

@@ -30,7 +30,7 @@ public final class BackupFile {
    */
   public static SnapshotSummary write(Path file, DurableFiles.Content content) throws IOException {
     Path target = file.toAbsolutePath();
-    refuseExisting(target);
+    checkAbsent(target);
     // Temporary files are readable by their owner only.
     Path partial = Files.createTempFile(target.getParent(), target.getFileName() + ".", ".partial");
     try {
@@ -52,14 +52,14 @@ public final class BackupFile {
       throw exists(target);
     } catch (UnsupportedOperationException | FileSystemException e) {
       // This file system has no hard links: reserve the name with an empty file.
-      refuseExisting(target);
+      checkAbsent(target);
       Files.createFile(target);
       Files.move(partial, target, StandardCopyOption.REPLACE_EXISTING);
     }
   }
 
   /** Checks that the file does not exist, and that its directory does. */
-  public static void refuseExisting(Path file) throws IOException {
+  public static void checkAbsent(Path file) throws IOException {
     Path parent = file.toAbsolutePath().getParent();
     if (parent == null || !Files.isDirectory(parent)) {
       throw new NoSuchFileException(String.valueOf(parent), null, "no such directory");

@@ -72,7 +72,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /**
    * Opens a server's data directory, and creates it if {@code root} is absent or empty. If the
-   * server has rejoined, the directory holds its new id: see {@link Incarnation#laterId}.
+   * server has rejoined, the directory holds its new id: see {@link Incarnation#rejoinId}.
    *
    * @throws DataDirectoryException if the directory is in use, belongs to another server or is not
    *     a data directory
@@ -81,10 +81,10 @@ public final class DataDirectory implements AutoCloseable {
   public static DataDirectory open(Path root, ServerIdentity server) throws IOException {
     Path directory = root.toAbsolutePath();
     try {
-      DurableFiles.createFolder(directory);
+      DurableFiles.createDirectory(directory);
       // Check before locking, which would leave a lock file in an unrelated directory.
       rejectUnrelatedFiles(directory);
-      closeToOthers(directory);
+      restrictToOwner(directory);
       DirectoryLock lock = DirectoryLock.take(directory);
       try {
         return new DataDirectory(directory, lock, openLocked(directory, server));
@@ -124,13 +124,13 @@ public final class DataDirectory implements AutoCloseable {
    * Restricts the directory to its owner. This protects Ratis's files, which have the process's
    * default permissions. Kubernetes grants group access again on each mount ({@code fsGroup}).
    */
-  private static void closeToOthers(Path directory) throws IOException {
-    if (!DurableFiles.isOpenToOthers(directory)) {
+  private static void restrictToOwner(Path directory) throws IOException {
+    if (!DurableFiles.isAccessibleToOthers(directory)) {
       return;
     }
     String open = DurableFiles.permissions(directory);
     try {
-      DurableFiles.closeToOthers(directory);
+      DurableFiles.restrictToOwner(directory);
     } catch (FileSystemException e) {
       throw new DataDirectoryException(
           directory,
@@ -152,7 +152,7 @@ public final class DataDirectory implements AutoCloseable {
     // Do not recreate Ratis's directory for a server that has run: an operator may have moved it,
     // and must be able to move it back.
     if (!found.ran()) {
-      DurableFiles.createFolder(directory.resolve(RAFT));
+      DurableFiles.createDirectory(directory.resolve(RAFT));
     }
     return found;
   }
@@ -208,8 +208,8 @@ public final class DataDirectory implements AutoCloseable {
       throws IOException {
     Path directory = root.toAbsolutePath();
     try {
-      DurableFiles.createFolder(directory);
-      closeToOthers(directory);
+      DurableFiles.createDirectory(directory);
+      restrictToOwner(directory);
       DirectoryLock lock = DirectoryLock.take(directory);
       try (lock) {
         Incarnation owner = readable(directory);
@@ -264,7 +264,7 @@ public final class DataDirectory implements AutoCloseable {
       throw new IllegalStateException(incarnation.server() + " is a member: " + root);
     }
     DurableFiles.deleteTree(raft());
-    DurableFiles.createFolder(raft());
+    DurableFiles.createDirectory(raft());
   }
 
   /**
@@ -289,7 +289,7 @@ public final class DataDirectory implements AutoCloseable {
   /** Durably makes {@link #prepareRaft} fail with this message until the data is set aside. */
   public void block(Block block, String message) throws IOException {
     DurableFiles.write(file(block), out -> out.write((message + "\n").getBytes(UTF_8)));
-    DurableFiles.forceFolder(root);
+    DurableFiles.forceDirectory(root);
   }
 
   private Path file(Block block) {

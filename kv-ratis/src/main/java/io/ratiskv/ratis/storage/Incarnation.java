@@ -72,7 +72,7 @@ public record Incarnation(
   /** The most bytes that are read, which is enough for hundreds of initial members. */
   private static final int MAX_FILE_BYTES = 1 << 20;
 
-  /** The suffix that {@link #laterId} appends. */
+  /** The suffix that {@link #rejoinId} appends. */
   private static final Pattern LATER = Pattern.compile("-[0-9a-f]{8}");
 
   public Incarnation {
@@ -90,11 +90,11 @@ public record Incarnation(
    *
    * @param id the configured id
    */
-  public static String laterId(String id) {
+  public static String rejoinId(String id) {
     return id + "-" + newNumber().substring(0, 8);
   }
 
-  /** Returns whether {@code id} is the configured id, or derived from it by {@link #laterId}. */
+  /** Returns whether {@code id} is the configured id, or derived from it by {@link #rejoinId}. */
   public static boolean isOf(String id, String configured) {
     return id.equals(configured)
         || (id.startsWith(configured)

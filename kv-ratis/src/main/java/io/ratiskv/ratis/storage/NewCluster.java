@@ -64,8 +64,8 @@ public final class NewCluster {
   private static Path write(
       RaftDirectory raft, List<Peer> members, SnapshotSummary state, DurableFiles.Content content)
       throws IOException {
-    DurableFiles.createFolder(raft.log());
-    DurableFiles.createFolder(raft.snapshots());
+    DurableFiles.createDirectory(raft.log());
+    DurableFiles.createDirectory(raft.snapshots());
     Path snapshot = raft.snapshots().resolve(SnapshotFile.name(state.term(), state.index()));
     DurableFiles.write(snapshot, content);
     DurableFiles.forceParent(snapshot);
@@ -120,7 +120,7 @@ public final class NewCluster {
     RestoredVersion start =
         RestoredVersion.after(data.summary().version(), System.currentTimeMillis());
     Path target = into.toAbsolutePath().normalize();
-    refuseUsed(target);
+    checkAbsentOrEmpty(target);
     Path parent = requireNonNull(target.getParent(), "the root has files");
     List<Incarnation> servers =
         members.stream()
@@ -129,7 +129,7 @@ public final class NewCluster {
     Map<String, String> numbers = new TreeMap<>();
     servers.forEach(server -> numbers.put(server.server().server(), server.number()));
     long epoch = servers.get(0).asInitialMember(numbers).epoch();
-    DurableFiles.createFolder(parent);
+    DurableFiles.createDirectory(parent);
     Path partial = Files.createTempDirectory(parent, target.getFileName() + ".partial-");
     try {
       for (Incarnation server : servers) {
@@ -144,7 +144,7 @@ public final class NewCluster {
         member.write(directory);
         SnapshotReader.check(snapshot);
       }
-      DurableFiles.forceFolder(partial);
+      DurableFiles.forceDirectory(partial);
       Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
       DurableFiles.forceParent(target);
       return new Created(epoch, start);
@@ -159,7 +159,7 @@ public final class NewCluster {
    *
    * @throws DataDirectoryException if it isn't
    */
-  public static void refuseUsed(Path into) throws IOException {
+  public static void checkAbsentOrEmpty(Path into) throws IOException {
     if (!DataDirectory.isAbsentOrEmpty(into)) {
       throw new DataDirectoryException(
           into, "an absent or empty directory", "one with files", "choose another directory");

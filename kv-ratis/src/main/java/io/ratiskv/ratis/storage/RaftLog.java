@@ -89,7 +89,7 @@ public record RaftLog(
   static RaftLog repair(Path directory) throws IOException {
     RaftLog found = read(directory, null, true);
     if (Files.isDirectory(directory)) {
-      DurableFiles.forceFolder(directory);
+      DurableFiles.forceDirectory(directory);
     }
     return found;
   }

@@ -35,7 +35,7 @@ final class SetAside {
       }
       aside = name.resolveSibling(name.getFileName() + "-" + i);
     }
-    DurableFiles.createFolder(aside);
+    DurableFiles.createDirectory(aside);
     List<Path> moved = new ArrayList<>();
     try {
       for (Path file : data.stream().sorted(Comparator.comparingInt(SetAside::order)).toList()) {
@@ -57,7 +57,7 @@ final class SetAside {
       }
       throw e;
     }
-    DurableFiles.forceFolder(aside);
+    DurableFiles.forceDirectory(aside);
     DurableFiles.forceParent(aside);
     return aside;
   }

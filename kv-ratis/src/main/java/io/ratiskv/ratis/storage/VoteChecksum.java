@@ -47,14 +47,14 @@ public final class VoteChecksum {
       vote = null;
     }
     if (vote == null) {
-      DurableFiles.forceFolder(directory);
+      DurableFiles.forceDirectory(directory);
       return;
     }
     Path record = directory.resolve("vote-" + vote.term() + "-" + checksum(vote.votedFor()));
     if (Files.exists(record)) {
       return;
     }
-    DurableFiles.forceFolder(directory);
+    DurableFiles.forceDirectory(directory);
     try {
       DurableFiles.open(record, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
       for (Matcher older : records(directory)) {

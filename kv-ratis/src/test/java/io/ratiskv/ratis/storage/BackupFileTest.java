@@ -67,7 +67,7 @@ class BackupFileTest {
   @Test
   void theErrorNamesAMissingDirectory() {
     Path nowhere = directory.resolve("nowhere");
-    assertThatThrownBy(() -> BackupFile.refuseExisting(nowhere.resolve("backup")))
+    assertThatThrownBy(() -> BackupFile.checkAbsent(nowhere.resolve("backup")))
         .hasMessage(nowhere + ": no such directory");
   }
 

@@ -87,16 +87,16 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
   /** Takes a snapshot for log compaction. The state may be stale, but must have been loaded. */
   private CompletableFuture<Long> snapshot() {
     if (status.raft().lifecycle() == Lifecycle.EMPTY) {
-      throw AdminFailures.notNow(Lifecycle.EMPTY.reason());
+      throw AdminFailures.retryable(Lifecycle.EMPTY.reason());
     }
     return snapshots.take();
   }
 
   /** Takes a snapshot for a backup. That exports the state, so the server must be fit to serve. */
   private CompletableFuture<Long> snapshotForBackup() {
-    Refusal.Builder refusal = parameters.committer().notServing();
+    Refusal.Builder refusal = parameters.committer().checkServing();
     if (refusal != null) {
-      throw AdminFailures.notNow(refusal.getMessage());
+      throw AdminFailures.retryable(refusal.getMessage());
     }
     return snapshots.take();
   }

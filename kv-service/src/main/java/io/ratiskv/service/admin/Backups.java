@@ -1,6 +1,6 @@
 package io.ratiskv.service.admin;
 
-import static io.ratiskv.ratis.server.AdminFailures.notNow;
+import static io.ratiskv.ratis.server.AdminFailures.retryable;
 
 import io.ratiskv.protocol.v1.BackupPart;
 import io.ratiskv.statemachine.DaemonThreads;
@@ -44,7 +44,7 @@ final class Backups {
    */
   void send(Supplier<CompletableFuture<Path>> source, ServerCallStreamObserver<BackupPart> out) {
     if (!busy.compareAndSet(false, true)) {
-      out.onError(notNow("another backup is in progress"));
+      out.onError(retryable("another backup is in progress"));
       return;
     }
     CompletableFuture<Path> snapshot = source.get();
@@ -93,7 +93,7 @@ final class Backups {
       } else {
         LOG.warn("could not send a backup", cause);
         out.onError(
-            notNow("the snapshot could not be taken or sent. Check the leader's log and retry"));
+            retryable("the snapshot could not be taken or sent. Check the leader's log and retry"));
       }
     }
   }

@@ -1,6 +1,6 @@
 package io.ratiskv.service.admin;
 
-import static io.ratiskv.ratis.server.AdminFailures.notNow;
+import static io.ratiskv.ratis.server.AdminFailures.retryable;
 import static io.ratiskv.ratis.server.AdminFailures.refused;
 import static io.ratiskv.ratis.server.AdminFailures.unknown;
 
@@ -143,8 +143,8 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
    */
   private CompletableFuture<MemberList> retire(
       String id, List<Peer> members, List<Peer> changed, Reply.Configured configured) {
-    if (raft.isChanging()) {
-      throw notNow("another membership change is in progress");
+    if (raft.isMembershipChanging()) {
+      throw retryable("another membership change is in progress");
     }
     String retired = retired(id, configured).orElse(id);
     return parameters
@@ -178,7 +178,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
   private CompletableFuture<Void> awaitSilence(String id) {
     return CompletableFuture.runAsync(
         () -> {
-          if (raft.present(TIMEOUT).contains(id)) {
+          if (raft.responsivePeers(TIMEOUT).contains(id)) {
             throw refused(id + " is still running and cannot be replaced. Stop it first");
           }
         },
@@ -194,7 +194,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
       throw refused(id + " is the only member");
     }
     Duration waited = Duration.ofNanos(System.nanoTime() - start);
-    Set<String> present = raft.present(waited);
+    Set<String> present = raft.responsivePeers(waited);
     long there = rest.stream().filter(member -> present.contains(member.id())).count();
     if (2 * there > rest.size()) {
       return CompletableFuture.completedFuture(null);

@@ -2,7 +2,7 @@ package io.ratiskv.service.admin;
 
 import io.ratiskv.protocol.v1.MemberStatuses;
 import io.ratiskv.protocol.v1.ServerStatus;
-import io.ratiskv.ratis.NoAnswer;
+import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.statemachine.DaemonThreads;
@@ -64,7 +64,7 @@ final class OtherMembers {
     try {
       return reply.setStatus(ask.apply(endpoint)).build();
     } catch (RuntimeException e) {
-      return reply.setError(NoAnswer.reason(e)).build();
+      return reply.setError(ConnectionFailures.reason(e)).build();
     } finally {
       inFlight.remove(member.id());
     }

@@ -21,13 +21,13 @@ public record ReplicatedParameters(Committer committer) {
         .exceptionally(
             failure -> {
               // The entry changes nothing, so even an unknown outcome is safe to retry.
-              throw AdminFailures.notNow(AdminFailures.why(failure));
+              throw AdminFailures.retryable(AdminFailures.why(failure));
             });
   }
 
   /** Changes the parameters that are present in {@code set}, and returns all parameters. */
   CompletableFuture<Reply.Configured> change(SetParameters set) {
-    Request.OwnWrite write = Request.OwnWrite.of(Command.newBuilder().setSetParameters(set));
+    Request.InternalWrite write = Request.InternalWrite.of(Command.newBuilder().setSetParameters(set));
     Refusal.Builder refusal = committer.offer(write);
     if (refusal != null) {
       write.refused(refusal);
@@ -43,7 +43,7 @@ public record ReplicatedParameters(Committer committer) {
                 throw AdminFailures.refused(refused.code() + ", the limit is " + refused.limit());
               }
               if (failure instanceof RefusedException rejected && !rejected.isUnknown()) {
-                throw AdminFailures.notNow(String.valueOf(rejected.getMessage()));
+                throw AdminFailures.retryable(String.valueOf(rejected.getMessage()));
               }
               throw AdminFailures.unknown(
                   failure == null ? "unexpected response type" : failure.toString());

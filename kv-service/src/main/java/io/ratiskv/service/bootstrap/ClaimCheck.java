@@ -1,7 +1,7 @@
 package io.ratiskv.service.bootstrap;
 
 import io.ratiskv.protocol.v1.MemberList;
-import io.ratiskv.ratis.NoAnswer;
+import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.FormerCluster;
 import io.ratiskv.ratis.server.FormerCluster.Verdict;
@@ -62,7 +62,7 @@ final class ClaimCheck {
           ? Verdict.CONFIRMED
           : warn(Verdict.REFUTED, sender, "its cluster does not list this server");
     } catch (StatusRuntimeException e) {
-      return warn(Verdict.UNKNOWN, sender, "it does not confirm that: " + NoAnswer.reason(e));
+      return warn(Verdict.UNKNOWN, sender, "it does not confirm that: " + ConnectionFailures.reason(e));
     }
   }
 

@@ -6,7 +6,7 @@ import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.GetBootstrapStateRequest;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.MemberList;
-import io.ratiskv.ratis.NoAnswer;
+import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Waiting;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.Incarnation;
@@ -197,7 +197,7 @@ public final class FirstStart {
       try {
         reply = fetchState.apply(peer.client().toString());
       } catch (StatusRuntimeException e) {
-        missing.put(peer.id(), NoAnswer.reason(e));
+        missing.put(peer.id(), ConnectionFailures.reason(e));
         continue;
       }
       check(peer, reply);

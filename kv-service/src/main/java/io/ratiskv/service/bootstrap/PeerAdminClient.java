@@ -10,7 +10,7 @@ import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.ListMembersRequest;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.protocol.v1.ServerStatus;
-import io.ratiskv.ratis.NoAnswer;
+import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Waiting;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.Credentials;
@@ -177,7 +177,7 @@ public final class PeerAdminClient {
         }
         failures.put(endpoint, "it belongs to another cluster with the same name");
       } catch (StatusRuntimeException e) {
-        failures.put(endpoint, NoAnswer.reason(e));
+        failures.put(endpoint, ConnectionFailures.reason(e));
       }
     }
     return null;

@@ -55,19 +55,19 @@ public final class Rejoin {
   private static final int MAX_REJECTIONS = 3;
 
   private final ServerConfig config;
-  private final boolean byItself;
+  private final boolean automatic;
   private final Duration timeout;
   private final Consumer<String> status;
   private final PeerAdminClient peers;
 
   private Rejoin(
       ServerConfig config,
-      boolean byItself,
+      boolean automatic,
       Security security,
       Duration timeout,
       Consumer<String> status) {
     this.config = config;
-    this.byItself = byItself;
+    this.automatic = automatic;
     this.timeout = timeout;
     this.status = status;
     this.peers = new PeerAdminClient(security.asking());
@@ -79,7 +79,7 @@ public final class Rejoin {
    * @param config the configuration, with the server's original id
    * @param status receives what the server is waiting for
    */
-  public static Rejoin byItself(ServerConfig config, Security security, Consumer<String> status) {
+  public static Rejoin automatic(ServerConfig config, Security security, Consumer<String> status) {
     return new Rejoin(config, true, security, MAX_TIME, status);
   }
 
@@ -102,7 +102,7 @@ public final class Rejoin {
   /**
    * Returns whether a rejoin can fix the failure: the data is lost, and there are other members.
    */
-  public static boolean helps(ServerConfig config, @Nullable Throwable failure) {
+  public static boolean canRecover(ServerConfig config, @Nullable Throwable failure) {
     return isDataLost(failure) && config.members().size() > 1;
   }
 
@@ -121,12 +121,12 @@ public final class Rejoin {
       try {
         return opening.open();
       } catch (IOException e) {
-        if (!config.autoRejoin() || !helps(config, e) || round == MAX_ROUNDS) {
+        if (!config.autoRejoin() || !canRecover(config, e) || round == MAX_ROUNDS) {
           throw e;
         }
         LOG.warn("{} cannot use its data and will try to rejoin: {}", config.id(), e.getMessage());
         if (peers.awaitLeader(config, ROUND, status).isPresent()) {
-          var unused = makeRoom(Incarnation.laterId(config.id()));
+          var unused = makeRoom(Incarnation.rejoinId(config.id()));
         }
       }
     }
@@ -197,7 +197,7 @@ public final class Rejoin {
             new ServerIdentity(config.cluster(), config.id()),
             new ServerIdentity(config.cluster(), id),
             members.getEpoch(),
-            byItself);
+            automatic);
     LOG.warn("{} is rejoining as {}, replacing {}", config.id(), id, replaced);
     aside.ifPresent(path -> LOG.warn("its old data was moved to {}", path));
     return aside;
@@ -256,11 +256,11 @@ public final class Rejoin {
     for (ClusterMember member : members.getMembersList()) {
       if (isOwn(member.getServer())
           && !member.getServer().equals(self)
-          && (!byItself || text(member).endsWith("=" + addresses))) {
+          && (!automatic || text(member).endsWith("=" + addresses))) {
         return member.getServer();
       }
     }
-    if (!byItself && members.getRetiredList().contains(config.id())) {
+    if (!automatic && members.getRetiredList().contains(config.id())) {
       return "";
     }
     MemberDataLostException.throwIfRemoved(config.id(), members);

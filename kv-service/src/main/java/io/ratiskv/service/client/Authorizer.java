@@ -62,7 +62,7 @@ final class Authorizer {
 
   /** Counts a request, and returns a refusal if it exceeds the rate limit or the stream limit. */
   Refusal.@Nullable Builder checkRateLimit() {
-    return use == null || use.takesRequest()
+    return use == null || use.tryAcquireRequest()
         ? checkStreamLimit()
         : Refusals.of(
                 Code.OVERLOADED,
@@ -77,7 +77,7 @@ final class Authorizer {
 
   /** Returns a refusal if another principal opened the session. */
   Refusal.@Nullable Builder checkSessionOwner(long session) {
-    return raft.state().isAnothers(session, principal.id()) ? Refusals.of(Code.DENIED, 0, 0) : null;
+    return raft.state().isOwnedByOtherPrincipal(session, principal.id()) ? Refusals.of(Code.DENIED, 0, 0) : null;
   }
 
   /** Returns the principal's id, which is recorded as the owner of the sessions that it opens. */

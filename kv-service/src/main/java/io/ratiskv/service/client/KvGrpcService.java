@@ -220,7 +220,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     private int check(Command.Builder command) throws MalformedException {
       if (command.hasBatch()) {
         Batch batch = command.getBatch();
-        EntryDecoder.checkNumbers(batch.getSequence(), batch.getFirstUnanswered());
+        EntryDecoder.checkSequenceNumbers(batch.getSequence(), batch.getFirstUnanswered());
         return OperationDecoder.check(
             batch.getOperations(), committer.raft().state().featureLevel());
       } else if (command.hasOpen()) {

@@ -103,7 +103,7 @@ public final class OpenSessions {
     // Only a stream of the session's owner keeps the session alive.
     Set<Long> streaming =
         streams.stream()
-            .filter(stream -> !now.isAnothers(stream.session(), stream.principal))
+            .filter(stream -> !now.isOwnedByOtherPrincipal(stream.session(), stream.principal))
             .map(ClientStream::session)
             .collect(Collectors.toSet());
     long time = nanoTime.getAsLong();
@@ -126,7 +126,7 @@ public final class OpenSessions {
     ExpireSession.Builder expire =
         ExpireSession.newBuilder().setSession(session).setLastIndex(lastIndex);
     Refusal.Builder refusal =
-        committer.offer(Request.OwnWrite.of(Command.newBuilder().setExpire(expire)));
+        committer.offer(Request.InternalWrite.of(Command.newBuilder().setExpire(expire)));
     if (refusal != null) {
       LOG.debug("Could not propose the expiry of session {}: {}", session, refusal.getMessage());
     }

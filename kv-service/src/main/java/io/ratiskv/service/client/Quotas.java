@@ -48,13 +48,13 @@ public final class Quotas {
   }
 
   /** Counts a request that has no stream. Returns false if it exceeds the principal's quota. */
-  public boolean takesRequest(Principal principal) {
+  public boolean tryAcquireRequest(Principal principal) {
     Use use = begin(principal);
     if (use == null) {
       return false;
     }
     end(use);
-    return use.takesRequest();
+    return use.tryAcquireRequest();
   }
 
   synchronized void end(Use use) {
@@ -88,7 +88,7 @@ public final class Quotas {
      * Counts a request, or returns false if it exceeds the rate limit. A burst may use one second's
      * quota.
      */
-    boolean takesRequest() {
+    boolean tryAcquireRequest() {
       return perSecond == 0 || spend(SECOND / perSecond);
     }
 

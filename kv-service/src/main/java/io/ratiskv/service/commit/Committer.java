@@ -112,11 +112,11 @@ public final class Committer {
    * implies that the state has every write of earlier leaders, so call this before reading it.
    */
   public Refusal.@Nullable Builder checkLeader() {
-    return raft.isLeader() ? notServing() : raft.notLeader();
+    return raft.isLeader() ? checkServing() : raft.notLeader();
   }
 
   /** Returns a refusal if this server cannot serve its local state, otherwise null. */
-  public Refusal.@Nullable Builder notServing() {
+  public Refusal.@Nullable Builder checkServing() {
     Lifecycle phase = raft.lifecycle();
     return phase == Lifecycle.SERVING ? null : Refusals.of(Code.UNAVAILABLE, phase.reason());
   }
@@ -164,7 +164,7 @@ public final class Committer {
       Background.THREADS.execute(
           () -> {
             queue.release(read);
-            Refusal.Builder unable = notServing();
+            Refusal.Builder unable = checkServing();
             if (unable != null) {
               read.refused(unable);
             } else if (!raft.readAt(0, read::serve)) {

@@ -45,10 +45,10 @@ public interface Request {
    * @param reply completed on a {@link Background} thread, because its callbacks must not run on
    *     the apply thread
    */
-  record OwnWrite(Command command, int bytes, CompletableFuture<Reply> reply) implements Write {
-    public static OwnWrite of(Command.Builder command) {
+  record InternalWrite(Command command, int bytes, CompletableFuture<Reply> reply) implements Write {
+    public static InternalWrite of(Command.Builder command) {
       Command built = command.build();
-      return new OwnWrite(built, built.getSerializedSize(), new CompletableFuture<>());
+      return new InternalWrite(built, built.getSerializedSize(), new CompletableFuture<>());
     }
 
     @Override

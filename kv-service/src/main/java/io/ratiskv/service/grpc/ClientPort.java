@@ -49,7 +49,7 @@ public final class ClientPort {
             .intercept(uploads)
             .intercept(new Authentication(security));
     Credentials credentials = security == null ? null : security.clients();
-    return credentials == null ? builder : builder.sslContext(credentials.listening());
+    return credentials == null ? builder : builder.sslContext(credentials.serverContext());
   }
 
   /** Starts a server. If it cannot bind, the exception names the address and the cause. */

@@ -3,7 +3,7 @@ package io.ratiskv.service.http;
 import static java.util.Objects.requireNonNullElse;
 
 import io.ratiskv.protocol.v1.ServerStatus;
-import io.ratiskv.ratis.NoAnswer;
+import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.service.monitor.Json;
 import java.time.Duration;
 import java.util.List;
@@ -93,7 +93,7 @@ final class ClusterStatus {
           member.getKey().equals(own.getServer()) ? own : others.apply(member.getValue());
       return named(member).put("status", StatusJson.of(status));
     } catch (RuntimeException e) {
-      return unresponsive(member, ": " + NoAnswer.reason(e));
+      return unresponsive(member, ": " + ConnectionFailures.reason(e));
     }
   }
 

@@ -44,7 +44,7 @@ final class HttpAccess {
     this.hosts = hosts;
     Credentials credentials = security.clients();
     this.security = security;
-    this.tls = credentials == null ? null : credentials.javaContext();
+    this.tls = credentials == null ? null : credentials.jdkContext();
     this.isLocal = isLocal;
     this.publicPaths = publicPaths;
     this.quotas = new Quotas(security.config().limits(), System::nanoTime);
@@ -89,7 +89,7 @@ final class HttpAccess {
     if (isCrossSite(call, host)) {
       return Answer.text(403, "cross-site requests may not access the data");
     }
-    return quotas.takesRequest(call.caller())
+    return quotas.tryAcquireRequest(call.caller())
         ? null
         : Answer.text(
             429, "not applied: " + call.caller() + " exceeds its limit of requests per second");

@@ -200,7 +200,7 @@ public record ServerGauges(
     return shown == null ? Double.POSITIVE_INFINITY : shown.validUntil().toEpochMilli() / 1e3;
   }
 
-  private static void files(Values out, DiskUse.Sizes disk, SnapshotCounts snapshots) {
+  private static void files(Values out, DiskUsage.Sizes disk, SnapshotCounts snapshots) {
     out.add(
         "ratiskv_log_bytes",
         "Size of the Raft log on disk, preallocated space included.",

@@ -7,7 +7,7 @@ import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.server.RaftHealth;
 import io.ratiskv.ratis.server.RaftStatus;
 import io.ratiskv.ratis.server.RatisRaft;
-import io.ratiskv.ratis.server.SilentPeers;
+import io.ratiskv.ratis.server.UnreachablePeers;
 import io.ratiskv.service.client.RequestMetrics;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.statemachine.core.KvState;
@@ -20,9 +20,9 @@ public record StatusReport(
     RatisRaft raft,
     Committer committer,
     RequestMetrics requests,
-    DiskUse disk,
+    DiskUsage disk,
     RecentLoad recent,
-    SilentPeers silent,
+    UnreachablePeers silent,
     RaftHealth health) {
   public ServerStatus now() {
     RaftStatus raftStatus = raft.status();

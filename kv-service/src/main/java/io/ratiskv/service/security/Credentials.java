@@ -198,7 +198,7 @@ public final class Credentials implements PortTls {
   }
 
   @Override
-  public SslContext listening() {
+  public SslContext serverContext() {
     return listening;
   }
 
@@ -223,7 +223,7 @@ public final class Credentials implements PortTls {
    * Creates a context for the JDK's TLS implementation, and disables its session tickets for the
    * whole JVM. The caller decides whether a client certificate is required.
    */
-  public SSLContext javaContext() {
+  public SSLContext jdkContext() {
     System.setProperty(TICKETS, "false");
     try {
       SSLContext context = SSLContext.getInstance("TLS");

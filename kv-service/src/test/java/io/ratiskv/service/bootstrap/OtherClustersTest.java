@@ -157,7 +157,7 @@ class OtherClustersTest {
   @Test
   void onlyTheClusterOfItsOwnEpochCanDeclareAServersDataStale() throws IOException {
     ServerConfig alone = ServerConfig.builder("prod", "n2", List.of(config.self()), directory).build();
-    Rejoin rejoin = Rejoin.byItself(config, security, status -> {});
+    Rejoin rejoin = Rejoin.automatic(config, security, status -> {});
     try (DataDirectory data = DataDirectory.open(directory, new ServerIdentity("prod", "n2"))) {
       FirstStart.run(alone, data, security, status -> {});
       long epoch = data.incarnation().epoch();

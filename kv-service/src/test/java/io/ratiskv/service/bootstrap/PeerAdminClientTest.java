@@ -8,7 +8,7 @@ import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.protocol.v1.GetBootstrapStateRequest;
-import io.ratiskv.ratis.NoAnswer;
+import io.ratiskv.ratis.ConnectionFailures;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -29,7 +29,7 @@ class PeerAdminClientTest {
   private final PeerAdminClient client = new PeerAdminClient(null);
 
   private String failure(String endpoint) {
-    return NoAnswer.reason(
+    return ConnectionFailures.reason(
         catchThrowableOfType(StatusRuntimeException.class, () -> client.bootstrapState(endpoint)));
   }
 

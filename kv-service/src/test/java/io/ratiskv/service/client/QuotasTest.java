@@ -34,7 +34,7 @@ class QuotasTest {
   void anonymousClientsAreExemptFromQuotas() {
     Quotas quotas = quotas(1, 1);
     for (int i = 0; i < 5; i++) {
-      assertThat(quotas.begin(Principal.NOBODY).takesRequest()).isTrue();
+      assertThat(quotas.begin(Principal.NOBODY).tryAcquireRequest()).isTrue();
     }
     assertThat(quotas.uses.size()).isZero();
   }
@@ -43,46 +43,46 @@ class QuotasTest {
   void serversAreExemptFromQuotas() {
     Quotas quotas = quotas(1, 1);
     for (int i = 0; i < 5; i++) {
-      assertThat(quotas.begin(new Principal(Role.PEER, "n1")).takesRequest()).isTrue();
+      assertThat(quotas.begin(new Principal(Role.PEER, "n1")).tryAcquireRequest()).isTrue();
     }
   }
 
   @Test
   void requestsWithoutAStreamHaveTheSameLimit() {
     Quotas quotas = quotas(1, 1);
-    assertThat(quotas.takesRequest(ALICE)).isTrue();
-    assertThat(quotas.takesRequest(ALICE)).isFalse();
-    assertThat(quotas.takesRequest(BOB)).isTrue();
+    assertThat(quotas.tryAcquireRequest(ALICE)).isTrue();
+    assertThat(quotas.tryAcquireRequest(ALICE)).isFalse();
+    assertThat(quotas.tryAcquireRequest(BOB)).isTrue();
     now += Duration.ofSeconds(1).toNanos();
-    assertThat(quotas.takesRequest(ALICE)).isTrue();
+    assertThat(quotas.tryAcquireRequest(ALICE)).isTrue();
   }
 
   @Test
   void aBurstMayUseOneSecondOfQuota() {
     Quotas.Use use = quotas(1, 10).begin(ALICE);
     for (int i = 0; i < 10; i++) {
-      assertThat(use.takesRequest()).isTrue();
+      assertThat(use.tryAcquireRequest()).isTrue();
     }
-    assertThat(use.takesRequest()).isFalse();
+    assertThat(use.tryAcquireRequest()).isFalse();
     now += Duration.ofMillis(99).toNanos();
-    assertThat(use.takesRequest()).isFalse();
+    assertThat(use.tryAcquireRequest()).isFalse();
     now += Duration.ofMillis(1).toNanos();
-    assertThat(use.takesRequest()).isTrue();
-    assertThat(use.takesRequest()).isFalse();
+    assertThat(use.tryAcquireRequest()).isTrue();
+    assertThat(use.tryAcquireRequest()).isFalse();
     now += Duration.ofDays(1).toNanos();
     for (int i = 0; i < 10; i++) {
-      assertThat(use.takesRequest()).isTrue();
+      assertThat(use.tryAcquireRequest()).isTrue();
     }
-    assertThat(use.takesRequest()).isFalse();
+    assertThat(use.tryAcquireRequest()).isFalse();
   }
 
   @Test
   void aPrincipalThatReconnectsGetsNoNewBurst() {
     Quotas quotas = quotas(1, 1);
     Quotas.Use use = quotas.begin(ALICE);
-    assertThat(use.takesRequest()).isTrue();
+    assertThat(use.tryAcquireRequest()).isTrue();
     quotas.end(use);
-    assertThat(quotas.begin(ALICE).takesRequest()).isFalse();
+    assertThat(quotas.begin(ALICE).tryAcquireRequest()).isFalse();
   }
 
   @Test

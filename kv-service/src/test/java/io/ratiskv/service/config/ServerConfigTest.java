@@ -43,7 +43,7 @@ class ServerConfigTest {
   @Test
   void autoRejoinRequiresAnIdShortEnoughForASuffix() {
     String longest = "n".repeat(55);
-    String later = Incarnation.laterId(longest);
+    String later = Incarnation.rejoinId(longest);
     assertThat(rejoining(longest).as(later).self().id()).isEqualTo(later);
     assertThatThrownBy(() -> rejoining(longest + "n"))
         .hasMessageContaining("an ID of at most 55 characters");

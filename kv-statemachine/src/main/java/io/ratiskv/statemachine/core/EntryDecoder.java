@@ -100,7 +100,7 @@ public final class EntryDecoder {
       case OPEN -> checkNonce(command.getOpen().getNonce().size());
       case BATCH -> {
         Batch batch = command.getBatch();
-        checkNumbers(batch.getSequence(), batch.getFirstUnanswered());
+        checkSequenceNumbers(batch.getSequence(), batch.getFirstUnanswered());
         operations = OperationDecoder.decode(batch.getOperations(), level);
       }
       case FENCE ->
@@ -150,10 +150,10 @@ public final class EntryDecoder {
    * Checks the sequence numbers of a fence. Unlike in a batch, {@code firstUnanswered} may be 0.
    */
   public static void checkFence(long sequence, long firstUnanswered) throws MalformedException {
-    checkNumbers(sequence, firstUnanswered == 0 ? 1 : firstUnanswered);
+    checkSequenceNumbers(sequence, firstUnanswered == 0 ? 1 : firstUnanswered);
   }
 
-  public static void checkNumbers(long sequence, long firstUnanswered) throws MalformedException {
+  public static void checkSequenceNumbers(long sequence, long firstUnanswered) throws MalformedException {
     if (sequence < 1 || firstUnanswered < 1 || firstUnanswered > sequence) {
       throw new MalformedException(
           "invalid batch numbers: sequence number "

@@ -289,7 +289,7 @@ public final class KvState {
   }
 
   /** Returns whether a session exists and belongs to another principal. */
-  public boolean isAnothers(long session, String principal) {
+  public boolean isOwnedByOtherPrincipal(long session, String principal) {
     Session known = sessions.all().get(session);
     return known != null && !known.principal().equals(principal);
   }

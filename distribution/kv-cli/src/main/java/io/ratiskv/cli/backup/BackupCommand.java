@@ -63,7 +63,7 @@ public final class BackupCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try (LeaderCalls leader = new LeaderCalls(connection.endpoints(), timeout, connection.tls())) {
-      BackupFile.refuseExisting(file);
+      BackupFile.checkAbsent(file);
       SnapshotSummary summary =
           stale ? leader.callFirst(this::writeStale) : leader.call(this::write);
       shell.say(

@@ -76,7 +76,7 @@ final class NewClusterOptions {
     } catch (IllegalArgumentException e) {
       throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()), e);
     }
-    NewCluster.refuseUsed(into);
+    NewCluster.checkAbsentOrEmpty(into);
   }
 
   private ServerConfig config(String cluster, List<Member> members, Member self) {

@@ -53,7 +53,7 @@ final class ChildServers implements Servers {
   ChildServers(Shell shell, DevCluster cluster) {
     this.shell = shell;
     try {
-      DurableFiles.createFolder(cluster.data());
+      DurableFiles.createDirectory(cluster.data());
       for (ServerConfig server : cluster.servers()) {
         List<String> words = ServerOptions.words(shell.kv(), "server", server);
         children.put(server.self(), start(words, cluster.data().resolve(server.id() + ".log")));

@@ -136,7 +136,7 @@ public final class LocalServers implements Servers {
   private CommandException failure(ExitCode code, ServerConfig config, Exception cause) {
     String message = cause.getMessage() == null ? cause.toString() : cause.getMessage();
     String help =
-        count == 1 && Rejoin.helps(config, cause)
+        count == 1 && Rejoin.canRecover(config, cause)
             ? "\nIf the other servers are running, this command moves the current data"
                 + " aside and rejoins the cluster:\n  "
                 + ShellWords.join(options.allWords(shell.kv(), "rejoin", config))

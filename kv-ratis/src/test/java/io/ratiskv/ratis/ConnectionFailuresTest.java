@@ -9,9 +9,9 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.Test;
 
 /** Covers failures of Ratis's gRPC transport; PeerAdminClientTest covers those of our own calls. */
-class NoAnswerTest {
+class ConnectionFailuresTest {
   private static String reason(Throwable cause) {
-    return NoAnswer.reason(
+    return ConnectionFailures.reason(
         Status.UNAVAILABLE.withDescription("io exception").withCause(cause).asRuntimeException());
   }
 
@@ -31,7 +31,7 @@ class NoAnswerTest {
   @Test
   void aTimeoutSuggestsOverloadOrAFirewall() {
     Status late = Status.DEADLINE_EXCEEDED.withDescription("deadline exceeded after 3 s");
-    assertThat(NoAnswer.reason(late.asRuntimeException()))
+    assertThat(ConnectionFailures.reason(late.asRuntimeException()))
         .isEqualTo("timed out: the server may be overloaded or behind a firewall");
   }
 }

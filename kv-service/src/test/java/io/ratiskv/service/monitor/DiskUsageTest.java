@@ -9,13 +9,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-class DiskUseTest {
+class DiskUsageTest {
   private final AtomicInteger measured = new AtomicInteger();
   private final CountDownLatch hangs = new CountDownLatch(1);
   private final CountDownLatch resume = new CountDownLatch(1);
 
   /** Simulates a measurement: the second call fails, and the fourth hangs. */
-  private DiskUse.Sizes measure() {
+  private DiskUsage.Sizes measure() {
     int time = measured.incrementAndGet();
     if (time == 2) {
       throw new IllegalStateException("a disk that fails once");
@@ -28,13 +28,13 @@ class DiskUseTest {
         throw new IllegalStateException(e);
       }
     }
-    return new DiskUse.Sizes(time, 0, 0);
+    return new DiskUsage.Sizes(time, 0, 0);
   }
 
   @Test
   @Timeout(30)
   void theLastSizesStayAvailableWhileTheDiskHangs() throws Exception {
-    try (DiskUse disk = new DiskUse(this::measure, Duration.ofMillis(1))) {
+    try (DiskUsage disk = new DiskUsage(this::measure, Duration.ofMillis(1))) {
       assertThat(disk.sizes().log()).isPositive();
       hangs.await();
       assertThat(disk.sizes().log()).isEqualTo(3);

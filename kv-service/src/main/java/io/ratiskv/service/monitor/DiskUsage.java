@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * The disk usage of a server's data. A background thread measures it every second. Callers get the
  * latest result, so they never block on a hung disk.
  */
-public final class DiskUse implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(DiskUse.class);
+public final class DiskUsage implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(DiskUsage.class);
   private static final Duration PERIOD = Duration.ofSeconds(1);
 
   private final Supplier<Sizes> measure;
@@ -46,12 +46,12 @@ public final class DiskUse implements AutoCloseable {
     }
   }
 
-  public DiskUse(RatisRaft raft) {
+  public DiskUsage(RatisRaft raft) {
     this(() -> Sizes.of(raft), PERIOD);
   }
 
   /** Measures once synchronously, then periodically in the background. */
-  DiskUse(Supplier<Sizes> measure, Duration period) {
+  DiskUsage(Supplier<Sizes> measure, Duration period) {
     this.measure = measure;
     this.sizes = measure.get();
     var unused =

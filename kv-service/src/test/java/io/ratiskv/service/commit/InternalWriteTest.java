@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Tests that callbacks on the server's own commands do not run on the apply thread. */
-class OwnWriteTest {
-  private final Request.OwnWrite write =
-      Request.OwnWrite.of(Command.newBuilder().setOpen(OpenSession.newBuilder()));
+class InternalWriteTest {
+  private final Request.InternalWrite write =
+      Request.InternalWrite.of(Command.newBuilder().setOpen(OpenSession.newBuilder()));
   private final CompletableFuture<Thread> continuation =
       write.reply().handle((reply, failure) -> Thread.currentThread());
 

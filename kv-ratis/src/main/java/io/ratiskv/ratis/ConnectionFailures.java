@@ -6,8 +6,8 @@ import java.security.cert.CertificateException;
 import java.util.Locale;
 
 /** Explains to an operator why another server did not respond to a call. */
-public final class NoAnswer {
-  private NoAnswer() {}
+public final class ConnectionFailures {
+  private ConnectionFailures() {}
 
   /**
    * Returns a short description of a failure, which is usually a {@code StatusRuntimeException}.

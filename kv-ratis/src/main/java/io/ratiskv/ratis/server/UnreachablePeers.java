@@ -1,7 +1,7 @@
 package io.ratiskv.ratis.server;
 
 import io.ratiskv.protocol.HostNames;
-import io.ratiskv.ratis.NoAnswer;
+import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Waiting;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 
 /** While there is no leader, finds out why the other servers do not respond, and logs it. */
-public final class SilentPeers {
+public final class UnreachablePeers {
 
   private static final int CONNECT_MILLIS = 500;
 
@@ -32,7 +32,7 @@ public final class SilentPeers {
 
   private Waiting waiting = new Waiting(line -> {});
 
-  public SilentPeers(RatisRaft raft) {
+  public UnreachablePeers(RatisRaft raft) {
 
     this.division = raft.division;
   }
@@ -72,7 +72,7 @@ public final class SilentPeers {
                   }
                   reasons.remove(name);
                 } catch (IOException | RuntimeException e) {
-                  reasons.put(name, NoAnswer.reason(e));
+                  reasons.put(name, ConnectionFailures.reason(e));
                 } finally {
                   probing.remove(peer.getId());
                 }

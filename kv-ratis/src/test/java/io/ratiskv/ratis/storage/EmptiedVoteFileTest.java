@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Server n1 is in term 8, and Ratis has emptied its vote file. */
-class SpoiledRaftMetaTest {
+class EmptiedVoteFileTest {
   @TempDir Path temp;
 
   private volatile boolean isDisconnected;
@@ -139,7 +139,7 @@ class SpoiledRaftMetaTest {
             };
     return (RaftServer)
         Proxy.newProxyInstance(
-            SpoiledRaftMetaTest.class.getClassLoader(),
+            EmptiedVoteFileTest.class.getClassLoader(),
             new Class<?>[] {RaftServer.class, RaftServer.Division.class, DivisionInfo.class},
             answers);
   }

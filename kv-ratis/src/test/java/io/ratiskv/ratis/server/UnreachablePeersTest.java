@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Slow
-class SilentPeersTest {
+class UnreachablePeersTest {
   private static final Duration AT_MOST = Duration.ofSeconds(30);
 
   @TempDir Path directory;
@@ -23,7 +23,7 @@ class SilentPeersTest {
       servers.awaitLeader(AT_MOST);
       RaftServer last = servers.running().get(0);
       await().until(() -> servers.division(last).getRaftLog().getFlushIndex() >= 0);
-      SilentPeers silent = new SilentPeers(new RatisRaft(servers.division(last)));
+      UnreachablePeers silent = new UnreachablePeers(new RatisRaft(servers.division(last)));
       silent.check();
       assertThat(silent.list()).isEmpty();
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Stops the leader of a cluster whose election timeout is longer than the test takes. */
 @Slow
-class LeaderEndTest {
+class LeaderExitTest {
   private static final int SERVERS = 3;
   private static final long TIMEOUT_MILLIS = 30_000;
 

@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
  * Raises the cluster's feature level once all members support a higher one, if this server is the
  * leader. Stops the server if it does not support the cluster's level.
  */
-public final class FeatureLevelRaise {
-  private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelRaise.class);
+public final class FeatureLevelUpgrade {
+  private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelUpgrade.class);
 
   private final int newest;
   private final IntSupplier common;
@@ -27,7 +27,7 @@ public final class FeatureLevelRaise {
    * @param common returns the highest level that all members support, or 0 if a member does not
    *     respond; may block for seconds
    */
-  public FeatureLevelRaise(int newest, IntSupplier common, Committer committer, Fatal fatal) {
+  public FeatureLevelUpgrade(int newest, IntSupplier common, Committer committer, Fatal fatal) {
     this.newest = newest;
     this.common = common;
     this.committer = committer;

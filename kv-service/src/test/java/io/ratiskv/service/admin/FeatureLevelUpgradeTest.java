@@ -12,14 +12,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Tests a server that supports feature levels up to 3. */
-class FeatureLevelRaiseTest {
+class FeatureLevelUpgradeTest {
   private final FakeRaft raft = new FakeRaft();
   private final Committer committer = raft.committer();
   private final List<String> fatals = new ArrayList<>();
   private final AtomicInteger asked = new AtomicInteger();
   private volatile int common;
-  private final FeatureLevelRaise raise =
-      new FeatureLevelRaise(
+  private final FeatureLevelUpgrade raise =
+      new FeatureLevelUpgrade(
           3,
           () -> {
             asked.incrementAndGet();
