@@ -103,7 +103,10 @@ public final class Main {
       int concurrency = Integer.parseInt(parts[1]);
       int clientCount = parts.length > 2 ? Integer.parseInt(parts[2]) : number("clients", 3);
       while (clients.size() < clientCount) {
-        clients.add(cluster.open(clients.size(), true));
+        Target client = cluster.open(clients.size(), true);
+        clients.add(client);
+        // Connects now, so that the cell does not measure a burst of new connections.
+        client.put(Workload.key("key-", 0), new byte[valueSize]).get(30, TimeUnit.SECONDS);
       }
       Workload workload =
           new Workload(

@@ -76,7 +76,7 @@ class ArchitectureTest {
   @ArchTest
   static final ArchRule theServicesPackagesDependOnlyOnLowerLayers =
       PackageOrder.of("io.ratiskv.service")
-          .layer("security")
+          .layer("security", "storage")
           .layer("config", "metrics")
           .layer("commit", "grpc")
           .layer("client", "readindex", "relay")

@@ -6,6 +6,7 @@ import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.server.RatisServer;
 import io.ratiskv.ratis.storage.DataDirectory;
+import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.service.bootstrap.FirstStart;
 import io.ratiskv.service.bootstrap.MembershipWatch;
 import io.ratiskv.service.bootstrap.Rejoin;
@@ -18,6 +19,7 @@ import io.ratiskv.service.http.HttpServer;
 import io.ratiskv.service.monitor.HttpData;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.security.Security;
+import io.ratiskv.service.storage.DataFolderException;
 import io.ratiskv.statemachine.Fatal;
 import java.io.Closeable;
 import java.io.IOException;
@@ -104,6 +106,9 @@ public final class KvServer implements AutoCloseable {
       return server;
     } catch (IOException | RuntimeException e) {
       closeAll(server == null ? context : server::close);
+      if (e instanceof DataDirectoryException unusable) {
+        throw DataFolderException.of(unusable);
+      }
       throw e;
     }
   }

@@ -10,12 +10,12 @@ import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.storage.DataDirectory;
-import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.ratis.storage.NewCluster;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.TestHooks;
+import io.ratiskv.service.storage.DataFolderException;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.testing.Slow;
@@ -88,7 +88,7 @@ class KvServerTest {
     }
     assertThatThrownBy(() -> start(false))
         .isInstanceOfSatisfying(
-            DataDirectoryException.class, e -> assertThat(e.isDataLost()).isTrue())
+            DataFolderException.class, e -> assertThat(e.isDataLost()).isTrue())
         .hasMessageContaining("found neither");
   }
 

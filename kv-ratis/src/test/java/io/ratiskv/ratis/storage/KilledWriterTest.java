@@ -30,7 +30,7 @@ class KilledWriterTest {
     random.nextBytes(data);
     long index = 0;
     try (SegmentedRaftLogOutputStream out =
-        new SegmentedRaftLogOutputStream(file.toFile(), false, 512 << 20, 4 << 20, buffer)) {
+        new SegmentedRaftLogOutputStream(file.toFile(), false, 512 << 20, 256 << 10, buffer)) {
       while (index < 200) {
         int entries = 1 + random.nextInt(12);
         for (int i = 0; i < entries; i++) {

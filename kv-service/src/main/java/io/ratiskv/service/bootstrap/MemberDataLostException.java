@@ -1,15 +1,15 @@
 package io.ratiskv.service.bootstrap;
 
 import io.ratiskv.protocol.v1.MemberList;
-import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.ratis.storage.Incarnation;
+import io.ratiskv.service.storage.DataFolderException;
 
 /**
  * Thrown when a server without data is started under the id of a member. It must not run: it could
  * vote twice in one term, or help elect a leader that lacks entries it acknowledged. It can rejoin
  * under a new id.
  */
-public final class MemberDataLostException extends DataDirectoryException {
+public final class MemberDataLostException extends DataFolderException {
   private static final long serialVersionUID = 1L;
 
   MemberDataLostException(String message) {
