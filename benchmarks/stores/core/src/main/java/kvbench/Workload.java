@@ -29,7 +29,8 @@ final class Workload {
     this.keys = keys("key-", keyCount);
     this.appendKeys = keys("app-", keyCount);
     this.values = randomValues(valueSize);
-    this.pieces = printable(randomValues(pieceSize)); // One store appends only strings.
+    // Printable, because one of the compared stores can append only strings.
+    this.pieces = printable(randomValues(pieceSize));
     this.cumulative = zipfian ? zipf(keyCount, 0.99) : null;
   }
 

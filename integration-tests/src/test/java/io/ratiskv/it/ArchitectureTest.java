@@ -44,7 +44,7 @@ class ArchitectureTest {
 
   private static final String CORE = "io.ratiskv.statemachine.core..";
 
-  /** Ratis's copy of gRPC and protobuf, which everybody may use. */
+  /** Ratis's copy of gRPC and protobuf, which every module may use. */
   private static final String LIBRARIES = "org.apache.ratis.thirdparty..";
 
   private static final DescribedPredicate<JavaClass> RATIS =

@@ -49,7 +49,7 @@ final class Contention {
     this.timeoutNanos = kv.async().calls().timeoutNanos();
   }
 
-  /** One read and its conditional write. */
+  /** One attempt at an optimistic update: a read, followed by a conditional write. */
   @FunctionalInterface
   interface Attempt<R> {
     /**

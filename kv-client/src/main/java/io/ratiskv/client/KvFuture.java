@@ -17,7 +17,8 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The future of a write, with access to the write's request ID.
+ * The future of a write, with access to the write's request ID. A plain {@code CompletableFuture}
+ * could not report that ID after it was cancelled.
  *
  * <p>Completing it yourself, as {@code orTimeout} does, does not affect the write.
  */

@@ -23,7 +23,7 @@ final class TurnWait {
   /** The wait before also watching the predecessor. Most contended waits are shorter. */
   private static final Duration SIGNAL_ONLY = Duration.ofMillis(500);
 
-  /** The same delay for a waiter that has just become its client's oldest. */
+  /** Replaces {@link #SIGNAL_ONLY} for a waiter that has just become its client's oldest. */
   private static final Duration SIGNAL_ONLY_AS_OLDEST = Duration.ofMillis(100);
 
   /**

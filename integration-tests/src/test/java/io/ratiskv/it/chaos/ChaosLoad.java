@@ -48,7 +48,7 @@ final class ChaosLoad implements AutoCloseable {
   private final AtomicLong answered = new AtomicLong();
   private final AtomicReference<@Nullable Throwable> broken = new AtomicReference<>();
 
-  /** Has one party per call slot, one per pending resolve, and one for this object. */
+  /** Tracks running work: one party per call slot and per pending resolve, plus this object. */
   private final Phaser running = new Phaser(1);
 
   private volatile boolean stopping;

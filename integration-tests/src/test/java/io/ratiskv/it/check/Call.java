@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 public final class Call {
   private final History history;
 
-  /** Has an unknown outcome and no return time until the call completes. */
+  /** The recorded operation. Its outcome is unknown, without a return time, until completion. */
   private final AtomicReference<Operation> operation;
 
   private final Operation opened;

@@ -42,7 +42,7 @@ public record Operation(
     }
   }
 
-  /** What is known about an operation's outcome. */
+  /** The known outcome of an operation. */
   public enum Status {
     /** The call succeeded. */
     OK,

@@ -56,7 +56,7 @@ class RottenFilesIT {
     void apply(Path data, Random random) throws IOException;
   }
 
-  /** What the server must do afterwards. */
+  /** The server's expected reaction to a corrupt file. */
   private enum End {
     STARTS,
     /**

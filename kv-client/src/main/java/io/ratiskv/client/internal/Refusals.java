@@ -33,7 +33,7 @@ public final class Refusals {
   public static Failure failure(OperationRefusal refusal) {
     Code code = refusal.getCode();
     if (code == Code.OVERLOADED) {
-      // Such an expensive operation is sent in a batch by itself, so a retry would exceed the limit
+      // Such an expensive operation is sent alone in its batch, so a retry would exceed the limit
       // again.
       return limit(LimitMessages.WORK, refusal.getActual(), refusal.getLimit());
     }

@@ -92,7 +92,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
     return snapshots.take();
   }
 
-  /** Takes a snapshot for a backup. That exports the state, so the server must be fit to serve. */
+  /** Takes a snapshot for a backup. Fails unless this server has a state that it may serve. */
   private CompletableFuture<Long> snapshotForBackup() {
     Refusal.Builder refusal = parameters.committer().checkServing();
     if (refusal != null) {

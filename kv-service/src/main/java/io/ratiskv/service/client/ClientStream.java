@@ -125,7 +125,7 @@ final class ClientStream {
     }
   }
 
-  /** Sends a heartbeat if requests are pending and nothing was sent since the previous call. */
+  /** Sends a Progress message if requests are pending and nothing was sent since the last call. */
   synchronized void reportProgress() {
     if (wantsProgress && isQuiet && pending > 0 && out.isReady()) {
       send(WORKING);

@@ -39,9 +39,10 @@ final class CommitQueue {
   private static final int COMMAND_OVERHEAD_BYTES = 8;
 
   /**
-   * The limit on full or expensive entries in flight, enough to keep the disk, network and state
-   * machine busy. More would delay cheap requests, and keep a partitioned leader from stepping
-   * down, because Ratis checks its quorum only while nothing is appended.
+   * With this many entries in flight, a full entry no longer bypasses pacing, and held requests
+   * wait. That is enough to keep the disk, network and state machine busy. More would delay cheap
+   * requests, and keep a partitioned leader from stepping down, because Ratis checks its quorum
+   * only while nothing is appended.
    */
   private static final int MAX_HEAVY_ENTRIES = 4;
 

@@ -34,7 +34,7 @@ final class UploadProgress extends ServerStreamTracer.Factory implements ServerI
   }
 
   @Override
-  @SuppressWarnings("unchecked") // Only the method Connect has a tracer.
+  @SuppressWarnings("unchecked") // Only calls of the Connect method have a tracer.
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     Tracer tracer = TRACER.get();

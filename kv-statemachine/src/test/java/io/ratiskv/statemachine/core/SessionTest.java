@@ -150,7 +150,7 @@ class SessionTest {
       assertThat(replica.state().lastSequence(session)).isEqualTo(-1);
       assertThat(replica.applyOne(batch(ALICE, session, 2, 1, append("k", "y"))))
           .isEqualTo(refused(Code.SESSION_EXPIRED, 0, 0));
-      // A retry of an executed batch gets no stored reply any more.
+      // A retry of an executed batch no longer gets its stored reply.
       assertThat(replica.applyOne(batch(ALICE, session, 1, 1, append("k", "x"))))
           .isEqualTo(refused(Code.SESSION_EXPIRED, 0, 0));
       assertThat(replica.value("k")).isEqualTo("x");

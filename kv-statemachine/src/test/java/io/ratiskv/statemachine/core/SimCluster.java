@@ -44,7 +44,7 @@ final class SimCluster {
     return leader != null && leader.replica().id() == server;
   }
 
-  /** Returns the server that a client takes for the leader, which is sometimes wrong. */
+  /** Returns the server that a client believes to be the leader, sometimes wrongly. */
   int guessLeader() {
     boolean knows = leader != null && (run.isHealed() || !run.oneIn(6));
     return knows ? leader.replica().id() : run.below(SERVERS);

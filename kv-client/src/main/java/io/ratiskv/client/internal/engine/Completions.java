@@ -265,7 +265,7 @@ public final class Completions {
       if (delivery.isStuck()) {
         if (delivery.isQueued) {
           isSharedBlocked = true;
-          // The pool may have started it just before the flag was set.
+          // The pool may have started the delivery just before the flag was set.
           if (!delivery.isQueued) {
             isSharedBlocked = false;
           }

@@ -182,7 +182,7 @@ final class Reads {
       return;
     }
     if (refusal.getCode() == Code.SESSION_EXPIRED) {
-      // No write of the session can be applied any more, so the read needn't wait for one.
+      // The session's writes can no longer be applied, so the read need not wait for them.
       writes.expire(request.session, by);
     } else if (!Refusals.isRetryable(refusal.getCode())) {
       fail(request, Refusals.failure(refusal), by);

@@ -22,7 +22,7 @@ public record Endpoint(String host, int port, boolean isRelay) {
     this(host, port, false);
   }
 
-  /** Returns the same address as a relay. */
+  /** Returns an endpoint with this address that asks the server to relay calls to the leader. */
   public Endpoint relay() {
     return new Endpoint(host, port, true);
   }

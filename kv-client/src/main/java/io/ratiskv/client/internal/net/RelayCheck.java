@@ -42,6 +42,8 @@ final class RelayCheck extends ClientCall.Listener<ServerMessage> {
   private boolean isPinging;
 
   /**
+   * Creates the check for one connection.
+   *
    * @param isUsed whether the connection has calls
    */
   RelayCheck(Endpoint endpoint, ManagedChannel channel, EventLoop loop, BooleanSupplier isUsed) {
