@@ -121,7 +121,9 @@ final class Calls {
 
   private KvFuture<PutResult> put(Operation put) {
     return write(
-        Kind.PUT, put, (response, i) -> new PutResult(response.isApplied(i), response.keyVersion(i)));
+        Kind.PUT,
+        put,
+        (response, i) -> new PutResult(response.isApplied(i), response.keyVersion(i)));
   }
 
   KvFuture<Boolean> expire(byte[] key, Expiry expiry) {
@@ -134,7 +136,8 @@ final class Calls {
         Kind.APPEND,
         conditional(OperationFactory.append(key, value), conditions),
         (response, i) ->
-            new AppendResult(response.isApplied(i), response.keyVersion(i), (int) response.number(i)));
+            new AppendResult(
+                response.isApplied(i), response.keyVersion(i), (int) response.number(i)));
   }
 
   KvFuture<DeleteResult> delete(byte[] key, If[] conditions) {

@@ -193,7 +193,9 @@ class FindingTheLeaderTest {
     failure(get, AccessDeniedException.class);
 
     CompletableFuture<GetResult> next = client.get("k");
-    transport.accept().reply(Messages.refused(ClientMessage.getDefaultInstance(), Code.UNAVAILABLE));
+    transport
+        .accept()
+        .reply(Messages.refused(ClientMessage.getDefaultInstance(), Code.UNAVAILABLE));
     ScriptedTransport.Session stream = transport.welcome();
     Read read = stream.takeRead();
     stream.reply(found(read, 0, List.of("v")));

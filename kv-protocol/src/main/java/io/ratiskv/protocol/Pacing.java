@@ -28,17 +28,21 @@ public record Pacing(int window, int unpaced) {
    * Returns how long the next batch must wait, in nanoseconds; 0 if it is due. A pure function.
    *
    * @param inFlight the number of batches that were sent and are not acknowledged
-   * @param isFull whether the next batch has reached its size limit, so that waiting gains nothing
+   * @param isLarge whether the next batch is so large that waiting would gain little
    * @param oldestAgeNanos the time since the oldest batch in flight was sent
    * @param newestAgeNanos the time since the last batch was sent
    * @param roundTripNanos the {@link RecentMinimum} of the round-trip time; 0 if it is unknown
    */
   public long waitNanos(
-      int inFlight, boolean isFull, long oldestAgeNanos, long newestAgeNanos, long roundTripNanos) {
+      int inFlight,
+      boolean isLarge,
+      long oldestAgeNanos,
+      long newestAgeNanos,
+      long roundTripNanos) {
     if (inFlight >= window) {
       return UNTIL_ACKNOWLEDGED;
     }
-    if (inFlight < unpaced || isFull) {
+    if (inFlight < unpaced || isLarge) {
       return 0;
     }
     long interval = Math.max(MIN_INTERVAL_NANOS, roundTripNanos / window);

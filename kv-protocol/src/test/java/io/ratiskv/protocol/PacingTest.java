@@ -48,7 +48,7 @@ class PacingTest {
   }
 
   @Test
-  void aFullBatchWaitsOnlyForTheWindow() {
+  void aLargeBatchWaitsOnlyForTheWindow() {
     assertThat(pacing.waitNanos(7, true, 900 * MILLIS, 0, 0)).isZero();
     assertThat(pacing.waitNanos(8, true, 0, 0, 80 * MILLIS)).isEqualTo(UNTIL_ACKNOWLEDGED);
   }

@@ -192,7 +192,8 @@ public final class KvServer implements AutoCloseable {
     RatisServer raft = null;
     try {
       if (!context.hooks().skipsFormerClusterCheck()) {
-        MembershipWatch.checkFirstStart(configured, directory, context.security(), context.status());
+        MembershipWatch.checkFirstStart(
+            configured, directory, context.security(), context.status());
       }
       FirstStart.run(configured, directory, context.security(), context.status());
       ServerConfig config = configured.as(directory.incarnation().server().server());
@@ -204,7 +205,8 @@ public final class KvServer implements AutoCloseable {
       raft = new RatisServer(ratis, directory, gate, context.fatal());
       raft.start();
       directory.update(directory.incarnation().asRunning());
-      MembershipWatch membership = new MembershipWatch(configured, directory, raft, context.security());
+      MembershipWatch membership =
+          new MembershipWatch(configured, directory, raft, context.security());
       KvService service =
           new KvService(
               raft.raft(),

@@ -81,14 +81,16 @@ class KvServerTest {
   @Test
   void aRestoredDirectoryWithoutItsSnapshotDoesNotStartAsAnEmptyCluster() throws IOException {
     NewCluster.create(
-        "c", List.of(RatisMapping.peer(self)), KvState.empty().view(4, 11), directory.resolve("new"));
+        "c",
+        List.of(RatisMapping.peer(self)),
+        KvState.empty().view(4, 11),
+        directory.resolve("new"));
     Files.move(directory.resolve("new").resolve("n1"), directory.resolve("n1"));
     try (Stream<Path> files = Files.walk(directory.resolve("n1"))) {
       Files.delete(files.filter(file -> file.endsWith("snapshot.4_11")).findFirst().orElseThrow());
     }
     assertThatThrownBy(() -> start(false))
-        .isInstanceOfSatisfying(
-            DataFolderException.class, e -> assertThat(e.isDataLost()).isTrue())
+        .isInstanceOfSatisfying(DataFolderException.class, e -> assertThat(e.isDataLost()).isTrue())
         .hasMessageContaining("found neither");
   }
 

@@ -79,7 +79,9 @@ final class FastFailover {
         Thread.sleep(CHECK_DELAY_MILLIS);
         if (hasExited(division.getRaftConf().getPeer(leader))) {
           TermIndex last = lastOf(division);
-          if (last != null && isBestCandidate(division, leader, last) && follows(division, leader)) {
+          if (last != null
+              && isBestCandidate(division, leader, last)
+              && follows(division, leader)) {
             startElection(division, leader, last);
           }
           return;
@@ -120,7 +122,8 @@ final class FastFailover {
   }
 
   /** Returns whether this server reaches a quorum, and is the best candidate in that quorum. */
-  private static boolean isBestCandidate(RaftServer.Division division, RaftPeerId leader, TermIndex last) {
+  private static boolean isBestCandidate(
+      RaftServer.Division division, RaftPeerId leader, TermIndex last) {
     RaftConfiguration members = division.getRaftConf();
     // During a membership change, an election needs both the old and the new majority.
     if (!members.getPreviousPeers().isEmpty() || members.getPeer(division.getId()) == null) {

@@ -1,7 +1,7 @@
 package io.ratiskv.ratis.server;
 
-import static io.ratiskv.ratis.server.AdminFailures.retryable;
 import static io.ratiskv.ratis.server.AdminFailures.refused;
+import static io.ratiskv.ratis.server.AdminFailures.retryable;
 
 import java.io.IOException;
 import java.time.Duration;

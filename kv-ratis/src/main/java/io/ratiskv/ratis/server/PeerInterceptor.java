@@ -170,7 +170,8 @@ final class PeerInterceptor implements ServerInterceptor {
       } else if (!gate.allows(from)) {
         close(Status.UNAVAILABLE.withDescription("cut off"), new Metadata());
       } else if (!closed && message instanceof AppendEntriesRequestProto append) {
-        followerDivision = followerDivision == null ? followerOf(request.getRaftGroupId()) : followerDivision;
+        followerDivision =
+            followerDivision == null ? followerOf(request.getRaftGroupId()) : followerDivision;
         if (followerDivision == null) {
           close(
               Status.UNAVAILABLE.withDescription(

@@ -155,7 +155,8 @@ final class PeerLink {
     }
     long transfer = TimeUnit.SECONDS.toNanos(inTransit) / MIN_BYTES_PER_SECOND;
     // While pings succeed, a busy peer is more likely than a dead heartbeat connection.
-    long heartbeatAllowed = data.nanos(now) > allowed ? allowed : timeout.toNanos() * MAX_TIMEOUT_FACTOR;
+    long heartbeatAllowed =
+        data.nanos(now) > allowed ? allowed : timeout.toNanos() * MAX_TIMEOUT_FACTOR;
     return heartbeats.nanos(now) > heartbeatAllowed || data.nanos(now) > allowed + transfer;
   }
 

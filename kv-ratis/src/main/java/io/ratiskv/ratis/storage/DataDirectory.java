@@ -219,7 +219,8 @@ public final class DataDirectory implements AutoCloseable {
         if (owner != null && !owner.isOf(former)) {
           throw wrongOwner(directory, former, owner);
         }
-        boolean isNew = owner != null && !owner.isMember() && isAbsentOrEmpty(directory.resolve(RAFT));
+        boolean isNew =
+            owner != null && !owner.isMember() && isAbsentOrEmpty(directory.resolve(RAFT));
         List<Path> data = isNew ? List.of() : data(directory);
         Path aside = directory.resolve(ASIDE + former.server());
         Optional<Path> moved =

@@ -46,7 +46,8 @@ final class DirectoryLock implements Closeable {
   static DirectoryLock take(Path directory) throws IOException {
     Path realDirectory = directory.toRealPath();
     if (!HELD.add(realDirectory)) {
-      throw inUse(directory, "this process, " + ProcessHandle.current().pid() + ", uses it already");
+      throw inUse(
+          directory, "this process, " + ProcessHandle.current().pid() + ", uses it already");
     }
     FileChannel channel = null;
     try {

@@ -73,7 +73,9 @@ public final class OfflineData implements AutoCloseable {
     Path directory = root.toAbsolutePath();
     // A copy may lack the lock file; a server's own directory always has it.
     DirectoryLock lock =
-        Files.exists(directory.resolve(DirectoryLock.FILE_NAME)) ? DirectoryLock.take(directory) : null;
+        Files.exists(directory.resolve(DirectoryLock.FILE_NAME))
+            ? DirectoryLock.take(directory)
+            : null;
     try {
       Incarnation incarnation = Incarnation.read(directory);
       if (incarnation == null) {

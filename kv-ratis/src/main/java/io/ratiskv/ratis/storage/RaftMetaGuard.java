@@ -72,7 +72,8 @@ public final class RaftMetaGuard implements Fatal {
    * @param fatal called when the server must halt, after the files were restored
    * @throws IOException if the members can't be read
    */
-  public RaftMetaGuard(DataDirectory directory, Runnable disconnect, Fatal fatal) throws IOException {
+  public RaftMetaGuard(DataDirectory directory, Runnable disconnect, Fatal fatal)
+      throws IOException {
     this.raft = directory.raftDirectory();
     this.server = directory.incarnation().server().server();
     this.voteReserve = directory.root().resolve("reserve-vote");

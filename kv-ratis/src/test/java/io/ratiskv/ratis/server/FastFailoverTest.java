@@ -68,7 +68,9 @@ class FastFailoverTest {
     assertThat(election.getServerRequest().getRequestorId()).isEqualTo(N1.toByteString());
     assertThat(election.getServerRequest().getReplyId()).isEqualTo(N2.toByteString());
     assertThat(TermIndex.valueOf(election.getLeaderLastEntry())).isEqualTo(lastOfN2);
-    assertThat(voteRequests).as("which change no term").allMatch(RequestVoteRequestProto::getPreVote);
+    assertThat(voteRequests)
+        .as("which change no term")
+        .allMatch(RequestVoteRequestProto::getPreVote);
   }
 
   @Test

@@ -29,7 +29,10 @@ class MemberAddressesTest {
     directory = DataDirectory.open(temp.resolve("data"), new ServerIdentity("orders", "n1"));
     raft = directory.raftDirectory();
     NewCluster.write(
-        directory, directory.incarnation(), members("n1=h:1/a:1", "n2=h:2/b:1"), FeatureLevel.NEWEST);
+        directory,
+        directory.incarnation(),
+        members("n1=h:1/a:1", "n2=h:2/b:1"),
+        FeatureLevel.NEWEST);
   }
 
   @AfterEach

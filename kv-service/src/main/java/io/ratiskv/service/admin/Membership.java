@@ -1,7 +1,7 @@
 package io.ratiskv.service.admin;
 
-import static io.ratiskv.ratis.server.AdminFailures.retryable;
 import static io.ratiskv.ratis.server.AdminFailures.refused;
+import static io.ratiskv.ratis.server.AdminFailures.retryable;
 import static io.ratiskv.ratis.server.AdminFailures.unknown;
 
 import io.ratiskv.protocol.v1.ClusterMember;

@@ -27,7 +27,8 @@ public record ReplicatedParameters(Committer committer) {
 
   /** Changes the parameters that are present in {@code set}, and returns all parameters. */
   CompletableFuture<Reply.Configured> change(SetParameters set) {
-    Request.InternalWrite write = Request.InternalWrite.of(Command.newBuilder().setSetParameters(set));
+    Request.InternalWrite write =
+        Request.InternalWrite.of(Command.newBuilder().setSetParameters(set));
     Refusal.Builder refusal = committer.offer(write);
     if (refusal != null) {
       write.refused(refusal);

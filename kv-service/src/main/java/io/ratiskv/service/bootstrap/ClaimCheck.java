@@ -62,7 +62,8 @@ final class ClaimCheck {
           ? Verdict.CONFIRMED
           : warn(Verdict.REFUTED, sender, "its cluster does not list this server");
     } catch (StatusRuntimeException e) {
-      return warn(Verdict.UNKNOWN, sender, "it does not confirm that: " + ConnectionFailures.reason(e));
+      return warn(
+          Verdict.UNKNOWN, sender, "it does not confirm that: " + ConnectionFailures.reason(e));
     }
   }
 

@@ -106,7 +106,8 @@ public final class FirstStart {
         }
         throw e;
       }
-      NewCluster.write(directory, member, RatisMapping.peers(config.members()), config.featureLevel());
+      NewCluster.write(
+          directory, member, RatisMapping.peers(config.members()), config.featureLevel());
       directory.update(member);
     }
   }

@@ -73,7 +73,8 @@ public final class MembershipWatch implements Closeable {
     this.peers = new PeerAdminClient(security.asking());
     this.claims = new ClaimCheck(config, peers);
     this.isBootstrapped =
-        directory.incarnation().status() == Incarnation.Status.INITIAL && !raft.state().isRestored();
+        directory.incarnation().status() == Incarnation.Status.INITIAL
+            && !raft.state().isRestored();
   }
 
   /**

@@ -144,7 +144,8 @@ public final class Rejoin {
     if (!self.equals(config.id())) {
       LOG.info("{} runs as {}, because it lost its data before", config.id(), self);
     }
-    Leader leader = config.autoRejoin() && directory.wasMember() ? peers.presentLeader(config) : null;
+    Leader leader =
+        config.autoRejoin() && directory.wasMember() ? peers.presentLeader(config) : null;
     if (leader == null
         // A cluster of another epoch knows nothing about this data, even if it has the same name.
         || leader.members().getEpoch() != directory.incarnation().epoch()

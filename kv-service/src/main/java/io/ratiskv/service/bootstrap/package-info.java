@@ -1,6 +1,6 @@
 /**
- * Bootstrapping, joining and rejoining a cluster. Start at
- * {@link io.ratiskv.service.bootstrap.FirstStart}.
+ * Bootstrapping, joining and rejoining a cluster. Start at {@link
+ * io.ratiskv.service.bootstrap.FirstStart}.
  */
 @NullMarked
 package io.ratiskv.service.bootstrap;

@@ -77,7 +77,9 @@ final class Authorizer {
 
   /** Returns a refusal if another principal opened the session. */
   Refusal.@Nullable Builder checkSessionOwner(long session) {
-    return raft.state().isOwnedByOtherPrincipal(session, principal.id()) ? Refusals.of(Code.DENIED, 0, 0) : null;
+    return raft.state().isOwnedByOtherPrincipal(session, principal.id())
+        ? Refusals.of(Code.DENIED, 0, 0)
+        : null;
   }
 
   /** Returns the principal's id, which is recorded as the owner of the sessions that it opens. */

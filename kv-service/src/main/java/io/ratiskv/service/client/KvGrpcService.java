@@ -143,8 +143,10 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
           stream.uses(message.getBatch().getSession());
           write(Command.newBuilder().setBatch(withoutUnknownFields(message.getBatch())));
         }
-        case CLOSE -> write(Command.newBuilder().setClose(withoutUnknownFields(message.getClose())));
-        case FENCE -> write(Command.newBuilder().setFence(withoutUnknownFields(message.getFence())));
+        case CLOSE ->
+            write(Command.newBuilder().setClose(withoutUnknownFields(message.getClose())));
+        case FENCE ->
+            write(Command.newBuilder().setFence(withoutUnknownFields(message.getFence())));
         case READ -> read(withoutUnknownFields(message.getRead()));
         default -> stream.fail(Status.UNIMPLEMENTED.withDescription("unknown message type"));
       }

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@link CommitQueue} decides what goes into an entry, and when. {@link PendingEntry} responds
  * to an entry's requests when it is applied. Reads without concurrent writes need no entry: they
- * are served from the applied state once a leadership check confirms that no newer leader had
- * been elected when they arrived.
+ * are served from the applied state once a leadership check confirms that no newer leader had been
+ * elected when they arrived.
  *
  * <p>One thread at a time submits, so entries enter the log in request order. If an arriving
  * request makes an entry due, the receiving network thread submits it, because waking another

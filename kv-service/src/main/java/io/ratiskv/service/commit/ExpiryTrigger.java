@@ -75,7 +75,8 @@ public final class ExpiryTrigger {
   private boolean isEntryDue() {
     long left = nextExpiryMillis.getAsLong() - committer.clock().millis();
     return left <= 0
-        || committer.clock().sinceEntryMillis() > Math.max(MIN_INTERVAL_MILLIS, left / LATENESS_DIVISOR);
+        || committer.clock().sinceEntryMillis()
+            > Math.max(MIN_INTERVAL_MILLIS, left / LATENESS_DIVISOR);
   }
 
   private void ended(Optional<Refusal.Builder> refusal) {

@@ -82,7 +82,8 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
 
   /** Serves the reads that arrived before the next command. */
   private void serveReads(KvState state) {
-    while (completed < requests.size() && requests.get(completed) instanceof Request.ReadOnly read) {
+    while (completed < requests.size()
+        && requests.get(completed) instanceof Request.ReadOnly read) {
       next();
       read.serve(state);
     }

@@ -45,7 +45,8 @@ public interface Request {
    * @param reply completed on a {@link Background} thread, because its callbacks must not run on
    *     the apply thread
    */
-  record InternalWrite(Command command, int bytes, CompletableFuture<Reply> reply) implements Write {
+  record InternalWrite(Command command, int bytes, CompletableFuture<Reply> reply)
+      implements Write {
     public static InternalWrite of(Command.Builder command) {
       Command built = command.build();
       return new InternalWrite(built, built.getSerializedSize(), new CompletableFuture<>());

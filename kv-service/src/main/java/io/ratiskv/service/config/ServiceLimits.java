@@ -11,9 +11,8 @@ package io.ratiskv.service.config;
  * @param entriesInFlight the maximum number of log entries that are submitted and not yet applied
  * @param scans the maximum number of concurrent scans of all clients; more are rejected
  * @param watches the maximum number of open watches of all clients; more are rejected
- * @param dataBytes the maximum data size, as counted by
- *     {@link io.ratiskv.statemachine.core.KvState#dataBytes}; writes that would exceed it are
- *     rejected
+ * @param dataBytes the maximum data size, as counted by {@link
+ *     io.ratiskv.statemachine.core.KvState#dataBytes}; writes that would exceed it are rejected
  */
 public record ServiceLimits(
     int pendingRequests,

@@ -179,7 +179,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (state == State.READING && event instanceof IdleStateEvent idle && idle.state() == ALL_IDLE) {
+    if (state == State.READING
+        && event instanceof IdleStateEvent idle
+        && idle.state() == ALL_IDLE) {
       onTimeout();
     } else if (event.equals(IdleStateEvent.WRITER_IDLE_STATE_EVENT) && hasUnsent()) {
       // The client has stopped reading. The first idle event is ignored, because the pending output
@@ -229,7 +231,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   }
 
   private void write(Answer answer) {
-    boolean keepAlive = state == State.RESPONDING && request != null && HttpUtil.isKeepAlive(request);
+    boolean keepAlive =
+        state == State.RESPONDING && request != null && HttpUtil.isKeepAlive(request);
     HttpResponse response =
         new DefaultFullHttpResponse(
             HttpVersion.HTTP_1_1,

@@ -171,8 +171,7 @@ public final class HttpServer implements AutoCloseable {
     }
     channel
         .pipeline()
-        .addLast(
-            new IdleStateHandler(true, 0, idleMillis, idleMillis, TimeUnit.MILLISECONDS));
+        .addLast(new IdleStateHandler(true, 0, idleMillis, idleMillis, TimeUnit.MILLISECONDS));
     SSLEngine tls = access.tls();
     if (tls != null) {
       channel.pipeline().addLast(new SslHandler(tls));

@@ -36,8 +36,8 @@ public abstract class HttpCall {
   public abstract void answer(Answer answer);
 
   /**
-   * Starts a streaming response, as an alternative to {@link #answer}. Continue it with
-   * {@link #send}, and finish it with {@link #end}.
+   * Starts a streaming response, as an alternative to {@link #answer}. Continue it with {@link
+   * #send}, and finish it with {@link #end}.
    *
    * @param gone called when the client disconnects or the response is finished
    */

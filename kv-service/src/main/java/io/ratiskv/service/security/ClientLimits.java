@@ -27,14 +27,7 @@ public record ClientLimits(int connections, int streams, int requestsPerSecond) 
   private static void check(String what, int value, int min) {
     if (value < min || value > MAX) {
       throw new IllegalArgumentException(
-          "the number of "
-              + what
-              + " must be between "
-              + min
-              + " and "
-              + MAX
-              + ", got "
-              + value);
+          "the number of " + what + " must be between " + min + " and " + MAX + ", got " + value);
     }
   }
 }

@@ -13,9 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The identity in a certificate. The certificate has exactly one URI {@code ratiskv:ROLE/NAME}
- * among its subject alternative names, for example {@code ratiskv:client/billing}. The form
- * {@code ratiskv://} is accepted too, but some CAs then treat the role as a host name and refuse to
- * sign.
+ * among its subject alternative names, for example {@code ratiskv:client/billing}. The form {@code
+ * ratiskv://} is accepted too, but some CAs then treat the role as a host name and refuse to sign.
  *
  * <p>The role is in a URI because CAs put departments in the subject's OU, and some let the
  * applicant choose it.

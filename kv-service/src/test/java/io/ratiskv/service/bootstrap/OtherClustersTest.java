@@ -81,7 +81,8 @@ class OtherClustersTest {
             .start();
     Member n1 = Member.of("n1", "127.0.0.1:" + leader.getPort(), "127.0.0.1:1");
     Member n2 = Member.of("n2", "127.0.0.1:" + FreePorts.next(), "127.0.0.1:2");
-    config = ServerConfig.builder("prod", "n2", List.of(n1, n2), directory).autoRejoin(true).build();
+    config =
+        ServerConfig.builder("prod", "n2", List.of(n1, n2), directory).autoRejoin(true).build();
     security = Security.open(config.security());
   }
 
@@ -156,7 +157,8 @@ class OtherClustersTest {
 
   @Test
   void onlyTheClusterOfItsOwnEpochCanDeclareAServersDataStale() throws IOException {
-    ServerConfig alone = ServerConfig.builder("prod", "n2", List.of(config.self()), directory).build();
+    ServerConfig alone =
+        ServerConfig.builder("prod", "n2", List.of(config.self()), directory).build();
     Rejoin rejoin = Rejoin.automatic(config, security, status -> {});
     try (DataDirectory data = DataDirectory.open(directory, new ServerIdentity("prod", "n2"))) {
       FirstStart.run(alone, data, security, status -> {});

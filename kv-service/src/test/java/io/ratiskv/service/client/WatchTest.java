@@ -134,7 +134,8 @@ class WatchTest {
     for (WatchReply reply : call.sent()) {
       reply
           .getStateList()
-          .forEach(each -> events.add("state " + text(each.getKey()) + "=" + text(each.getValue())));
+          .forEach(
+              each -> events.add("state " + text(each.getKey()) + "=" + text(each.getValue())));
       reply
           .getChangesList()
           .forEach(

@@ -273,8 +273,7 @@ class HttpServerTest {
         "GET /livez HTTP/1.1\r\nHost: here\r\n\r\n",
         "POST /status HTTP/1.1\r\nHost: here\r\nContent-Length: 9\r\n\r\nstall"
       })
-  void probesEvictIdleAndStalledConnectionsButNotADataRequest(String sent)
-      throws IOException {
+  void probesEvictIdleAndStalledConnectionsButNotADataRequest(String sent) throws IOException {
     server.close();
     open(InetAddress.getLoopbackAddress(), Duration.ofMinutes(5));
     int permits = server.permits.availablePermits();

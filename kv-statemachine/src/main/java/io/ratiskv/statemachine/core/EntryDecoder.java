@@ -153,7 +153,8 @@ public final class EntryDecoder {
     checkSequenceNumbers(sequence, firstUnanswered == 0 ? 1 : firstUnanswered);
   }
 
-  public static void checkSequenceNumbers(long sequence, long firstUnanswered) throws MalformedException {
+  public static void checkSequenceNumbers(long sequence, long firstUnanswered)
+      throws MalformedException {
     if (sequence < 1 || firstUnanswered < 1 || firstUnanswered > sequence) {
       throw new MalformedException(
           "invalid batch numbers: sequence number "

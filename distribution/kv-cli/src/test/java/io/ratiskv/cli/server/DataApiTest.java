@@ -358,7 +358,8 @@ class DataApiTest {
   }
 
   @Test
-  void aChangeStreamResumesAfterTheLastEventIdWithoutGapsOrDuplicates(KvClient kv) throws Exception {
+  void aChangeStreamResumesAfterTheLastEventIdWithoutGapsOrDuplicates(KvClient kv)
+      throws Exception {
     String id;
     try (Events events = new Events("")) {
       events.next();

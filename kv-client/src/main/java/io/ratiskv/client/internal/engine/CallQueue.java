@@ -57,8 +57,10 @@ final class CallQueue<C extends PendingCall<?>> {
     if (calls.isEmpty()) {
       return false;
     }
+    // With 16 operations a third batch is worth its cost, with 64 a fourth, and so on.
+    boolean isLarge = isFull() || operations >= 1L << (2 * inFlight);
     long wait =
-        PACING.waitNanos(inFlight, isFull(), now - oldestSentNanos, now - takenNanos, latencyNanos);
+        PACING.waitNanos(inFlight, isLarge, now - oldestSentNanos, now - takenNanos, latencyNanos);
     dueNanos = now + wait;
     return wait == 0;
   }

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record WriteOutcome(@Nullable Failure failure, long version, long number) {
   /** The write had no effect and never will. */
-  static final WriteOutcome NEVER_APPLIED = of(new Failure(Kind.FENCED, "the write was never applied"));
+  static final WriteOutcome NEVER_APPLIED =
+      of(new Failure(Kind.FENCED, "the write was never applied"));
 
   static WriteOutcome of(Failure failure) {
     return new WriteOutcome(failure, 0, 0);

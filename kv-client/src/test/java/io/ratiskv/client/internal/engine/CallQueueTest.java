@@ -50,12 +50,24 @@ class CallQueueTest {
   }
 
   @Test
+  void eachFurtherBatchInFlightNeedsFourTimesAsManyOperations() {
+    sendOneOfTwo(NEAR);
+    queue.add(read(14));
+    assertThat(queue.isDue(2, start, NEAR, start)).isFalse();
+
+    queue.add(read(1));
+
+    assertThat(queue.isDue(2, start, NEAR, start)).isTrue();
+    assertThat(queue.isDue(3, start, NEAR, start)).isFalse();
+  }
+
+  @Test
   void aFullBatchIsDueImmediately() {
     sendOneOfTwo(NEAR);
 
     queue.add(read(Limits.MAX_BATCH_OPERATIONS - 1));
 
-    assertThat(queue.isDue(2, start, NEAR, start)).isTrue();
+    assertThat(queue.isDue(Limits.SESSION_WINDOW - 1, start, NEAR, start)).isTrue();
     assertThat(queue.take(read -> true, start)).hasSize(2);
     assertThat(queue.isFull()).isFalse();
   }
