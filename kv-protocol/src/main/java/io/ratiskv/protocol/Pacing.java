@@ -19,7 +19,7 @@ public record Pacing(int window, int unpaced) {
   public static final long UNTIL_ACKNOWLEDGED = TimeUnit.HOURS.toNanos(1);
 
   /** Paced batches are at least this far apart, which bounds their CPU cost. */
-  private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long MIN_INTERVAL_NANOS = TimeUnit.MICROSECONDS.toNanos(1500);
 
   /** A batch in flight for this many round trips is waiting for a CPU, a disk or a dead server. */
   private static final int MAX_ROUND_TRIPS = 3;
@@ -44,6 +44,10 @@ public record Pacing(int window, int unpaced) {
     }
     if (inFlight < unpaced || isLarge) {
       return 0;
+    }
+    if (roundTripNanos < unpaced * MIN_INTERVAL_NANOS) {
+      // The unpaced batches already leave as often as paced ones could.
+      return UNTIL_ACKNOWLEDGED;
     }
     long interval = Math.max(MIN_INTERVAL_NANOS, roundTripNanos / window);
     long wait = Math.max(0, interval - newestAgeNanos);

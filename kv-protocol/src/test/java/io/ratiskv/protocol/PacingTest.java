@@ -19,7 +19,7 @@ class PacingTest {
   @Test
   void onAFastNetworkABatchWaitsForTheAcknowledgementHoweverLongThatTakes() {
     for (long age = 0; age < 100 * MILLIS; age += MILLIS / 10) {
-      assertThat(pacing.waitNanos(1, false, age, age, MILLIS / 2)).isEqualTo(UNTIL_ACKNOWLEDGED);
+      assertThat(pacing.waitNanos(1, false, age, age, MILLIS)).isEqualTo(UNTIL_ACKNOWLEDGED);
     }
   }
 
@@ -36,8 +36,8 @@ class PacingTest {
   }
 
   @Test
-  void pacedBatchesAreAtLeastTwoMillisecondsApart() {
-    assertThat(pacing.waitNanos(1, false, 0, 0, 4 * MILLIS)).isEqualTo(2 * MILLIS);
+  void pacedBatchesKeepAMinimumInterval() {
+    assertThat(pacing.waitNanos(1, false, 0, 0, 4 * MILLIS)).isEqualTo(3 * MILLIS / 2);
   }
 
   @Test
@@ -56,7 +56,7 @@ class PacingTest {
   @Test
   void unpacedBatchesDoNotWaitButStayWithinTheWindow() {
     assertThat(new Pacing(8, 2).waitNanos(1, false, 0, 0, 0)).isZero();
-    assertThat(new Pacing(8, 2).waitNanos(2, false, 0, 0, 0)).isEqualTo(UNTIL_ACKNOWLEDGED);
+    assertThat(new Pacing(8, 2).waitNanos(2, false, 0, 0, 2 * MILLIS)).isEqualTo(UNTIL_ACKNOWLEDGED);
     assertThat(new Pacing(1, 2).waitNanos(1, false, 0, 0, 0)).isEqualTo(UNTIL_ACKNOWLEDGED);
   }
 }
