@@ -28,6 +28,7 @@ import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -65,6 +66,9 @@ final class MiniServers {
   static MiniServers start(
       int size, SnapshotPolicy snapshots, RaftProperties properties, Links links)
       throws IOException {
+    // Ratis records a failed bind for the whole JVM, and the cluster's shutdown would report it even
+    // if an earlier test caused it on purpose.
+    ExitUtils.clear();
     MiniRaft raft = MiniRaft.of(size, properties);
     MiniServers servers = new MiniServers(raft, snapshots, links);
     raft.start();
