@@ -66,7 +66,8 @@ final class MiniServers {
   static MiniServers start(
       int size, SnapshotPolicy snapshots, RaftProperties properties, Links links)
       throws IOException {
-    // Ratis records a failed bind for the whole JVM, and the cluster's shutdown would report it even
+    // Ratis records a failed bind for the whole JVM, and the cluster's shutdown would report it
+    // even
     // if an earlier test caused it on purpose.
     ExitUtils.clear();
     MiniRaft raft = MiniRaft.of(size, properties);

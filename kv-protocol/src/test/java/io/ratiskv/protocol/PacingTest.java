@@ -56,7 +56,8 @@ class PacingTest {
   @Test
   void unpacedBatchesDoNotWaitButStayWithinTheWindow() {
     assertThat(new Pacing(8, 2).waitNanos(1, false, 0, 0, 0)).isZero();
-    assertThat(new Pacing(8, 2).waitNanos(2, false, 0, 0, 2 * MILLIS)).isEqualTo(UNTIL_ACKNOWLEDGED);
+    assertThat(new Pacing(8, 2).waitNanos(2, false, 0, 0, 2 * MILLIS))
+        .isEqualTo(UNTIL_ACKNOWLEDGED);
     assertThat(new Pacing(1, 2).waitNanos(1, false, 0, 0, 0)).isEqualTo(UNTIL_ACKNOWLEDGED);
   }
 }
