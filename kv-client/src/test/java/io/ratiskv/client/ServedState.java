@@ -22,10 +22,10 @@ import io.ratiskv.statemachine.core.Bytes;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KeyAccess;
 import io.ratiskv.statemachine.core.KeyRange;
+import io.ratiskv.statemachine.core.KeyWalk;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.MalformedException;
 import io.ratiskv.statemachine.core.OperationDecoder;
-import io.ratiskv.statemachine.core.RadixWalk;
 import io.ratiskv.statemachine.core.Reply;
 import io.ratiskv.statemachine.core.Value;
 import java.time.Duration;
@@ -205,7 +205,7 @@ final class ServedState {
 
   synchronized List<ScanReply> answer(ScanRequest request) {
     KeyRange range = new KeyRange(Bytes.copyOf(request.getFrom()), Bytes.copyOf(request.getEnd()));
-    RadixWalk walk = state.walk(range, request.getDescending());
+    KeyWalk walk = state.walk(range, request.getDescending());
     List<ScanReply> pages = new ArrayList<>();
     ScanReply.Builder page = ScanReply.newBuilder();
     long count = 0;

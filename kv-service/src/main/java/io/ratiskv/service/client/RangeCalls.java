@@ -135,7 +135,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
   final boolean retainsTooMuch(ScanPages view) {
     KvState current = committer.raft().state();
     // If max-data is raised above the default, scans still get a sixth of the budget.
-    long free = Math.max(heapBudget - current.dataBytes(), heapBudget / 6);
+    long free = Math.max(heapBudget - current.heapBytes(), heapBudget / 6);
     return view.retainedBytes(current, open.size()) > free;
   }
 
@@ -183,6 +183,9 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     private boolean isOutcomeRecorded;
     boolean ended;
 
+    /** The view that this call closes when it ends. */
+    private @Nullable ScanPages ownedView;
+
     /** Must run inside the gRPC method handler, because gRPC accepts callbacks only there. */
     Call(RangeCalls<?> calls, Kind kind, ScanRequest range, ServerCallStreamObserver<M> out) {
       this.calls = calls;
@@ -216,6 +219,26 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     /** Runs a task on the registry's thread, unless the call is closed by then. Thread-safe. */
     final void later(Runnable task) {
       calls.thread.execute(() -> run(task));
+    }
+
+    /** Like {@link #later(Runnable)}, and closes a view when the call ends. Thread-safe. */
+    final void later(ScanPages view, Runnable task) {
+      calls.thread.execute(
+          () -> {
+            closeView();
+            ownedView = view;
+            run(task);
+            if (ended) {
+              closeView();
+            }
+          });
+    }
+
+    private void closeView() {
+      if (ownedView != null) {
+        ownedView.close();
+        ownedView = null;
+      }
     }
 
     final void run(Runnable task) {
@@ -266,6 +289,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     /** Marks the call as closed and releases its resources. */
     void end() {
       ended = true;
+      closeView();
       calls.open.remove(this);
     }
   }

@@ -6,8 +6,8 @@ import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.statemachine.core.Bytes;
 import io.ratiskv.statemachine.core.KeyRange;
+import io.ratiskv.statemachine.core.KeyWalk;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.RadixWalk;
 import io.ratiskv.statemachine.core.Value;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * Splits a range into scan replies. They show the entries as of this object's creation, and each is
  * built on demand. Not thread-safe.
  */
-final class ScanPages {
+final class ScanPages implements AutoCloseable {
   /** The approximate encoding overhead of an entry in a reply, excluding its key and value. */
   private static final int ENTRY_BYTES = 16;
 
   private final ScanRequest request;
-  private final RadixWalk walk;
+  private final KeyWalk walk;
   private final long version;
   private final KvState state;
   private final long initialBytes;
@@ -49,7 +49,7 @@ final class ScanPages {
     this.walk = state.walk(range, request.getDescending());
     this.version = state.version();
     this.state = state;
-    this.initialBytes = state.dataBytes();
+    this.initialBytes = state.heapBytes();
     this.initiallyReplacedBytes = state.replacedBytes();
   }
 
@@ -62,7 +62,7 @@ final class ScanPages {
   @SuppressWarnings("ReferenceEquality") // installing a snapshot replaces the object
   long retainedBytes(KvState current, int views) {
     long replaced = state.replacedBytes() - initiallyReplacedBytes;
-    return Math.min(replaced, views * initialBytes) + (current == state ? 0 : state.dataBytes());
+    return Math.min(replaced, views * initialBytes) + (current == state ? 0 : state.heapBytes());
   }
 
   /** Returns the remaining TTL: 0 without an expiry, and 1 ms if expired but not yet deleted. */
@@ -79,6 +79,7 @@ final class ScanPages {
     int bytes = 0;
     while (bytes < Limits.READ_PAGE_BYTES) {
       if ((count > 0 && count == request.getLimit()) || !walk.next()) {
+        close();
         return page.setCount(count).setDone(true).build();
       }
       count++;
@@ -97,6 +98,14 @@ final class ScanPages {
         page.addEntries(entry);
       }
     }
+    // The client may be slow to take the next page.
+    walk.pause();
     return page.build();
+  }
+
+  /** Releases the view. Idempotent, and implied by the last page. */
+  @Override
+  public void close() {
+    walk.close();
   }
 }

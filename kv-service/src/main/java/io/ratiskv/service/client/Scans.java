@@ -86,6 +86,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     public void serve(KvState state) {
       ScanPages found = new ScanPages(range, state, committer.clock().millis());
       later(
+          found,
           () -> {
             pages = found;
             sentNanos = System.nanoTime();

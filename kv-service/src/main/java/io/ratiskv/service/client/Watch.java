@@ -106,7 +106,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
       ScanPages found = new ScanPages(range, state);
       long end = history.end();
       long now = state.version();
-      later(() -> begin(state, end, now, found));
+      later(found, () -> begin(state, end, now, found));
     } else {
       refused(
           Refusals.of(

@@ -251,7 +251,9 @@ final class BatchExecutor {
     Value old = store.get(key);
     OptionalLong number = Conditions.number(old);
     if (old != null && number.isEmpty()) {
-      ByteString found = old.toByteString().substring(0, Math.min(old.length(), SHOWN_BYTES));
+      // A copy, because a substring would retain a long value that was read from disk.
+      ByteString shown = old.toByteString().substring(0, Math.min(old.length(), SHOWN_BYTES));
+      ByteString found = ByteString.copyFrom(shown.toByteArray());
       return refuse(Code.NOT_A_NUMBER, old.length(), Value.MAX_NUMBER_LENGTH, found);
     }
     long sum;

@@ -43,6 +43,31 @@ public final class Bytes implements Comparable<Bytes> {
     return UnsafeByteOperations.unsafeWrap(array);
   }
 
+  /** Returns the first {@code length} bytes. */
+  Bytes head(int length) {
+    return new Bytes(slice(array, 0, length));
+  }
+
+  /** Returns the lowest byte string above this one. */
+  Bytes successor() {
+    return new Bytes(Arrays.copyOf(array, array.length + 1));
+  }
+
+  /**
+   * Returns the lowest byte string above all that start with the first {@code length} bytes of this
+   * one; empty if there is none.
+   */
+  Bytes prefixEnd(int length) {
+    for (int i = length - 1; i >= 0; i--) {
+      if (array[i] != (byte) 0xff) {
+        byte[] end = Arrays.copyOf(array, i + 1);
+        end[i]++;
+        return new Bytes(end);
+      }
+    }
+    return EMPTY;
+  }
+
   /** Returns the backing array, which the caller must not modify. */
   byte[] array() {
     return array;

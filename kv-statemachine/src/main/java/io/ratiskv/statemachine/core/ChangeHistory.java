@@ -118,12 +118,34 @@ public final class ChangeHistory {
     end++;
     bytes += change.bytes();
     while (bytes > MAX_BYTES) {
-      Change oldest = at(first);
-      ring[index(first)] = null;
-      first++;
-      bytes -= oldest.bytes();
-      since = oldest.version();
+      evictOldest();
     }
+  }
+
+  private void evictOldest() {
+    Change oldest = at(first);
+    ring[index(first)] = null;
+    first++;
+    bytes -= oldest.bytes();
+    since = oldest.version();
+  }
+
+  /**
+   * Evicts the changes up to the last one before {@code position} that has a value with stored
+   * bytes, because those bytes will no longer be readable.
+   */
+  synchronized void evictStoredBefore(long position) {
+    long last = position - 1;
+    while (last >= first && !isStored(at(last).value()) && !isStored(at(last).previous())) {
+      last--;
+    }
+    while (first <= last) {
+      evictOldest();
+    }
+  }
+
+  private static boolean isStored(@Nullable Value value) {
+    return value != null && value.storedLength() > 0;
   }
 
   private int index(long position) {

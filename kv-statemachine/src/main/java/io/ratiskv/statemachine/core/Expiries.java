@@ -14,14 +14,13 @@ import org.jspecify.annotations.Nullable;
  * <p>One thread writes. Any thread may read the time and the counts.
  */
 final class Expiries {
-  private static final Expiry NEVER = new Expiry(Long.MAX_VALUE, 0, Bytes.EMPTY);
+  static final Expiry NEVER = new Expiry(Long.MAX_VALUE, 0, Bytes.EMPTY);
 
   private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
   private final Map<String, Integer> perPrincipal = new HashMap<>();
   private final NavigableSet<Expiry> ofLeases = new TreeSet<>();
 
-  /** The deadlines of the keys that have a TTL rather than a lease. */
-  private final NavigableSet<Expiry> ofKeys = new TreeSet<>();
+  private final ExpiryIndex ofKeys;
 
   /** Written only by the writing thread, as are the next three fields. */
   private volatile ClusterTime time = ClusterTime.START;
@@ -29,6 +28,32 @@ final class Expiries {
   private volatile long nextMillis = Long.MAX_VALUE;
   private volatile long keys;
   private volatile long bytes;
+
+  Expiries() {
+    this(new ExpiryIndex.InMemory());
+  }
+
+  Expiries(ExpiryIndex ofKeys) {
+    this.ofKeys = ofKeys;
+  }
+
+  /**
+   * Restores the time, the leases and the counts, for an index that already has its keys.
+   *
+   * @param indexBytes the value of {@link #bytes}
+   */
+  void restore(SnapshotView view, long indexBytes) {
+    time = view.time();
+    keys = view.expiringKeys();
+    bytes = indexBytes;
+    view.leases().forEach(this::put);
+    findNext();
+  }
+
+  /** Attaches a key that is already in the index to its restored lease. */
+  void restoreLeased(Expiry ofKey) {
+    open(ofKey).keys().add(ofKey);
+  }
 
   ClusterTime time() {
     return time;
@@ -61,7 +86,7 @@ final class Expiries {
       return null;
     }
     Expiry lease = first(ofLeases);
-    Expiry key = first(ofKeys);
+    Expiry key = ofKeys.first();
     boolean isLeaseFirst =
         leasesFirst ? lease.deadlineMillis() <= time.millis() : lease.compareTo(key) < 0;
     return isLeaseFirst ? lease : key;
@@ -125,24 +150,26 @@ final class Expiries {
       return;
     }
     if (before != null) {
-      setOf(before).remove(before);
+      ofKeys.remove(before);
+      if (before.lease() != 0) {
+        open(before).keys().remove(before);
+      }
       keys = keys - 1;
       bytes = bytes - KvState.expiryBytes(before.key().length());
     }
     if (after != null) {
-      setOf(after).add(after);
+      ofKeys.add(after);
+      if (after.lease() != 0) {
+        open(after).keys().add(after);
+      }
       keys = keys + 1;
       bytes = bytes + KvState.expiryBytes(after.key().length());
     }
     findNext();
   }
 
-  private NavigableSet<Expiry> setOf(Expiry ofKey) {
-    return ofKey.lease() == 0 ? ofKeys : open(ofKey).keys();
-  }
-
   private void findNext() {
-    nextMillis = Math.min(first(ofLeases).deadlineMillis(), first(ofKeys).deadlineMillis());
+    nextMillis = Math.min(first(ofLeases).deadlineMillis(), ofKeys.first().deadlineMillis());
   }
 
   /** Returns the open leases by id. */

@@ -270,10 +270,10 @@ public final class KvState {
   /**
    * Starts iterating over a point-in-time view of a range. Any thread may use the iterator while
    * entries continue to be applied. As long as it is referenced, it retains the values that have
-   * since been replaced.
+   * since been replaced. The caller must close it.
    */
-  public RadixWalk walk(KeyRange range, boolean descending) {
-    return new RadixWalk(store.freeze(), range, descending);
+  public KeyWalk walk(KeyRange range, boolean descending) {
+    return store.freeze().walk(range, descending);
   }
 
   /**
@@ -330,14 +330,22 @@ public final class KvState {
     return store.dataBytes();
   }
 
+  /**
+   * Returns the part of {@link #dataBytes} that is on the heap: all of it, without a disk engine.
+   */
+  public long heapBytes() {
+    return store.values().heapBytes(dataBytes());
+  }
+
   /** Returns what a TTL or a lease adds to {@link #dataBytes} for a key of this length. */
   public static long expiryBytes(int keyLength) {
     return EXPIRY_OVERHEAD_BYTES + keyLength;
   }
 
   /**
-   * Returns the total size of the entries that were overwritten or deleted since this object was
-   * created, in bytes. Its growth since a {@link #walk} started bounds what that walk retains.
+   * Returns the total size of the entries that were overwritten, deleted or moved to disk since
+   * this object was created, in bytes. Its growth since a {@link #walk} started bounds what that
+   * walk retains.
    */
   public long replacedBytes() {
     return store.replacedBytes();

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * because a node is read far more often than it gains children. Child slots are numbered from 1;
  * slot 0 is {@link #HERE}.
  */
-final class RadixNode extends Branch {
+final class RadixNode extends Branch implements FrozenValues {
   /** The slot of the value whose key ends in this node. */
   static final int HERE = 0;
 
@@ -46,6 +46,12 @@ final class RadixNode extends Branch {
     copy.labels = labels;
     copy.children = children.clone();
     return copy;
+  }
+
+  /** Starts iterating over the tree of which this node is the root. */
+  @Override
+  public KeyWalk walk(KeyRange range, boolean descending) {
+    return new RadixWalk(this, range, descending);
   }
 
   /**

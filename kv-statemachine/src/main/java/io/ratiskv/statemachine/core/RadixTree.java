@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core;
 
+import io.ratiskv.protocol.v1.Selector;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>One thread reads and writes. Any thread may read a frozen tree that was safely published to
  * it. No method is recursive, so keys may have any length.
  */
-final class RadixTree {
+final class RadixTree implements Values {
   private int generation;
 
   /** The root, whose shared prefix is always empty. */
@@ -47,7 +48,13 @@ final class RadixTree {
     }
   }
 
-  @Nullable Value get(Bytes key) {
+  @Override
+  public @Nullable Value get(Bytes key) {
+    return get(root, key);
+  }
+
+  /** Returns the value of a key in the tree with this root; null if there is none. */
+  static @Nullable Value get(RadixNode root, Bytes key) {
     byte[] bytes = key.array();
     Branch at = root;
     int depth = 0;
@@ -66,12 +73,8 @@ final class RadixTree {
     return at instanceof Value leaf && leaf.mismatch(bytes, depth) < 0 ? leaf : null;
   }
 
-  /**
-   * Puts a value.
-   *
-   * @return the previous value; null if there was none
-   */
-  @Nullable Value put(Bytes key, Value value) {
+  @Override
+  public @Nullable Value put(Bytes key, Value value) {
     byte[] bytes = key.array();
     RadixNode node = ownRoot();
     int depth = 0;
@@ -104,12 +107,8 @@ final class RadixTree {
     return old;
   }
 
-  /**
-   * Removes a key.
-   *
-   * @return its value; null if there is no such key
-   */
-  @Nullable Value remove(Bytes key) {
+  @Override
+  public @Nullable Value remove(Bytes key) {
     Value value = get(key);
     if (value == null) {
       return null;
@@ -163,8 +162,29 @@ final class RadixTree {
     return new RadixWalk(root, range, descending);
   }
 
+  @Override
+  public KeyWalk walk(KeyRange range) {
+    return walk(range, false);
+  }
+
+  @Override
+  public KeySelection select(Bytes prefix, Selector selector, int limit) {
+    return TreeSelection.of(root, prefix, selector, limit);
+  }
+
+  @Override
+  public long heapBytes(long dataBytes) {
+    return dataBytes;
+  }
+
+  @Override
+  public long evictedBytes() {
+    return 0;
+  }
+
   /** Returns the root of the current contents, which later writes don't change. */
-  RadixNode freeze() {
+  @Override
+  public RadixNode freeze() {
     if (root.generation == generation) {
       generation++;
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Iterates over the keys of a range in a {@link RadixTree}, in ascending or descending order. The
  * tree must not change meanwhile, unless it is frozen.
  */
-public final class RadixWalk {
+final class RadixWalk implements KeyWalk {
   /** The nodes from the root to the current position. */
   private final Deque<Cursor> path = new ArrayDeque<>();
 
@@ -71,7 +71,7 @@ public final class RadixWalk {
     }
   }
 
-  /** Advances to the next key. Returns false if there is none. */
+  @Override
   public boolean next() {
     while (!path.isEmpty()) {
       Cursor at = path.getLast();
@@ -102,12 +102,12 @@ public final class RadixWalk {
     return false;
   }
 
-  /** Returns the current key. */
+  @Override
   public Bytes key() {
     return key;
   }
 
-  /** Returns the value of the current key. */
+  @Override
   public Value value() {
     if (value == null) {
       throw new IllegalStateException("the walk is not at a key");

@@ -34,6 +34,14 @@ public final class SnapshotReader {
   /** The store being loaded; null if the snapshot is only verified. */
   private @Nullable Store store;
 
+  /** Receives the entries instead of a store; null if nothing does. */
+  private SnapshotWriter.@Nullable Visitor visitor;
+
+  /** The values of {@link #entries}, if there is a visitor. */
+  private final List<Value> values = new ArrayList<>();
+
+  private final List<Lease> openLeases = new ArrayList<>();
+
   /** The number of keys read so far for each lease, by lease id. */
   private final Map<Long, Integer> leases = new HashMap<>();
 
@@ -112,10 +120,38 @@ public final class SnapshotReader {
     return open(file, SnapshotReader::check);
   }
 
-  static SnapshotSummary check(String name, InputStream in) throws IOException {
+  /** Verifies a stream like {@link #check(Path)}, and doesn't close it. */
+  public static SnapshotSummary check(String name, InputStream in) throws IOException {
     SnapshotReader reader = new SnapshotReader(name, in);
     reader.rest(null);
     return reader.summary;
+  }
+
+  /**
+   * Verifies a snapshot, and passes its entries to a visitor in key order. The visitor may receive
+   * entries of a snapshot that then turns out to be corrupt.
+   *
+   * @return the snapshot without its entries
+   */
+  static SnapshotView visit(String name, InputStream in, SnapshotWriter.Visitor visitor)
+      throws IOException {
+    SnapshotReader reader = new SnapshotReader(name, in);
+    reader.visitor = visitor;
+    reader.rest(null);
+    return reader.view(new RadixTree().freeze());
+  }
+
+  /** Reads a snapshot whose entries were left out, because {@code values} holds them. */
+  static SnapshotView readFrame(InputStream in, FrozenValues values) throws IOException {
+    SnapshotReader reader = new SnapshotReader("in the database", in);
+    reader.beforeEntries();
+    reader.in.end();
+    return reader.view(values);
+  }
+
+  private SnapshotView view(FrozenValues of) {
+    List<Session> open = List.copyOf(sessions.all().values());
+    return new SnapshotView(summary, featureLevel, time, expiringExpected, openLeases, open, of);
   }
 
   /** Returns the cluster's epoch when the snapshot was taken. Reads only the header. */
@@ -139,8 +175,7 @@ public final class SnapshotReader {
             SnapshotSummary.of(SnapshotSummary.readHeader(new SectionReader(name, in)), List.of()));
   }
 
-  private void rest(@Nullable Store into) throws IOException {
-    store = into;
+  private void beforeEntries() throws IOException {
     if (in.type() == SnapshotFormat.TIME) {
       in.each(this::time);
       while (in.next() == SnapshotFormat.LEASES) {
@@ -151,13 +186,22 @@ public final class SnapshotReader {
       in.each(this::session);
       in.next();
     }
+  }
+
+  private void rest(@Nullable Store into) throws IOException {
+    store = into;
+    beforeEntries();
     while (in.type() == SnapshotFormat.ENTRIES) {
       entries.clear();
+      values.clear();
       in.each(this::entry);
       if (in.next() == SnapshotFormat.EXPIRIES) {
         nextPosition = 0;
         in.each(this::expiry);
         in.next();
+      }
+      for (int i = 0; visitor != null && i < values.size(); i++) {
+        visitor.entry(entries.get(i), values.get(i));
       }
     }
     in.end();
@@ -221,6 +265,7 @@ public final class SnapshotReader {
     String principal = new String(in.items().readByteArray(), StandardCharsets.UTF_8);
     Lease lease = new Lease(id, principal, deadline());
     leases.put(id, 0);
+    openLeases.add(lease);
     if (store != null) {
       store.expiries().put(lease);
     }
@@ -265,6 +310,8 @@ public final class SnapshotReader {
     bytes += key.length() + value.length();
     if (store != null) {
       store.replace(key, Value.of(value, version));
+    } else if (visitor != null) {
+      values.add(Value.of(value, version));
     }
   }
 
@@ -286,9 +333,11 @@ public final class SnapshotReader {
       }
     }
     expiring++;
+    Bytes key = entries.get(position);
     if (store != null) {
-      Bytes key = entries.get(position);
       store.expire(key, new Expiry(deadline, lease, key));
+    } else if (visitor != null) {
+      values.set(position, values.get(position).withExpiry(new Expiry(deadline, lease, key)));
     }
   }
 }

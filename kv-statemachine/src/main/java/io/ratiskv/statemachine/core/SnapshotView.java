@@ -12,7 +12,7 @@ import java.util.List;
  * @param expiringKeys how many keys expire
  * @param leases in no particular order
  * @param sessions in no particular order
- * @param values the root of a frozen tree
+ * @param values the keys and values
  */
 public record SnapshotView(
     SnapshotSummary summary,
@@ -21,7 +21,7 @@ public record SnapshotView(
     long expiringKeys,
     List<Lease> leases,
     List<Session> sessions,
-    RadixNode values)
+    FrozenValues values)
     implements SnapshotSource {
   public long term() {
     return summary.term();
@@ -54,8 +54,10 @@ public record SnapshotView(
   }
 
   private void visit(SnapshotWriter.Visitor visitor) throws IOException {
-    for (RadixWalk all = new RadixWalk(values, KeyRange.ALL, false); all.next(); ) {
-      visitor.entry(all.key(), all.value());
+    try (KeyWalk all = values.walk(KeyRange.ALL, false)) {
+      while (all.next()) {
+        visitor.entry(all.key(), all.value());
+      }
     }
   }
 

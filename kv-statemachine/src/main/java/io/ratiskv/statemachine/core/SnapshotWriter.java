@@ -43,6 +43,13 @@ final class SnapshotWriter {
 
   /** Writes a view, taking its entries from the walk. */
   void write(SnapshotView view, Walk walk) throws IOException {
+    beforeEntries(view);
+    walk.visit(this::entry);
+    afterEntries();
+  }
+
+  /** Writes all sections that precede the entries. */
+  void beforeEntries(SnapshotView view) throws IOException {
     begin(view.summary());
     if (view.featureLevel() >= FeatureLevel.EXPIRY) {
       time(view);
@@ -52,7 +59,10 @@ final class SnapshotWriter {
       endSectionIfFull(SnapshotFormat.SESSIONS);
     }
     endSection(SnapshotFormat.SESSIONS);
-    walk.visit(this::entry);
+  }
+
+  /** Writes the remaining entries and the end of the snapshot. */
+  void afterEntries() throws IOException {
     endEntries();
     end();
   }
@@ -110,7 +120,7 @@ final class SnapshotWriter {
     }
   }
 
-  private void entry(Bytes key, Value value) throws IOException {
+  void entry(Bytes key, Value value) throws IOException {
     items.writeByteArrayNoTag(key.array());
     items.writeUInt64NoTag(value.version());
     items.writeBytesNoTag(value.toByteString());

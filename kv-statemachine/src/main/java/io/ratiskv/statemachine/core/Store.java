@@ -6,15 +6,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys and values, in memory, ordered by the keys' unsigned bytes.
+ * The keys and values, ordered by the keys' unsigned bytes.
  *
  * <p>One thread reads and writes. Any thread may read the counts, and read a frozen tree while the
  * store changes. Freezing copies nothing; a frozen tree only takes memory for what is written while
  * it is in use.
  */
 final class Store {
-  private final RadixTree values = new RadixTree();
-  private final Expiries expiries = new Expiries();
+  private final Values values;
+  private final Expiries expiries;
   private final ChangeHistory history;
 
   /** The undo log of the open transaction; null if there is none. */
@@ -42,9 +42,47 @@ final class Store {
    */
   private record Change(Bytes key, @Nullable Value now, @Nullable Value old, long version) {}
 
-  /** Creates an empty store whose history starts after a version. */
+  /**
+   * The parts of {@link #dataBytes} that belong to expiring keys.
+   *
+   * @param index the bytes of their index entries
+   * @param expiring all their bytes
+   * @param leased all bytes of those with a lease
+   */
+  record ExpiringSizes(long index, long expiring, long leased) {
+    /** Returns the sizes with one more expiring key. */
+    ExpiringSizes plus(Bytes key, Value value) {
+      long size = expiringSize(key, value);
+      return new ExpiringSizes(
+          index + KvState.expiryBytes(key.length()),
+          expiring + size,
+          leased + (value.isLeased() ? size : 0));
+    }
+  }
+
+  /** Creates an empty store in memory whose history starts after a version. */
   Store(long version) {
+    this(version, new RadixTree(), new ExpiryIndex.InMemory());
+  }
+
+  /** Creates a store. If {@code values} is not empty, the caller must call {@link #restore}. */
+  Store(long version, Values values, ExpiryIndex index) {
+    this.values = values;
+    this.expiries = new Expiries(index);
     this.history = new ChangeHistory(version);
+  }
+
+  /** Restores the counts, the time and the leases of the snapshot that the values hold. */
+  void restore(SnapshotView view, ExpiringSizes sizes) {
+    keys = view.summary().keys();
+    bytes = view.summary().bytes();
+    expiringBytes = sizes.expiring();
+    leasedBytes = sizes.leased();
+    expiries.restore(view, sizes.index());
+  }
+
+  ExpiringSizes expiringSizes() {
+    return new ExpiringSizes(expiries.bytes(), expiringBytes, leasedBytes);
   }
 
   @Nullable Value get(Bytes key) {
@@ -129,17 +167,18 @@ final class Store {
     return deleted;
   }
 
-  /** Returns the root of the tree. It is invalid once the store changes. */
-  RadixNode root() {
-    return values.root();
+  /** Returns the map of keys and values, for reading only. */
+  Values values() {
+    return values;
   }
 
   /** Returns the first keys of a range, at most {@code limit}. */
   List<Bytes> keys(KeyRange range, int limit) {
     List<Bytes> found = new ArrayList<>();
-    RadixWalk walk = values.walk(range, false);
-    while (found.size() < limit && walk.next()) {
-      found.add(walk.key());
+    try (KeyWalk walk = values.walk(range)) {
+      while (found.size() < limit && walk.next()) {
+        found.add(walk.key());
+      }
     }
     return found;
   }
@@ -167,10 +206,14 @@ final class Store {
 
   private void countExpiring(Bytes key, @Nullable Value value, int sign) {
     if (value != null && value.expires()) {
-      long size = KvState.KEY_OVERHEAD_BYTES + size(key, value) + KvState.expiryBytes(key.length());
+      long size = expiringSize(key, value);
       expiringBytes += sign * size;
       leasedBytes += value.isLeased() ? sign * size : 0;
     }
+  }
+
+  private static long expiringSize(Bytes key, Value value) {
+    return KvState.KEY_OVERHEAD_BYTES + size(key, value) + KvState.expiryBytes(key.length());
   }
 
   private static int size(Bytes key, @Nullable Value value) {
@@ -220,11 +263,8 @@ final class Store {
     return made;
   }
 
-  /**
-   * Returns the root of an immutable view of the current values. Only the writing thread may call
-   * this.
-   */
-  RadixNode freeze() {
+  /** Returns an immutable view of the current values. Only the writing thread may call this. */
+  FrozenValues freeze() {
     return values.freeze();
   }
 
@@ -260,6 +300,6 @@ final class Store {
   }
 
   long replacedBytes() {
-    return replacedBytes;
+    return replacedBytes + values.evictedBytes();
   }
 }

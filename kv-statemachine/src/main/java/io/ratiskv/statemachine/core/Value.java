@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.util.Arrays;
 import java.util.OptionalLong;
+import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * new bytes, because each value knows its own length. A new chunk reserves at most an eighth of the
  * value's length for later appends.
  *
+ * <p>With a disk engine, the leading bytes of a long value may be <i>stored</i>: they are not on
+ * the heap, and are read each time that the bytes are requested.
+ *
  * <p>Only the newest value of a key may be appended to, by the one writing thread of {@link Store}.
  * Any thread may read a value that was safely published to it.
  */
@@ -37,6 +41,8 @@ public class Value extends RadixTree.Branch {
   private static final int GROWTH_DIVISOR = 8;
   private static final byte[][] NO_CHUNKS = new byte[0][];
 
+  static final Value EMPTY = new Value(Bytes.NONE);
+
   private final long version;
   private final byte[] last;
 
@@ -50,9 +56,13 @@ public class Value extends RadixTree.Branch {
    * @param lastUsed how many bytes of the last chunk belong to the value
    * @param length the length of the whole value
    * @param isAppended whether the chunks are shared with the preceding value of the key
+   * @param stored the bytes before the chunks; null if there are none
    */
   @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-  private record Chunks(byte[][] full, int lastUsed, int length, boolean isAppended) {}
+  private record Chunks(
+      byte[][] full, int lastUsed, int length, boolean isAppended, @Nullable Stored stored) {}
+
+  private record Stored(int length, Supplier<ByteString> reader) {}
 
   /** A value with a TTL or a lease. */
   private static final class Expiring extends Value {
@@ -76,6 +86,31 @@ public class Value extends RadixTree.Branch {
     this.chunks = chunks;
   }
 
+  /** Creates a leaf without bytes. */
+  Value(byte[] keyEnd) {
+    this(0, keyEnd, Bytes.NONE, null);
+  }
+
+  /** Creates a value of more than 1 KiB, all of whose bytes are stored. */
+  static Value stored(
+      long version, int length, @Nullable Expiry expiry, Supplier<ByteString> reader) {
+    Chunks chunks = new Chunks(NO_CHUNKS, 0, length, false, new Stored(length, reader));
+    return create(version, Bytes.NONE, Bytes.NONE, chunks, expiry);
+  }
+
+  /** Returns the same value, with another source for its stored bytes. */
+  Value storedIn(Supplier<ByteString> reader) {
+    Chunks old = chunks();
+    Stored stored = new Stored(storedLength(), reader);
+    Chunks same = new Chunks(old.full, old.lastUsed, old.length, old.isAppended, stored);
+    return create(version, shared, last, same, expiry());
+  }
+
+  /** Returns how many leading bytes are stored. */
+  int storedLength() {
+    return chunks == null || chunks.stored == null ? 0 : chunks.stored.length;
+  }
+
   /** Creates a value that is not in a tree yet. */
   static Value of(Bytes bytes, long version) {
     byte[] all = bytes.array();
@@ -84,7 +119,8 @@ public class Value extends RadixTree.Branch {
     }
     byte[][] full = withFullChunks(NO_CHUNKS, all, 0);
     byte[] last = Arrays.copyOfRange(all, full.length * MAX_CHUNK_BYTES, all.length);
-    return new Value(version, Bytes.NONE, last, new Chunks(full, last.length, all.length, false));
+    return new Value(
+        version, Bytes.NONE, last, new Chunks(full, last.length, all.length, false, null));
   }
 
   /**
@@ -131,20 +167,22 @@ public class Value extends RadixTree.Branch {
     int fits = Math.min(last.length - old.lastUsed, from.length);
     System.arraycopy(from, 0, last, old.lastUsed, fits);
     if (fits == from.length) {
-      Chunks same = new Chunks(old.full, old.lastUsed + fits, length, true);
+      Chunks same = new Chunks(old.full, old.lastUsed + fits, length, true, old.stored);
       return create(newVersion, shared, last, same, expiry());
     }
     byte[][] filled = Arrays.copyOf(old.full, old.full.length + 1);
     filled[old.full.length] = last;
     byte[][] full = withFullChunks(filled, from, fits);
     int left = from.length - fits - (full.length - filled.length) * MAX_CHUNK_BYTES;
-    byte[] chunk = new byte[Math.max(left, Math.min(MAX_CHUNK_BYTES, length / GROWTH_DIVISOR))];
+    int reserved = Math.min(MAX_CHUNK_BYTES, (length - storedLength()) / GROWTH_DIVISOR);
+    byte[] chunk = new byte[Math.max(left, reserved)];
     System.arraycopy(from, from.length - left, chunk, 0, left);
-    return create(newVersion, shared, chunk, new Chunks(full, left, length, true), expiry());
+    return create(
+        newVersion, shared, chunk, new Chunks(full, left, length, true, old.stored), expiry());
   }
 
   private Chunks chunks() {
-    return chunks == null ? new Chunks(NO_CHUNKS, last.length, last.length, false) : chunks;
+    return chunks == null ? new Chunks(NO_CHUNKS, last.length, last.length, false, null) : chunks;
   }
 
   /** Returns the version of the operation that wrote the value. */
@@ -175,7 +213,7 @@ public class Value extends RadixTree.Branch {
 
   /** Returns the total size of the arrays that hold the bytes, including unused capacity. */
   int capacity() {
-    return last.length + length() - chunks().lastUsed;
+    return last.length + length() - storedLength() - chunks().lastUsed;
   }
 
   /** Returns the value's TTL or lease; null if it never expires. */
@@ -198,8 +236,18 @@ public class Value extends RadixTree.Branch {
     }
   }
 
-  /** Returns the bytes without copying them. */
+  /**
+   * Returns the bytes without copying them.
+   *
+   * @throws StorageException if they are stored and cannot be read
+   */
   public ByteString toByteString() {
+    Stored stored = chunks == null ? null : chunks.stored;
+    return stored == null ? heapPart() : stored.reader.get().concat(heapPart());
+  }
+
+  /** Returns the bytes after the stored ones, without copying them. */
+  ByteString heapPart() {
     Chunks all = chunks();
     ByteString joined = ByteString.EMPTY;
     for (byte[] chunk : all.full) {

@@ -9,9 +9,11 @@ final class Frozen {
   }
 
   /** Visits all values in key order. */
-  static <E extends Exception> void forEach(RadixNode root, Visitor<E> visitor) throws E {
-    for (RadixWalk walk = new RadixWalk(root, KeyRange.ALL, false); walk.next(); ) {
-      visitor.visit(walk.key(), walk.value());
+  static <E extends Exception> void forEach(FrozenValues values, Visitor<E> visitor) throws E {
+    try (KeyWalk walk = values.walk(KeyRange.ALL, false)) {
+      while (walk.next()) {
+        visitor.visit(walk.key(), walk.value());
+      }
     }
   }
 }

@@ -27,7 +27,7 @@ class FrozenStoreTest {
   @Test
   void aViewDoesNotShowLaterPuts() {
     put("a", "1");
-    RadixNode view = store.freeze();
+    FrozenValues view = store.freeze();
     put("a", "2");
     put("a", "3");
     assertThat(contents(view)).containsExactly(Map.entry("a", "1"));
@@ -38,7 +38,7 @@ class FrozenStoreTest {
   void aViewDoesNotShowLaterAppends() {
     append("a", "1");
     append("a", "2");
-    RadixNode view = store.freeze();
+    FrozenValues view = store.freeze();
     append("a", "3");
     append("a", "4".repeat(1000));
     assertThat(contents(view)).containsExactly(Map.entry("a", "12"));
@@ -47,7 +47,7 @@ class FrozenStoreTest {
   @Test
   void aViewDoesNotShowKeysAddedLater() {
     put("b", "1");
-    RadixNode view = store.freeze();
+    FrozenValues view = store.freeze();
     put("a", "before it");
     append("c", "behind it");
     put("c", "again");
@@ -59,7 +59,7 @@ class FrozenStoreTest {
   void aViewShowsTheVersionsAsOfWhenItWasTaken() {
     store.put(Bytes.utf8("a"), Value.of(Bytes.utf8("1"), 7));
     List<Long> versions = new ArrayList<>();
-    RadixNode view = store.freeze();
+    FrozenValues view = store.freeze();
     store.put(Bytes.utf8("a"), Value.of(Bytes.utf8("1"), 8));
     Frozen.forEach(view, (key, value) -> versions.add(value.version()));
     assertThat(versions).containsExactly(7L);
@@ -68,7 +68,7 @@ class FrozenStoreTest {
   @Test
   void aRejectedAppendChangesNeitherTheStoreNorAnOpenView() {
     store.put(Bytes.utf8("a"), Value.of(Bytes.wrap(new byte[1 << 20]), 1));
-    RadixNode view = store.freeze();
+    FrozenValues view = store.freeze();
     append("a", "x");
     assertThat(contents(view).get("a")).hasSize(1 << 20);
   }
@@ -80,7 +80,7 @@ class FrozenStoreTest {
     }
     Map<String, String> expected = contents(store);
     Map<String, String> seen = new TreeMap<>();
-    RadixNode view = store.freeze();
+    FrozenValues view = store.freeze();
     Frozen.forEach(
         view,
         (key, value) -> {
@@ -96,7 +96,7 @@ class FrozenStoreTest {
 
   @Test
   void eachOfSeveralViewsShowsTheStateAsOfItsCreation() {
-    List<RadixNode> views = new ArrayList<>();
+    List<FrozenValues> views = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       put("k" + i % 7, "" + i);
       views.add(store.freeze());
@@ -115,7 +115,7 @@ class FrozenStoreTest {
    * @param walked gets a permit from the reading thread once it has iterated over the view
    */
   private record Taken(
-      RadixNode view, Map<String, String> expected, Semaphore written, Semaphore walked) {}
+      FrozenValues view, Map<String, String> expected, Semaphore written, Semaphore walked) {}
 
   @Test
   void iteratingDuringConcurrentWritesSeesExactlyTheStateOfTheView() throws Exception {
@@ -163,13 +163,13 @@ class FrozenStoreTest {
   void iteratingOverAViewShowsTheOldValueOfAKeyThatIsBeingWritten() throws Exception {
     // The race window is one write, a few nanoseconds, so keep trying for a second.
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
-    AtomicReference<@Nullable RadixNode> offered = new AtomicReference<>();
+    AtomicReference<@Nullable FrozenValues> offered = new AtomicReference<>();
     ExecutorService writing = Executors.newSingleThreadExecutor();
     try {
       Future<Integer> writer = writing.submit(() -> writeAtTheWalker(deadline, offered));
       int walks = 0;
       while (!writer.isDone()) {
-        RadixNode view = offered.get();
+        FrozenValues view = offered.get();
         if (view != null) {
           int then = walks;
           Frozen.forEach(view, (key, value) -> assertThat(value.version()).isEqualTo(then));
@@ -187,7 +187,7 @@ class FrozenStoreTest {
   /**
    * Overwrites all keys in rounds, while another thread iterates over the previous round's view.
    */
-  private int writeAtTheWalker(long deadline, AtomicReference<@Nullable RadixNode> offered) {
+  private int writeAtTheWalker(long deadline, AtomicReference<@Nullable FrozenValues> offered) {
     Bytes value = Bytes.utf8("v");
     for (int i = 0; i < 20; i++) {
       store.replace(Bytes.utf8("k" + (10 + i)), Value.of(value, 0));
@@ -220,7 +220,7 @@ class FrozenStoreTest {
   }
 
   /** Iterates over a view, and waits at every tenth key until the writer has written again. */
-  private static Map<String, String> walkDuringWrites(RadixNode view, Semaphore written)
+  private static Map<String, String> walkDuringWrites(FrozenValues view, Semaphore written)
       throws InterruptedException {
     Map<String, String> seen = new TreeMap<>();
     Frozen.forEach(
@@ -243,11 +243,11 @@ class FrozenStoreTest {
   }
 
   private static Map<String, String> contents(Store store) {
-    RadixNode view = store.freeze();
+    FrozenValues view = store.freeze();
     return contents(view);
   }
 
-  private static Map<String, String> contents(RadixNode view) {
+  private static Map<String, String> contents(FrozenValues view) {
     Map<String, String> contents = new TreeMap<>();
     Frozen.forEach(
         view, (key, value) -> contents.put(text(key), value.toByteString().toStringUtf8()));

@@ -1,0 +1,46 @@
+package io.ratiskv.statemachine.core;
+
+import java.util.function.Consumer;
+
+/**
+ * An ordered map of byte strings on disk, in which a disk engine keeps its latest snapshot. Its
+ * entries are called rows; {@link Rows} defines them. Rows are ordered by unsigned bytes.
+ *
+ * <p>One thread at a time writes. All methods throw a {@link StorageException} if they fail, or if
+ * the database is closed.
+ */
+public interface Database extends AutoCloseable {
+  /** Returns the current contents. The caller must release them. */
+  Base base();
+
+  /** Applies the changes that {@code changes} adds to a batch, atomically and durably. */
+  void write(Consumer<Batch> changes);
+
+  /** Starts a bulk load of rows that do not exist yet. */
+  Loader loader();
+
+  /** Closes the database with all its bases and cursors. Thread-safe and idempotent. */
+  @Override
+  void close();
+
+  /** The changes of one {@link #write}. */
+  interface Batch {
+    void put(byte[] row, byte[] value);
+
+    /** Appends to the value of an existing row, without reading it. */
+    void append(byte[] row, byte[] tail);
+
+    void delete(byte[] row);
+  }
+
+  /** Adds rows in ascending order, using little memory. Not atomic. */
+  interface Loader extends AutoCloseable {
+    void add(byte[] row, byte[] value);
+
+    /** Makes all added rows visible and durable. */
+    void finish();
+
+    @Override
+    void close();
+  }
+}

@@ -1,0 +1,155 @@
+package io.ratiskv.statemachine.core;
+
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link KvState} whose latest snapshot is in a {@link Database}. Taking a snapshot is called
+ * sealing, and writes only the changes since the last one.
+ *
+ * <p>The caller must not apply an entry or read the state during {@link #seal} and {@link
+ * Seal#finish}.
+ */
+public final class DiskState {
+  private final Database database;
+  private final Layers layers;
+  private final Store store;
+  private final SnapshotReader.Loaded loaded;
+
+  /** The latest snapshot. Guarded by {@code this}. */
+  private Base base;
+
+  /** The base before {@link #base}, kept for long values that watches and reads have not sent. */
+  private @Nullable Base previous;
+
+  /** The changes in the history before this position may refer to {@link #previous}. */
+  private long previousEnd;
+
+  private boolean isSealing;
+
+  /**
+   * Loads the sessions, the leases and the names of leased keys from a database.
+   *
+   * @throws StorageException if the database cannot be read
+   */
+  public DiskState(Database database) throws IOException {
+    this.database = database;
+    this.base = database.base();
+    this.layers = new Layers(base);
+    MetaRow meta = MetaRow.read(base);
+    SnapshotView view = meta.view(LayerView.NO_CHANGES);
+    SnapshotSummary summary = view.summary();
+    this.store = new Store(summary.version(), layers, new DiskExpiryIndex(layers));
+    store.restore(view, meta.sizes());
+    try (GapWalk leased = layers.walkRows(Rows.all(Rows.LEASED))) {
+      while (leased.next()) {
+        store.expiries().restoreLeased(Rows.expiry(leased.row()));
+      }
+    }
+    SessionTable sessions = new SessionTable(summary.lastSession());
+    view.sessions().forEach(sessions::add);
+    KvState state = new KvState(summary, view.featureLevel(), store, sessions);
+    this.loaded = new SnapshotReader.Loaded(summary.term(), summary.index(), state);
+  }
+
+  /**
+   * Fills an empty database from a snapshot, and verifies the snapshot completely. The metadata is
+   * written last, so a database cannot be loaded after an incomplete import.
+   *
+   * @param name the snapshot's file name, for error messages
+   * @throws CorruptSnapshotException if the snapshot is corrupt
+   */
+  public static SnapshotSummary importSnapshot(String name, InputStream in, Database into)
+      throws IOException {
+    return SnapshotImport.run(name, in, into);
+  }
+
+  /** Returns the live state, with the log position at which it was loaded. */
+  public SnapshotReader.Loaded loaded() {
+    return loaded;
+  }
+
+  /** Returns the heap usage of the changes since the last seal began, in bytes. Thread-safe. */
+  public long unsealedBytes() {
+    return layers.activeBytes();
+  }
+
+  /** Starts reading the latest snapshot in the snapshot format. Thread-safe. */
+  public SnapshotExport export() throws IOException {
+    Base latest;
+    synchronized (this) {
+      latest = base;
+      latest.retain();
+    }
+    try {
+      LayerView values = new LayerView(LayerView.NO_CHANGES, LayerView.NO_CHANGES, latest);
+      return new SnapshotExport(MetaRow.read(latest).view(values));
+    } finally {
+      latest.release();
+    }
+  }
+
+  /**
+   * Begins a snapshot. The previous seal must have finished.
+   *
+   * @param term the term of the last applied entry
+   * @param index the index of the last applied entry, including Raft's internal entries
+   */
+  public Seal seal(long term, long index) {
+    if (isSealing) {
+      throw new IllegalStateException("the previous seal has not finished");
+    }
+    isSealing = true;
+    return new Seal(loaded.state().view(term, index), store.expiringSizes(), layers.seal());
+  }
+
+  /** A snapshot in progress. */
+  public final class Seal {
+    private final SnapshotView view;
+    private final Store.ExpiringSizes sizes;
+    private final RadixNode changes;
+    private @Nullable Base written;
+
+    private Seal(SnapshotView view, Store.ExpiringSizes sizes, RadixNode changes) {
+      this.view = view;
+      this.sizes = sizes;
+      this.changes = changes;
+    }
+
+    /**
+     * Writes the snapshot atomically and durably. Any thread may call this while entries are
+     * applied. It must not be retried after a failure, because appends are not idempotent.
+     */
+    public void write() throws IOException {
+      MetaRow meta = MetaRow.of(view, sizes);
+      database.write(
+          batch -> {
+            for (RadixWalk all = new RadixWalk(changes, KeyRange.ALL, false); all.next(); ) {
+              ((RowChange) all.value()).addTo(batch, all.key());
+            }
+            meta.addTo(batch);
+          });
+      written = database.base();
+    }
+
+    /** Replaces the sealed changes on the heap with the snapshot that {@link #write} wrote. */
+    public void finish() {
+      switchTo(requireNonNull(written));
+    }
+  }
+
+  private synchronized void switchTo(Base next) {
+    if (previous != null) {
+      store.history().evictStoredBefore(previousEnd);
+      previous.release();
+    }
+    previous = base;
+    previousEnd = store.history().end();
+    base = next;
+    layers.finishSeal(next);
+    isSealing = false;
+  }
+}

@@ -1,0 +1,10 @@
+package io.ratiskv.statemachine.core;
+
+/** An immutable view of all keys and values. */
+interface FrozenValues {
+  /**
+   * Starts iterating over a range. With a disk engine, a walk must start before two further seals
+   * have finished; it then stays valid until it or the database is closed.
+   */
+  KeyWalk walk(KeyRange range, boolean descending);
+}

@@ -1,0 +1,92 @@
+package io.ratiskv.statemachine.core;
+
+import static java.util.Objects.requireNonNull;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Iterates over the current rows of a range in ascending order. It jumps over known {@link Gaps},
+ * and records those that it finds. It is invalid once the layers change.
+ */
+final class GapWalk implements KeyWalk {
+  /** Passing fewer tombstones is cheaper than starting another cursor after a gap. */
+  private static final int MIN_TOMBSTONES = 32;
+
+  private final LayerView view;
+  private final Gaps gaps;
+  private final Bytes end;
+
+  /** The lowest row that the walk has not passed. */
+  private Bytes position;
+
+  /** The walk from one gap to the next, which ends at {@link #segmentEnd}. */
+  private @Nullable MergedWalk segment;
+
+  private Bytes segmentEnd;
+
+  GapWalk(LayerView view, Gaps gaps, KeyRange rows) {
+    this.view = view;
+    this.gaps = gaps;
+    this.position = rows.from();
+    this.end = rows.end();
+    this.segmentEnd = end;
+  }
+
+  @Override
+  public boolean next() {
+    Bytes start = position;
+    long tombstones = 0;
+    while (position.compareTo(end) < 0) {
+      if (segment == null) {
+        Bytes afterGap = gaps.endAround(position);
+        if (afterGap != null) {
+          position = afterGap;
+          tombstones += MIN_TOMBSTONES;
+          continue;
+        }
+        Bytes nextGap = gaps.startAfter(position);
+        segmentEnd = nextGap != null && nextGap.compareTo(end) < 0 ? nextGap : end;
+        segment = new MergedWalk(view, new KeyRange(position, segmentEnd), false, true);
+      }
+      boolean isFound = segment.next();
+      tombstones += segment.tombstones();
+      if (isFound) {
+        passed(start, row(), tombstones);
+        position = row().successor();
+        return true;
+      }
+      close();
+      position = segmentEnd;
+    }
+    passed(start, end, tombstones);
+    return false;
+  }
+
+  private void passed(Bytes from, Bytes to, long tombstones) {
+    if (tombstones >= MIN_TOMBSTONES) {
+      gaps.add(from, to);
+    }
+  }
+
+  Bytes row() {
+    return requireNonNull(segment).row();
+  }
+
+  @Override
+  public Bytes key() {
+    return requireNonNull(segment).key();
+  }
+
+  @Override
+  public Value value() {
+    return requireNonNull(segment).value();
+  }
+
+  @Override
+  public void close() {
+    if (segment != null) {
+      segment.close();
+      segment = null;
+    }
+  }
+}

@@ -1,0 +1,23 @@
+package io.ratiskv.statemachine.core;
+
+/**
+ * Iterates over the keys of a range. With a disk engine it retains old data on disk until it is
+ * closed, and it and its values throw a {@link StorageException} if a read fails. Not thread-safe.
+ */
+public interface KeyWalk extends AutoCloseable {
+  /** Advances to the next key. Returns false if there is none. */
+  boolean next();
+
+  /** Returns the current key. */
+  Bytes key();
+
+  /** Returns the value of the current key. Its bytes must be read before the walk is closed. */
+  Value value();
+
+  /** Releases the files that the walk has open, until the next call of {@link #next}. */
+  default void pause() {}
+
+  /** Releases the view. Idempotent. */
+  @Override
+  default void close() {}
+}

@@ -1,0 +1,164 @@
+package io.ratiskv.statemachine.core;
+
+import io.ratiskv.protocol.v1.Selector;
+import io.ratiskv.statemachine.core.RowChange.Below;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys and values of a disk engine: a {@link Base} with the last snapshot, and in front of it
+ * the changes since, in radix trees. Writes and rollbacks touch only the active tree. A seal
+ * freezes that tree, which stays readable until a base that contains it replaces the old base.
+ */
+final class Layers implements Values {
+  private final Gaps gaps = new Gaps();
+  private RadixTree active = new RadixTree();
+  private RadixNode sealed = LayerView.NO_CHANGES;
+  private Base base;
+
+  /** The last row looked up in the lower layers, with its value. Most writes read a key first. */
+  private Bytes lastRow = Bytes.EMPTY;
+
+  private @Nullable Value lastBelow;
+
+  /** The heap usage of the active tree. Any thread may read this field and the next two. */
+  private volatile long activeBytes;
+
+  private volatile long sealedBytes;
+  private volatile long evictedBytes;
+
+  Layers(Base base) {
+    this.base = base;
+  }
+
+  private LayerView current() {
+    return new LayerView(active.root(), sealed, base);
+  }
+
+  @Override
+  public @Nullable Value get(Bytes key) {
+    Bytes row = Rows.data(key);
+    return valueOf(row, changeOf(row));
+  }
+
+  private @Nullable RowChange changeOf(Bytes row) {
+    return (RowChange) active.get(row);
+  }
+
+  private @Nullable Value valueOf(Bytes row, @Nullable RowChange change) {
+    if (change != null) {
+      return current().fromActive(row, change);
+    }
+    if (!row.equals(lastRow)) {
+      lastBelow = current().below(row);
+      lastRow = row;
+    }
+    return lastBelow;
+  }
+
+  @Override
+  public @Nullable Value put(Bytes key, Value value) {
+    return replace(Rows.data(key), value);
+  }
+
+  @Override
+  public @Nullable Value remove(Bytes key) {
+    return replace(Rows.data(key), null);
+  }
+
+  private @Nullable Value replace(Bytes row, @Nullable Value now) {
+    RowChange change = changeOf(row);
+    Value old = valueOf(row, change);
+    if (now != null || old != null) {
+      set(row, change, now, change == null ? Below.of(old) : change.below);
+    }
+    return old;
+  }
+
+  /** Adds an empty row, which must not exist. Reads nothing from disk. */
+  void addRow(Bytes row) {
+    RowChange change = changeOf(row);
+    set(row, change, Value.EMPTY, change == null ? Below.NOTHING : change.below);
+  }
+
+  /** Removes an empty row, which must exist. Reads nothing from disk. */
+  void removeRow(Bytes row) {
+    RowChange change = changeOf(row);
+    set(row, change, null, change == null ? Below.ROW : change.below);
+  }
+
+  /** Replaces the change of a row. A row that is added and removed between seals leaves nothing. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
+  private void set(Bytes row, @Nullable RowChange old, @Nullable Value now, Below below) {
+    long growth = old == null ? 0 : -old.heapBytes(row);
+    if (now == null && below == Below.NOTHING) {
+      active.remove(row);
+    } else {
+      RowChange change = new RowChange(now, below);
+      active.put(row, change);
+      growth += change.heapBytes(row);
+    }
+    activeBytes = activeBytes + growth;
+    if (now != null && (old == null || old.now == null)) {
+      gaps.split(row);
+    }
+  }
+
+  @Override
+  public KeyWalk walk(KeyRange range) {
+    return walkRows(Rows.data(range));
+  }
+
+  /** Starts an ascending iteration over rows of any kind. It is invalid once a row changes. */
+  GapWalk walkRows(KeyRange rows) {
+    return new GapWalk(current(), gaps, rows);
+  }
+
+  @Override
+  public KeySelection select(Bytes prefix, Selector selector, int limit) {
+    return WalkSelection.of(this, prefix, selector, limit);
+  }
+
+  @Override
+  public FrozenValues freeze() {
+    return new LayerView(active.freeze(), sealed, base);
+  }
+
+  /** Freezes the active tree and returns it. The previous seal must have finished. */
+  RadixNode seal() {
+    sealed = active.freeze();
+    active = new RadixTree();
+    sealedBytes = activeBytes;
+    activeBytes = 0;
+    forgetLastRow();
+    return sealed;
+  }
+
+  /** Finishes a seal, given the base that contains the sealed tree. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
+  void finishSeal(Base next) {
+    base = next;
+    sealed = LayerView.NO_CHANGES;
+    evictedBytes = evictedBytes + sealedBytes;
+    sealedBytes = 0;
+    forgetLastRow();
+  }
+
+  private void forgetLastRow() {
+    lastRow = Bytes.EMPTY;
+    lastBelow = null;
+  }
+
+  long activeBytes() {
+    return activeBytes;
+  }
+
+  @Override
+  public long heapBytes(long dataBytes) {
+    return activeBytes + sealedBytes;
+  }
+
+  @Override
+  public long evictedBytes() {
+    return evictedBytes;
+  }
+}

@@ -1,0 +1,77 @@
+package io.ratiskv.statemachine.core;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+
+/**
+ * The bytes of a snapshot, produced on demand from a {@link SnapshotView}. They equal those that
+ * {@link SnapshotView#writeTo} writes. The export retains the view's data until it is closed. Not
+ * thread-safe.
+ */
+public final class SnapshotExport extends InputStream {
+  /** After this many sections, the walk releases the files that compactions have replaced. */
+  private static final int SECTIONS_PER_PAUSE = 256;
+
+  private final SnapshotSummary summary;
+  private final ByteArrayOutputStream written = new ByteArrayOutputStream();
+  private final SnapshotWriter writer = new SnapshotWriter(written);
+  private final KeyWalk walk;
+  private ByteBuffer unread = ByteBuffer.allocate(0);
+  private long sections;
+  private boolean isComplete;
+
+  SnapshotExport(SnapshotView view) throws IOException {
+    summary = view.summary();
+    writer.beforeEntries(view);
+    walk = view.values().walk(KeyRange.ALL, false);
+  }
+
+  public SnapshotSummary summary() {
+    return summary;
+  }
+
+  @Override
+  public int read() throws IOException {
+    return fill() ? Byte.toUnsignedInt(unread.get()) : -1;
+  }
+
+  @Override
+  public int read(byte[] into, int offset, int length) throws IOException {
+    Objects.checkFromIndexSize(offset, length, into.length);
+    if (length > 0 && !fill()) {
+      return -1;
+    }
+    int count = Math.min(length, unread.remaining());
+    unread.get(into, offset, count);
+    return count;
+  }
+
+  /** Produces the next sections if all bytes were read. Returns false at the end. */
+  private boolean fill() throws IOException {
+    if (unread.hasRemaining()) {
+      return true;
+    }
+    while (written.size() == 0 && !isComplete) {
+      if (walk.next()) {
+        writer.entry(walk.key(), walk.value());
+      } else {
+        writer.afterEntries();
+        isComplete = true;
+      }
+    }
+    if (++sections % SECTIONS_PER_PAUSE == 0) {
+      walk.pause();
+    }
+    unread = ByteBuffer.wrap(written.toByteArray());
+    written.reset();
+    return unread.hasRemaining();
+  }
+
+  @Override
+  public void close() {
+    walk.close();
+  }
+}

@@ -1,0 +1,138 @@
+package io.ratiskv.statemachine.core;
+
+import static io.ratiskv.statemachine.core.Entries.ALICE;
+import static io.ratiskv.statemachine.core.Entries.append;
+import static io.ratiskv.statemachine.core.Entries.put;
+import static io.ratiskv.statemachine.core.Transactions.delete;
+import static io.ratiskv.statemachine.core.Transactions.deleteRange;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.protocol.v1.Selector;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.stream.IntStream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests what a disk engine reads, writes and retains. {@link EngineModelTest} tests its results.
+ */
+class DiskStateTest {
+  private static final String LONG = "x".repeat(5_000);
+
+  private final DiskReplica disk = DiskReplica.empty();
+  private final MemoryDatabase database = disk.database();
+  private final KvState state = disk.replica().state();
+  private final ClientSession client = new ClientSession(disk.replica(), ALICE);
+
+  DiskStateTest() throws IOException {}
+
+  @Test
+  void aKeyThatIsCreatedAndDeletedBetweenSealsLeavesNothing() throws IOException {
+    client.send(put("lock", LONG), Leases.expire("lock", 1_000));
+    client.send(delete("lock"));
+
+    assertThat(disk.disk().unsealedBytes()).isZero();
+    disk.seal();
+    assertThat(database.rowKinds()).isEqualTo("m");
+  }
+
+  @Test
+  void writesDoNotReadLongValuesOrKeepThemOnTheHeap() throws IOException {
+    client.send(put("a", LONG), put("b", LONG), put("c", LONG), put("d", LONG));
+    disk.seal();
+
+    client.send(append("a", "y"), Leases.expire("b", 1_000), put("c", ""), deleteRange("d", "e"));
+
+    assertThat(state.heapBytes()).isLessThan(LONG.length());
+    disk.seal();
+    assertThat(database.longValueReads).isZero();
+    assertThat(disk.replica().value("a")).isEqualTo(LONG + "y");
+    assertThat(disk.replica().value("b")).isEqualTo(LONG);
+  }
+
+  @Test
+  void drainingAQueuePassesEachTombstoneOnDiskOnlyOnce() throws IOException {
+    int jobs = 1_000;
+    client.send(IntStream.range(0, jobs).mapToObj(i -> put(job(i), "")).toArray(Operation[]::new));
+    disk.seal();
+    client.send(deleteRange(job(1), job(500)));
+    disk.seal();
+    Operation second =
+        Operation.newBuilder()
+            .setKind(Operation.Kind.SELECT)
+            .setKey(ByteString.copyFromUtf8("q"))
+            .setSelector(Selector.newBuilder().setSkip(1))
+            .build();
+
+    // The first job is never finished.
+    for (int i = 500; i < jobs; i++) {
+      var result = client.send(Transactions.all(second, delete(job(i)))).getTransactions(0);
+      assertThat(result.getSelection().getKey().toStringUtf8()).isEqualTo(job(i));
+      if (i % 50 == 0) {
+        disk.seal();
+      }
+    }
+
+    assertThat(database.passedTombstones).isBetween(499L, (long) jobs);
+  }
+
+  private static String job(int number) {
+    return "q%04d".formatted(number);
+  }
+
+  @Test
+  void theNumberOfGapsIsBoundedAndTheLatestAreKept() {
+    Gaps gaps = new Gaps();
+    for (int i = 0; i < 3 * Gaps.MAX_GAPS; i++) {
+      gaps.add(Bytes.utf8(job(i) + "a"), Bytes.utf8(job(i) + "b"));
+      assertThat(gaps.size()).isLessThanOrEqualTo(Gaps.MAX_GAPS);
+      assertThat(gaps.endAround(Bytes.utf8(job(i / 100 * 100) + "a"))).isNotNull();
+    }
+  }
+
+  @Test
+  void theHistoryEvictsAStoredValueBeforeItBecomesUnreadable() throws IOException {
+    client.send(put("a", LONG));
+    disk.seal();
+    long deletion = state.history().end();
+    client.send(delete("a"));
+    client.send(put("b", "short"));
+
+    disk.seal();
+    assertThat(state.history().from(deletion).changes().get(0).previous().toByteArray())
+        .hasSize(LONG.length());
+
+    disk.seal();
+    assertThat(state.history().from(deletion)).isNull();
+    assertThat(state.history().from(deletion + 1).changes()).hasSize(1);
+  }
+
+  @Test
+  void aFailedReadIsNeverReportedAsAMissingKey() throws IOException {
+    client.send(put("a", "1"));
+    disk.seal();
+    try (KeyWalk walk = state.walk(KeyRange.ALL, false)) {
+      database.isBroken = true;
+
+      assertThatThrownBy(walk::next).isInstanceOf(StorageException.class);
+      assertThatThrownBy(() -> state.get(Bytes.utf8("a"))).isInstanceOf(StorageException.class);
+      assertThatThrownBy(() -> client.send(delete("a"))).isInstanceOf(StorageException.class);
+    }
+  }
+
+  @Test
+  void aDatabaseCannotBeLoadedAfterAnIncompleteImport() {
+    client.send(put("a", "1"));
+    byte[] snapshot = disk.replica().snapshot();
+    InputStream truncated = new ByteArrayInputStream(snapshot, 0, snapshot.length - 1);
+    MemoryDatabase other = new MemoryDatabase();
+
+    assertThatThrownBy(() -> DiskState.importSnapshot("test", truncated, other))
+        .isInstanceOf(CorruptSnapshotException.class);
+    assertThatThrownBy(() -> new DiskState(other)).hasMessage("the database has no metadata");
+  }
+}
