@@ -45,6 +45,7 @@
     <module>extensions/kv-embedded</module>
     <module>extensions/kv-recipes</module>
     <module>extensions/kv-redis</module>
+    <module>extensions/kv-rocksdb</module>
     <module>extensions/kv-spring-boot-starter</module>
     <module>extensions/kv-spring-boot-starter/spring-boot-4</module>
     <module>extensions/kv-testkit</module>
@@ -192,6 +193,11 @@
       <dependency>
         <groupId>io.ratiskv</groupId>
         <artifactId>kv-redis</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ratiskv</groupId>
+        <artifactId>kv-rocksdb</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -699,7 +705,7 @@
         <configuration>
           <!-- Documents only the public API. -->
           <excludePackageNames>*.internal,*.internal.*</excludePackageNames>
-          <skippedModules>kv-protocol,kv-statemachine,kv-ratis,kv-service,kv-redis,kv-cli,integration-tests,test-support,kv-dist,kv-examples,kv-spring-boot-example,kv-spring-boot-4-test</skippedModules>
+          <skippedModules>kv-protocol,kv-statemachine,kv-ratis,kv-service,kv-redis,kv-rocksdb,kv-cli,integration-tests,test-support,kv-dist,kv-examples,kv-spring-boot-example,kv-spring-boot-4-test</skippedModules>
           <doclint>none</doclint>
           <quiet>true</quiet>
           <detectJavaApiLink>false</detectJavaApiLink>

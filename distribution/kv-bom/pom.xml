@@ -56,6 +56,11 @@
       </dependency>
       <dependency>
         <groupId>io.ratiskv</groupId>
+        <artifactId>kv-rocksdb</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ratiskv</groupId>
         <artifactId>kv-service</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -37,6 +37,11 @@
     </dependency>
     <dependency>
       <groupId>io.ratiskv</groupId>
+      <artifactId>kv-rocksdb</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
       <artifactId>kv-ratis</artifactId>
     </dependency>
     <dependency>

@@ -62,6 +62,7 @@
     <library name="kv-client"/>
     <library name="kv-protocol"/>
     <library name="kv-ratis"/>
+    <library name="kv-rocksdb"/>
     <library name="kv-service"/>
     <library name="kv-statemachine"/>
     <library name="kv-client-micrometer" in="extensions"/>

@@ -58,6 +58,7 @@ class ArchitectureTest {
           .add("protocol")
           .add("statemachine", "protocol")
           .add("ratis", "statemachine")
+          .add("rocksdb", "statemachine")
           // Three packages of kv-client.
           .add("internal")
           .add("client", "protocol", "internal")

@@ -1,6 +1,7 @@
 package io.ratiskv.ratis;
 
 import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.StorageConfig;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,7 @@ public record RaftConfig(
     @Nullable Port adminPort,
     Duration electionTimeout,
     SnapshotPolicy snapshots,
+    StorageConfig storage,
     long segmentBytes) {
   /** The default election timeout, which tolerates a leader pause of up to 0.9 s. */
   public static final Duration DEFAULT_ELECTION_TIMEOUT = Duration.ofSeconds(1);

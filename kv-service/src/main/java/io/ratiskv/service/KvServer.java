@@ -20,6 +20,7 @@ import io.ratiskv.service.monitor.HttpData;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.storage.DataFolderException;
+import io.ratiskv.statemachine.DatabaseProvider;
 import io.ratiskv.statemachine.Fatal;
 import java.io.Closeable;
 import java.io.IOException;
@@ -116,7 +117,8 @@ public final class KvServer implements AutoCloseable {
   /**
    * Checks the preconditions of {@link #start}, except for the data directory.
    *
-   * @throws IOException if a port is in use, or a certificate is unusable
+   * @throws IOException if a port is in use, a certificate is unusable, or the engine is
+   *     unavailable
    */
   public static void check(ServerConfig config) throws IOException {
     Stream<Member.Endpoint> ports =
@@ -130,6 +132,9 @@ public final class KvServer implements AutoCloseable {
       checkFree(port);
     }
     PlainText.check(config);
+    if (config.storage().isOnDisk()) {
+      var unused = DatabaseProvider.find();
+    }
     Security.open(config.security()).close();
   }
 
@@ -199,7 +204,7 @@ public final class KvServer implements AutoCloseable {
       ServerConfig config = configured.as(directory.incarnation().server().server());
       context.status().accept("reading data");
       RaftConfig ratis = RatisMapping.config(config, context.security());
-      directory.prepareRaft(ratis.self(), ratis.members());
+      directory.prepareRaft(ratis.self(), ratis.members(), ratis.storage());
       rejoin.check(directory);
       PeerGate gate = new PeerGate(context.hooks().isConnected());
       raft = new RatisServer(ratis, directory, gate, context.fatal());

@@ -1,15 +1,15 @@
 package io.ratiskv.statemachine;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotReader;
-import io.ratiskv.statemachine.core.SnapshotView;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -51,7 +51,7 @@ public final class KvStateMachine extends BaseStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(KvStateMachine.class);
   private static final Message APPLIED = Message.EMPTY;
 
-  private final SnapshotFiles files = new SnapshotFiles();
+  private final SnapshotStorage files;
   private final PendingTruncations truncations = new PendingTruncations();
   private final ApplyBacklog backlog = new ApplyBacklog();
   private final LogRetention retention = new LogRetention();
@@ -76,6 +76,9 @@ public final class KvStateMachine extends BaseStateMachine {
 
   private volatile boolean isLoading;
 
+  /** Whether {@link #state} may hold part of an entry. Guarded by {@link #applying}. */
+  private boolean hasFailed;
+
   /** When the last entry was applied or a snapshot was loaded, by {@link System#nanoTime}. */
   private volatile long appliedNanos = System.nanoTime();
 
@@ -99,7 +102,7 @@ public final class KvStateMachine extends BaseStateMachine {
   public record SnapshotCounts(long taken, long failed, long nanos, long lastMillis) {}
 
   public KvStateMachine(SnapshotPolicy policy, Fatal fatal) {
-    this(policy, fatal, entry -> {}, () -> {});
+    this(policy, StorageConfig.DEFAULT, fatal, entry -> {}, () -> {});
   }
 
   /**
@@ -110,7 +113,16 @@ public final class KvStateMachine extends BaseStateMachine {
    * @param leaderChanged called before this server becomes leader or follower in a new term
    */
   public KvStateMachine(
-      SnapshotPolicy policy, Fatal fatal, Consumer<LogEntryProto> members, Runnable leaderChanged) {
+      SnapshotPolicy policy,
+      StorageConfig storage,
+      Fatal fatal,
+      Consumer<LogEntryProto> members,
+      Runnable leaderChanged) {
+    this.files =
+        storage.isOnDisk()
+            ? new DiskSnapshots(
+                storage.diskCacheBytes(), policy, applying, this::slowestCommitIndex, fatal)
+            : new SnapshotFiles();
     this.policy = policy;
     this.fatal = fatal;
     this.members = members;
@@ -197,8 +209,13 @@ public final class KvStateMachine extends BaseStateMachine {
     getLifeCycle()
         .startAndTransition(
             () -> {
-              files.init(storage);
-              switchTo(files.load());
+              try {
+                files.init(storage);
+                switchTo(files.load());
+              } catch (IOException | RuntimeException e) {
+                files.close();
+                throw e;
+              }
             },
             IOException.class);
   }
@@ -240,8 +257,7 @@ public final class KvStateMachine extends BaseStateMachine {
             () -> {
               try {
                 dropState();
-                switchTo(files.loadInstalled());
-                files.prune();
+                switchTo(files.install());
               } catch (IOException e) {
                 fatal.halt(
                     Fatal.Reason.SNAPSHOT_INSTALL_FAILED,
@@ -320,6 +336,7 @@ public final class KvStateMachine extends BaseStateMachine {
       bytesSince += bytes.length;
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
     } catch (RuntimeException | Error e) {
+      hasFailed = true;
       fatal.halt(
           Fatal.Reason.APPLY_FAILED,
           "could not apply log entry " + entry.getIndex() + ": " + e.getMessage(),
@@ -329,6 +346,9 @@ public final class KvStateMachine extends BaseStateMachine {
       applying.unlock();
     }
     backlog.release(entry.getIndex());
+    if (files instanceof DiskSnapshots disk) {
+      sealIfDue(disk);
+    }
     return CompletableFuture.completedFuture(APPLIED);
   }
 
@@ -351,7 +371,11 @@ public final class KvStateMachine extends BaseStateMachine {
    */
   private void beginWithoutSnapshot() {
     if (isEmpty) {
-      state = KvState.empty(0, FeatureLevel.NEWEST);
+      try {
+        state = files.createEmpty();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
       isEmpty = false;
     }
   }
@@ -396,12 +420,9 @@ public final class KvStateMachine extends BaseStateMachine {
    */
   @Override
   public long takeSnapshot() {
-    long finished = files.finished();
-    long purgeable = finished < 0 ? finished : retention.limit(finished);
-    if (!files.isBeingWritten()
-        && (policy.isDue(bytesSince, entriesSince, files.latestBytes()) || isSnapshotRequested())) {
-      CompletableFuture<Long> request = snapshotRequest.getAndSet(null);
-      files.begin(view(), request == null ? new CompletableFuture<>() : request);
+    long purgeable = files.purgeable(retention);
+    if (!files.isBeingWritten() && (isSnapshotDue() || isSnapshotRequested())) {
+      beginSnapshot();
     }
     if (purgeable <= reported) {
       return RaftLog.INVALID_LOG_INDEX;
@@ -410,16 +431,74 @@ public final class KvStateMachine extends BaseStateMachine {
     return purgeable;
   }
 
-  private SnapshotView view() {
+  private boolean isSnapshotDue() {
+    return policy.isDue(bytesSince, entriesSince, files.latestBytes());
+  }
+
+  private void beginSnapshot() {
+    CompletableFuture<Long> request = snapshotRequest.getAndSet(null);
     applying.lock();
     try {
+      files.begin(
+          state,
+          getLastAppliedTermIndex(),
+          bytesSince,
+          request == null ? new CompletableFuture<>() : request);
       entriesSince = 0;
       bytesSince = 0;
-      TermIndex applied = getLastAppliedTermIndex();
-      return state.view(applied.getTerm(), applied.getIndex());
     } finally {
       applying.unlock();
     }
+  }
+
+  /**
+   * Bounds the changes that a disk engine keeps on the heap. This cannot wait for {@link
+   * #takeSnapshot}, which Ratis calls only after it has applied all committed entries.
+   */
+  private void sealIfDue(DiskSnapshots disk) {
+    disk.awaitCapacity();
+    if (!disk.isBeingWritten() && (disk.isTreeFull() || isSnapshotDue())) {
+      beginSnapshot();
+    }
+  }
+
+  /** Seals before a shutdown, because a disk engine replays the log slowly. */
+  private void sealLast(DiskSnapshots disk) {
+    disk.awaitSeal();
+    applying.lock();
+    try {
+      if (!isEmpty
+          && !isLoading
+          && !hasFailed
+          && disk.canSeal(getLastAppliedTermIndex().getIndex())) {
+        beginSnapshot();
+      }
+    } finally {
+      applying.unlock();
+    }
+  }
+
+  /** Returns the lowest commit index of all members, as far as this server knows. */
+  private long slowestCommitIndex() {
+    try {
+      return getServer().join().getDivision(getGroupId()).getCommitInfos().stream()
+          .mapToLong(CommitInfoProto::getCommitIndex)
+          .min()
+          .orElse(0);
+    } catch (IOException e) {
+      // The server is closing.
+      return 0;
+    }
+  }
+
+  /** Opens the newest snapshot. Thread-safe. */
+  public SnapshotContent openSnapshot() throws IOException {
+    return files.openLatest();
+  }
+
+  /** Returns the disk usage of the newest snapshot in bytes. Thread-safe; may block on the disk. */
+  public long snapshotBytes() {
+    return files.diskBytes();
   }
 
   @Override
@@ -449,6 +528,9 @@ public final class KvStateMachine extends BaseStateMachine {
     getLifeCycle()
         .checkStateAndClose(
             () -> {
+              if (files instanceof DiskSnapshots disk) {
+                sealLast(disk);
+              }
               files.close();
               CompletableFuture<Long> request = snapshotRequest.get();
               if (request != null) {

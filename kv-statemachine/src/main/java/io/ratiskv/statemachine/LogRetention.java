@@ -39,6 +39,18 @@ public final class LogRetention {
     holds.put(follower, new Hold(neededIndex));
   }
 
+  /**
+   * Returns the first index that a follower needs after its snapshot; {@link Long#MAX_VALUE} if
+   * none does. Unlike {@link #limit}, this leaves it to the caller to bound the log.
+   */
+  synchronized long neededIndex() {
+    holds.values().removeIf(hold -> hold.neededIndex.getAsLong() == Long.MAX_VALUE);
+    return holds.values().stream()
+        .mapToLong(hold -> hold.neededIndex.getAsLong())
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
   /** Returns the index up to which the log may be purged, given what the snapshots allow. */
   synchronized long limit(long purgeable) {
     long limit = purgeable;

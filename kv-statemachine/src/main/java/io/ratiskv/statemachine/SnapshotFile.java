@@ -75,7 +75,7 @@ public record SnapshotFile(Path file, long term, long index) {
     return loaded;
   }
 
-  private void checkName(long foundTerm, long foundIndex) throws CorruptSnapshotException {
+  void checkName(long foundTerm, long foundIndex) throws CorruptSnapshotException {
     if (foundTerm != term || foundIndex != index) {
       throw new CorruptSnapshotException(
           file.toString(),

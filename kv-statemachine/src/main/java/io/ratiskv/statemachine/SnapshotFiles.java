@@ -1,6 +1,8 @@
 package io.ratiskv.statemachine;
 
+import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
+import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.SnapshotView;
 import java.io.IOException;
@@ -15,7 +17,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -25,7 +26,6 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
-import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * <p>When the leader sends a snapshot, Ratis replaces the whole directory but doesn't force it to
  * disk. {@link #loadInstalled} does that.
  */
-final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
+final class SnapshotFiles implements SnapshotStorage {
   /**
    * The number of snapshots kept. At least two, because a follower may still be receiving one when
    * the next is taken.
@@ -68,19 +68,43 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
    */
   private @Nullable CompletableFuture<Long> writing;
 
-  private final LongAdder taken = new LongAdder();
-  private final LongAdder failed = new LongAdder();
-  private final LongAdder nanos = new LongAdder();
-  private volatile long lastMillis;
+  private final SnapshotCounter counter = new SnapshotCounter();
 
-  SnapshotCounts counts() {
-    return new SnapshotCounts(taken.sum(), failed.sum(), nanos.sum(), lastMillis);
+  @Override
+  public SnapshotCounts counts() {
+    return counter.counts();
   }
 
   /** Returns the size of the newest snapshot in bytes; 0 if there is none. */
-  long latestBytes() {
+  @Override
+  public long latestBytes() {
     SnapshotInfo newest = latest;
     return newest == null ? 0 : newest.getFiles().stream().mapToLong(FileInfo::getFileSize).sum();
+  }
+
+  @Override
+  public long diskBytes() {
+    SnapshotInfo newest = latest;
+    return newest == null ? 0 : fileOf(newest).toFile().length();
+  }
+
+  @Override
+  public SnapshotContent openLatest() throws IOException {
+    SnapshotInfo newest = latest;
+    if (newest == null) {
+      throw new IOException("the server has no snapshot");
+    }
+    OptionalLong length = OptionalLong.of(Files.size(fileOf(newest)));
+    return new SnapshotContent(newest.getIndex(), length, Files.newInputStream(fileOf(newest)));
+  }
+
+  private static Path fileOf(SnapshotInfo snapshot) {
+    return snapshot.getFiles().get(0).getPath();
+  }
+
+  @Override
+  public KvState createEmpty() {
+    return KvState.empty(0, FeatureLevel.NEWEST);
   }
 
   @Override
@@ -119,7 +143,8 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
    * @return null if there is no snapshot and none is needed
    * @throws DamagedSnapshotsException if a snapshot is needed and none is usable
    */
-  SnapshotReader.@Nullable Loaded load() throws IOException {
+  @Override
+  public SnapshotReader.@Nullable Loaded load() throws IOException {
     latest = null;
     StartingSnapshot found = StartingSnapshot.load(snapshotDirectory(), logStart());
     if (found == null) {
@@ -143,9 +168,24 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
         TermIndex.valueOf(snapshot.term(), snapshot.index()));
   }
 
+  @Override
+  public SnapshotReader.Loaded install() throws IOException {
+    SnapshotReader.Loaded loaded = loadInstalled();
+    prune();
+    return loaded;
+  }
+
   /** Forces the snapshot that the leader sent to disk, and loads it. */
   SnapshotReader.Loaded loadInstalled() throws IOException {
     latest = null;
+    SnapshotFile installed = forceInstalled();
+    SnapshotReader.Loaded loaded = installed.load();
+    latest = info(installed);
+    return loaded;
+  }
+
+  /** Forces the snapshot that the leader sent to disk, and returns it. */
+  SnapshotFile forceInstalled() throws IOException {
     List<SnapshotFile> files = SnapshotFile.list(snapshotDirectory());
     if (files.isEmpty()) {
       throw new NoSuchFileException(
@@ -158,9 +198,26 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     }
     DurableFiles.forceDirectory(snapshotDirectory());
     DurableFiles.forceParent(snapshotDirectory());
-    SnapshotReader.Loaded loaded = installed.load();
-    latest = info(installed);
-    return loaded;
+    return installed;
+  }
+
+  /** Deletes all files in the snapshot directory, once a database has replaced them. */
+  void deleteAll() throws IOException {
+    for (Path path : list(snapshotDirectory())) {
+      DurableFiles.deleteTree(path);
+    }
+  }
+
+  @Override
+  public void begin(
+      KvState state, TermIndex applied, long logBytes, CompletableFuture<Long> request) {
+    begin(state.view(applied.getTerm(), applied.getIndex()), request);
+  }
+
+  @Override
+  public long purgeable(LogRetention retention) {
+    long finished = finished();
+    return finished < 0 ? finished : retention.limit(finished);
   }
 
   /**
@@ -178,15 +235,12 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     try {
       write(view);
       long purgeable = prune();
-      long took = System.nanoTime() - begun;
-      taken.increment();
-      nanos.add(took);
-      lastMillis = System.currentTimeMillis();
-      LOG.info("took a snapshot at index {} in {} ms", view.index(), took / 1_000_000);
+      long millis = counter.taken(begun);
+      LOG.info("took a snapshot at index {} in {} ms", view.index(), millis);
       request.complete(view.index());
       return purgeable;
     } catch (IOException | RuntimeException e) {
-      failed.increment();
+      counter.failed();
       LOG.error(
           "could not take a snapshot at index {}; the log cannot be compacted and keeps growing",
           view.index(),
@@ -220,7 +274,8 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
    * Returns whether a snapshot is being written, or {@link #finished} hasn't returned its result
    * yet.
    */
-  boolean isBeingWritten() {
+  @Override
+  public boolean isBeingWritten() {
     return writing != null;
   }
 
@@ -278,7 +333,7 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
   }
 
   /** Returns the index of the first entry in the log; empty if there is no log. */
-  private OptionalLong logStart() throws IOException {
+  OptionalLong logStart() throws IOException {
     return list(directory().getCurrentDir().toPath()).stream()
         .map(path -> SEGMENT.matcher(path.getFileName().toString()))
         .filter(Matcher::matches)
@@ -303,7 +358,11 @@ final class SnapshotFiles implements StateMachineStorage, AutoCloseable {
     return found;
   }
 
-  private Path snapshotDirectory() {
+  Path groupDirectory() {
+    return directory().getRoot().toPath();
+  }
+
+  Path snapshotDirectory() {
     return directory().getStateMachineDir().toPath();
   }
 

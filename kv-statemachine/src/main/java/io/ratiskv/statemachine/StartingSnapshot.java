@@ -29,6 +29,17 @@ public record StartingSnapshot(
    */
   public static @Nullable StartingSnapshot load(Path directory, OptionalLong logStart)
       throws IOException {
+    return load(directory, logStart, SnapshotFile::load);
+  }
+
+  /** Loads a snapshot file, or throws a {@link CorruptSnapshotException}. */
+  interface Loader {
+    SnapshotReader.Loaded load(SnapshotFile file) throws IOException;
+  }
+
+  /** Finds the starting snapshot like {@link #load(Path, OptionalLong)}, with another loader. */
+  static @Nullable StartingSnapshot load(Path directory, OptionalLong logStart, Loader loader)
+      throws IOException {
     List<SnapshotFile> corrupt = new ArrayList<>();
     StringBuilder faults = new StringBuilder();
     for (SnapshotFile file : SnapshotFile.list(directory)) {
@@ -37,7 +48,7 @@ public record StartingSnapshot(
         break;
       }
       try {
-        return new StartingSnapshot(file, file.load(), corrupt, faults.toString());
+        return new StartingSnapshot(file, loader.load(file), corrupt, faults.toString());
       } catch (CorruptSnapshotException e) {
         corrupt.add(file);
         faults.append(e.getMessage()).append("; ");

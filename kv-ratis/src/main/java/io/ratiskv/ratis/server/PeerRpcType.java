@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server;
 
 import io.ratiskv.statemachine.KvStateMachine;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.Parameters;
@@ -16,6 +17,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.thirdparty.io.grpc.Context;
@@ -72,6 +74,9 @@ public final class PeerRpcType implements RpcType {
     private final PeerLink link;
     private final long heartbeatMillis;
 
+    /** The last transfer of a database. Ratis abandons it without notice if it fails. */
+    private @Nullable SnapshotRequests transfer;
+
     Appender(
         RaftServer.Division division, LeaderState state, FollowerInfo follower, PeerLink link) {
       super(division, state, follower);
@@ -86,6 +91,7 @@ public final class PeerRpcType implements RpcType {
       try {
         super.run();
       } finally {
+        endTransfer();
         linked.detach(previous);
         link.replicationStopped();
       }
@@ -122,6 +128,7 @@ public final class PeerRpcType implements RpcType {
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long id, boolean heartbeat)
         throws RaftLogIOException {
+      endTransfer();
       if (!heartbeat && isWindowFull() && getHeartbeatWaitTimeMs() > 0) {
         return null;
       }
@@ -137,8 +144,34 @@ public final class PeerRpcType implements RpcType {
         String requestId, SnapshotInfo snapshot) {
       if (getServer().getStateMachine() instanceof KvStateMachine machine) {
         machine.retention().hold(getFollowerId().toString(), () -> neededIndex(snapshot));
+        if (snapshot.getFiles().isEmpty()) {
+          return chunks.of(() -> beginTransfer(machine, requestId, snapshot.getTermIndex()));
+        }
       }
       return chunks.of(super.newInstallSnapshotRequests(requestId, snapshot));
+    }
+
+    private SnapshotRequests beginTransfer(KvStateMachine machine, String id, TermIndex last) {
+      endTransfer();
+      try {
+        // A notification has the same envelope as a chunk, which replaces its body.
+        transfer =
+            new SnapshotRequests(
+                machine.openSnapshot(),
+                last,
+                id,
+                () -> newInstallSnapshotNotificationRequest(last));
+        return transfer;
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    private void endTransfer() {
+      if (transfer != null) {
+        transfer.close();
+        transfer = null;
+      }
     }
 
     /**

@@ -10,6 +10,7 @@ import io.ratiskv.ratis.Raft;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
+import io.ratiskv.statemachine.SnapshotContent;
 import io.ratiskv.statemachine.core.KvState;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -310,10 +311,14 @@ public final class RatisRaft implements Raft {
     return latest == null ? -1 : latest.getIndex();
   }
 
-  /** Returns the newest snapshot file. A newer snapshot may replace it before it is opened. */
-  public Optional<Path> snapshotFile() {
-    return Optional.ofNullable(division.getStateMachine().getLatestSnapshot())
-        .map(snapshot -> snapshot.getFiles().get(0).getPath());
+  /** Opens the newest snapshot. The caller must close it. */
+  public SnapshotContent openSnapshot() throws IOException {
+    return machine().openSnapshot();
+  }
+
+  /** Returns the disk usage of the newest snapshot in bytes. May block on the disk. */
+  public long snapshotBytes() {
+    return machine().snapshotBytes();
   }
 
   public SnapshotCounts snapshotCounts() {

@@ -80,7 +80,11 @@ public final class RatisServer implements Closeable {
             .setStateMachineRegistry(
                 id ->
                     new KvStateMachine(
-                        config.snapshots(), guard, guard::membersWritten, guard::persistVote))
+                        config.snapshots(),
+                        config.storage(),
+                        guard,
+                        guard::membersWritten,
+                        guard::persistVote))
             // The default, FORMAT, fails if the directory already exists.
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();

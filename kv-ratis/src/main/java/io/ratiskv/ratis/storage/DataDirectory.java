@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.StorageConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
@@ -269,13 +270,14 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Checks the data before Ratis opens it, and repairs what a crash can leave.
+   * Checks the data before Ratis opens it, and repairs what a crash can leave. For the memory
+   * engine it converts a database to a snapshot file; the disk engine imports files when it starts.
    *
    * @param self this server, as it is configured now
    * @param members the configured members
    * @throws DataDirectoryException if the data is corrupt, missing or from another epoch
    */
-  public void prepareRaft(Peer self, List<Peer> members) throws IOException {
+  public void prepareRaft(Peer self, List<Peer> members, StorageConfig storage) throws IOException {
     for (Block block : Block.values()) {
       if (Files.exists(file(block))) {
         String reason = new String(Files.readAllBytes(file(block)), UTF_8).strip();
@@ -284,7 +286,15 @@ public final class DataDirectory implements AutoCloseable {
             block == Block.REPLACED);
       }
     }
-    raftDirectory().prepare(self, members);
+    RaftDirectory raft = raftDirectory();
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    if (!storage.isOnDisk()) {
+      raft.checkHeap(heapBytes);
+      raft.database().convertToFile(raft.snapshots(), heapBytes);
+    }
+    raft.prepare(self, members);
+    // The format is raised before a database is created, and lowered after it was deleted.
+    update(incarnation.withDatabase(storage.isOnDisk()));
   }
 
   /** Durably makes {@link #prepareRaft} fail with this message until the data is set aside. */

@@ -40,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * @param ran whether Raft has run with this directory, and so may have voted or acknowledged
  *     entries
  * @param epoch the cluster's epoch; 0 until the server is a member
+ * @param hasDatabase whether the directory may hold a disk engine's database. It then has format 2,
+ *     which releases without that engine reject
  */
 public record Incarnation(
     ServerIdentity server,
@@ -47,7 +49,8 @@ public record Incarnation(
     Status status,
     Map<String, String> initialMembers,
     boolean ran,
-    long epoch) {
+    long epoch,
+    boolean hasDatabase) {
   /** How a server became a member of its cluster. */
   public enum Status {
     /** The server is not a member yet. */
@@ -62,9 +65,10 @@ public record Incarnation(
   static final String TEMPORARY_FILE_NAME = FILE_NAME + ".tmp";
 
   private static final String FORMAT = "format=1\n";
+  private static final String DATABASE_FORMAT = "format=2\n";
   private static final Pattern LINES =
       Pattern.compile(
-          FORMAT
+          ("(?:" + FORMAT + "|" + DATABASE_FORMAT + ")")
               + "cluster=(.+)\nserver=(.+)\nincarnation=(.+)\nstatus=(new|initial|joined)\n"
               + "ran=(true|false)\nepoch=(\\d+)\n((?:member\\..+=.+\n)*)");
   private static final String CHECKSUM = "crc32c=";
@@ -77,6 +81,17 @@ public record Incarnation(
 
   public Incarnation {
     initialMembers = Collections.unmodifiableMap(new TreeMap<>(initialMembers));
+  }
+
+  /** Creates the incarnation of a directory without a database. */
+  public Incarnation(
+      ServerIdentity server,
+      String number,
+      Status status,
+      Map<String, String> initialMembers,
+      boolean ran,
+      long epoch) {
+    this(server, number, status, initialMembers, ran, epoch, false);
   }
 
   /** Creates the incarnation of a server that is not a member yet. */
@@ -130,7 +145,11 @@ public record Incarnation(
   }
 
   public Incarnation asRunning() {
-    return new Incarnation(server, number, status, initialMembers, true, epoch);
+    return new Incarnation(server, number, status, initialMembers, true, epoch, hasDatabase);
+  }
+
+  Incarnation withDatabase(boolean value) {
+    return new Incarnation(server, number, status, initialMembers, ran, epoch, value);
   }
 
   public boolean isMember() {
@@ -169,10 +188,10 @@ public record Incarnation(
     }
     String lines = text.substring(0, Math.max(0, text.lastIndexOf(CHECKSUM)));
     boolean isIntact = text.equals(withChecksum(lines));
-    if (isIntact && !lines.startsWith(FORMAT)) {
+    if (isIntact && !lines.startsWith(FORMAT) && !lines.startsWith(DATABASE_FORMAT)) {
       throw new DataDirectoryException(
           file,
-          "format 1",
+          "format 1 or 2",
           lines.lines().findFirst().orElse("nothing"),
           "start the server with the version of Ratis KV that wrote it, or a newer one");
     }
@@ -191,12 +210,13 @@ public record Incarnation(
             .map(line -> line.substring("member.".length()).split("=", 2))
             .collect(Collectors.toMap(member -> member[0], member -> member[1])),
         Boolean.parseBoolean(found.group(5)),
-        Long.parseUnsignedLong(found.group(6)));
+        Long.parseUnsignedLong(found.group(6)),
+        lines.startsWith(DATABASE_FORMAT));
   }
 
   /** Writes the identity file durably and atomically. */
   void write(Path directory) throws IOException {
-    StringBuilder lines = new StringBuilder(FORMAT);
+    StringBuilder lines = new StringBuilder(hasDatabase ? DATABASE_FORMAT : FORMAT);
     lines.append("cluster=").append(server.cluster()).append('\n');
     lines.append("server=").append(server.server()).append('\n');
     lines.append("incarnation=").append(number).append('\n');

@@ -1,12 +1,17 @@
 package io.ratiskv.ratis.storage;
 
+import io.ratiskv.statemachine.DamagedSnapshotsException;
+import io.ratiskv.statemachine.DatabaseDirectory;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.StartingSnapshot;
 import io.ratiskv.statemachine.core.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.SnapshotExport;
+import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
+import io.ratiskv.statemachine.core.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +31,9 @@ public final class OfflineData implements AutoCloseable {
   private final @Nullable DirectoryLock lock;
   private final Incarnation incarnation;
   private final RaftDirectory raft;
+
+  /** The databases that the views from {@link #state} read. */
+  private final List<DatabaseDirectory.Opened> databases = new ArrayList<>();
 
   private OfflineData(Path root, @Nullable DirectoryLock lock, Incarnation incarnation) {
     this.lock = lock;
@@ -131,8 +139,30 @@ public final class OfflineData implements AutoCloseable {
         snapshots.add(new Snapshot(file.file(), null, String.valueOf(e.getMessage())));
       }
     }
+    if (raft.database().exists()) {
+      Snapshot database = checkDatabase();
+      snapshots.add(database);
+      SnapshotSummary summary = database.summary();
+      if (summary != null
+          && new SnapshotFile(database.file(), summary.term(), summary.index())
+              .isAfter(lastTerm, lastIndex)) {
+        lastTerm = summary.term();
+        lastIndex = summary.index();
+      }
+    }
     LogEntryProto latest = Collections.max(members, Comparator.comparing(LogEntryProto::getIndex));
     return new Contents(raft.vote(), members(latest), snapshots, log, lastTerm, lastIndex);
+  }
+
+  /** Reads all keys and values of the database, and verifies them as a snapshot. */
+  private Snapshot checkDatabase() throws IOException {
+    Path path = raft.database().path();
+    try (DatabaseDirectory.Opened opened = raft.database().openReadOnly();
+        SnapshotExport export = opened.state().export()) {
+      return new Snapshot(path, SnapshotReader.check(path.toString(), export), "");
+    } catch (CorruptSnapshotException | DamagedSnapshotsException | StorageException e) {
+      return new Snapshot(path, null, String.valueOf(e.getMessage()));
+    }
   }
 
   private static List<String> members(LogEntryProto entry) {
@@ -143,7 +173,7 @@ public final class OfflineData implements AutoCloseable {
 
   /**
    * Restores the state: the newest intact snapshot with all later entries of the log applied,
-   * committed or not.
+   * committed or not. The view is valid until this object is closed.
    *
    * @throws IOException if data is corrupt or missing; the message says which
    */
@@ -152,13 +182,30 @@ public final class OfflineData implements AutoCloseable {
     raft.checkNewestSnapshot(log);
     OptionalLong start =
         log.entries() == 0 ? OptionalLong.empty() : OptionalLong.of(log.firstIndex());
-    Replay replay = new Replay(StartingSnapshot.load(raft.snapshots(), start));
+    Replay replay = new Replay(startingState(start));
     RaftLog.read(raft.log(), replay::apply);
     return replay.state.view(replay.term, replay.index);
   }
 
+  /** Loads the database, unless a snapshot file is newer; null if there is neither. */
+  private SnapshotReader.@Nullable Loaded startingState(OptionalLong logStart) throws IOException {
+    if (raft.database().exists()) {
+      DatabaseDirectory.Opened opened = raft.database().openReadOnly();
+      databases.add(opened);
+      SnapshotReader.Loaded loaded = opened.state().loaded();
+      if (SnapshotFile.list(raft.snapshots()).stream()
+          .noneMatch(file -> file.isAfter(loaded.term(), loaded.index()))) {
+        raft.database().checkLogContinues(loaded.index(), logStart);
+        return loaded;
+      }
+    }
+    StartingSnapshot snapshot = StartingSnapshot.load(raft.snapshots(), logStart);
+    return snapshot == null ? null : snapshot.loaded();
+  }
+
   @Override
   public void close() throws IOException {
+    databases.forEach(DatabaseDirectory.Opened::close);
     if (lock != null) {
       lock.close();
     }
@@ -171,10 +218,10 @@ public final class OfflineData implements AutoCloseable {
     private long index;
 
     /** Starts with a snapshot, or with the empty state. */
-    Replay(@Nullable StartingSnapshot snapshot) {
-      state = snapshot == null ? KvState.empty() : snapshot.loaded().state();
-      term = snapshot == null ? 0 : snapshot.file().term();
-      index = snapshot == null ? -1 : snapshot.file().index();
+    Replay(SnapshotReader.@Nullable Loaded snapshot) {
+      state = snapshot == null ? KvState.empty() : snapshot.state();
+      term = snapshot == null ? 0 : snapshot.term();
+      index = snapshot == null ? -1 : snapshot.index();
     }
 
     /**

@@ -3,6 +3,7 @@ package io.ratiskv.ratis.storage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.ratis.Peer;
+import io.ratiskv.statemachine.DatabaseDirectory;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.SnapshotReader;
@@ -34,6 +35,7 @@ import org.slf4j.LoggerFactory;
  *   vote-TERM-CRC    see VoteChecksum
  *   raft-meta.conf   a LogEntryProto with the members; absent if they have never changed
  * sm/                the snapshots
+ * db/                the disk engine's snapshot; see DatabaseDirectory
  * </pre>
  *
  * {@link #prepare} checks all of it before Ratis opens it, and repairs what a crash can leave. If
@@ -69,6 +71,10 @@ public record RaftDirectory(Path path, Incarnation owner) {
 
   Path snapshots() {
     return path.resolve("sm");
+  }
+
+  DatabaseDirectory database() {
+    return new DatabaseDirectory(path);
   }
 
   Path voteFile() {
@@ -147,7 +153,6 @@ public record RaftDirectory(Path path, Incarnation owner) {
    * @throws DataDirectoryException if the data is corrupt, missing or from another epoch
    */
   void prepare(Peer self, List<Peer> members) throws IOException {
-    checkHeap(Runtime.getRuntime().maxMemory());
     RaftLog log = RaftLog.repair(log());
     check(log.lastTerm());
     checkNewestSnapshot(log);
@@ -199,6 +204,7 @@ public record RaftDirectory(Path path, Incarnation owner) {
     // An initial member always starts with a snapshot (see NewCluster). If that is gone, it must
     // not start as if its cluster were empty.
     if (snapshots.isEmpty()
+        && !database().exists()
         && lastTerm < 0
         && owner.status() == Incarnation.Status.INITIAL
         && !isInstallingSnapshot()) {

@@ -8,6 +8,7 @@ import io.ratiskv.statemachine.ApplyBacklog;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
@@ -53,6 +54,7 @@ class BackpressureTest {
   private final KvStateMachine machine =
       new KvStateMachine(
           SnapshotPolicy.DEFAULT,
+          StorageConfig.DEFAULT,
           (reason, message, cause) -> {
             throw new AssertionError(message, cause);
           },

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -81,7 +82,7 @@ class DataDirectoryTest {
     Files.delete(root.resolve("raft"));
     Peer self = new Peer("s1", "127.0.0.1:1", "127.0.0.1:2");
     try (DataDirectory directory = DataDirectory.open(root, S1)) {
-      assertThatThrownBy(() -> directory.prepareRaft(self, List.of(self)))
+      assertThatThrownBy(() -> directory.prepareRaft(self, List.of(self), StorageConfig.DEFAULT))
           .hasMessageContaining("If the files were moved, move them back");
     }
     assertThat(root.resolve("raft")).doesNotExist();

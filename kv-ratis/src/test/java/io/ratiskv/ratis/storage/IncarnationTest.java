@@ -64,14 +64,25 @@ class IncarnationTest {
 
   @Test
   void aNewerFormatIsRejectedButNotReportedAsCorruption() throws IOException {
-    Files.writeString(path, withChecksum("format=2\nanything\n"));
+    Files.writeString(path, withChecksum("format=3\nanything\n"));
     assertThatThrownBy(() -> Incarnation.read(directory))
         .isInstanceOf(DataDirectoryException.class)
         .hasMessage(
             path
-                + ": expected format 1, found format=2; start the server with the version of Ratis"
+                + ": expected format 1 or 2, found format=3; start the server with the version of Ratis"
                 + " KV that wrote it, or a newer one")
         .matches(e -> !((DataDirectoryException) e).isDataLost());
+  }
+
+  @Test
+  void aDirectoryWithADatabaseHasFormatTwoUntilTheDatabaseIsGone() throws IOException {
+    Incarnation onDisk = Incarnation.create(N1).asJoined(7).withDatabase(true).asRunning();
+    onDisk.write(directory);
+    assertThat(path).content().startsWith("format=2\n");
+    assertThat(Incarnation.read(directory)).isEqualTo(onDisk);
+
+    onDisk.withDatabase(false).write(directory);
+    assertThat(path).content().startsWith("format=1\n");
   }
 
   @Test

@@ -27,6 +27,7 @@ import io.ratiskv.ratis.server.LeadershipTransfer;
 import io.ratiskv.ratis.server.Snapshots;
 import io.ratiskv.service.commit.Background;
 import io.ratiskv.service.monitor.StatusReport;
+import io.ratiskv.statemachine.SnapshotContent;
 import io.ratiskv.statemachine.core.EntryDecoder;
 import io.ratiskv.statemachine.core.MalformedException;
 import java.util.concurrent.CompletableFuture;
@@ -132,7 +133,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
         () ->
             (request.getStale() ? CompletableFuture.completedFuture(request) : parameters.current())
                 .thenComposeAsync(current -> snapshotForBackup(), Background.THREADS)
-                .thenApply(index -> status.raft().snapshotFile().orElseThrow()),
+                .<SnapshotContent.Source>thenApply(index -> status.raft()::openSnapshot),
         (ServerCallStreamObserver<BackupPart>) out);
   }
 

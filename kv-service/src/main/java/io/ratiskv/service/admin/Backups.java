@@ -4,9 +4,8 @@ import static io.ratiskv.ratis.server.AdminFailures.retryable;
 
 import io.ratiskv.protocol.v1.BackupPart;
 import io.ratiskv.statemachine.DaemonThreads;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.ratiskv.statemachine.SnapshotContent;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -24,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams snapshot files to operators, one backup at a time. Each backup has a dedicated thread,
- * which blocks while the receiver is slow.
+ * Streams snapshots to operators, one backup at a time. Each backup has a dedicated thread, which
+ * blocks while the receiver is slow.
  */
 final class Backups {
   private static final Logger LOG = LoggerFactory.getLogger(Backups.class);
@@ -42,12 +41,14 @@ final class Backups {
    *
    * @param source starts taking a snapshot, without blocking
    */
-  void send(Supplier<CompletableFuture<Path>> source, ServerCallStreamObserver<BackupPart> out) {
+  void send(
+      Supplier<CompletableFuture<SnapshotContent.Source>> source,
+      ServerCallStreamObserver<BackupPart> out) {
     if (!busy.compareAndSet(false, true)) {
       out.onError(retryable("another backup is in progress"));
       return;
     }
-    CompletableFuture<Path> snapshot = source.get();
+    CompletableFuture<SnapshotContent.Source> snapshot = source.get();
     Semaphore changes = new Semaphore(0);
     out.setOnReadyHandler(changes::release);
     out.setOnCancelHandler(
@@ -68,20 +69,13 @@ final class Backups {
   }
 
   private static void send(
-      CompletableFuture<Path> snapshot,
+      CompletableFuture<SnapshotContent.Source> snapshot,
       ServerCallStreamObserver<BackupPart> out,
       Semaphore changes) {
     try {
-      Path file = snapshot.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-      BackupPart.Builder part = BackupPart.newBuilder().setTotalBytes(Files.size(file));
-      try (InputStream in = Files.newInputStream(file)) {
-        for (byte[] bytes = in.readNBytes(PART_BYTES);
-            bytes.length > 0;
-            bytes = in.readNBytes(PART_BYTES)) {
-          awaitReady(out, changes);
-          out.onNext(part.setContent(UnsafeByteOperations.unsafeWrap(bytes)).build());
-          part.clear();
-        }
+      try (SnapshotContent content =
+          snapshot.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).open()) {
+        sendParts(content, out, changes);
       }
       out.onCompleted();
     } catch (CancellationException e) {
@@ -95,6 +89,25 @@ final class Backups {
         out.onError(
             retryable("the snapshot could not be taken or sent. Check the leader's log and retry"));
       }
+    }
+  }
+
+  /** Sends the total length in the first part if it is known, and otherwise in a last part. */
+  private static void sendParts(
+      SnapshotContent content, ServerCallStreamObserver<BackupPart> out, Semaphore changes)
+      throws IOException, InterruptedException, TimeoutException {
+    BackupPart.Builder part = BackupPart.newBuilder().setTotalBytes(content.length().orElse(0));
+    long sent = 0;
+    for (byte[] bytes = content.bytes().readNBytes(PART_BYTES);
+        bytes.length > 0;
+        bytes = content.bytes().readNBytes(PART_BYTES)) {
+      awaitReady(out, changes);
+      out.onNext(part.setContent(UnsafeByteOperations.unsafeWrap(bytes)).build());
+      part.clear();
+      sent += bytes.length;
+    }
+    if (content.length().isEmpty()) {
+      out.onNext(part.setTotalBytes(sent).build());
     }
   }
 

@@ -22,6 +22,7 @@ public final class RatisMapping {
         admin == null ? null : port(admin, adminTls),
         config.electionTimeout(),
         config.snapshots(),
+        config.storage(),
         config.segmentBytes());
   }
 

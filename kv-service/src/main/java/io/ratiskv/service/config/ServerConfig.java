@@ -4,6 +4,7 @@ import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.StorageConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param listenClient where the client port listens; null: at this member's advertised address
  * @param listenPeer where the peer port listens; null: at this member's advertised address
  * @param httpHosts additional host names under which the HTTP port accepts requests without TLS
+ * @param storage the storage engine
  */
 public record ServerConfig(
     String cluster,
@@ -51,7 +53,8 @@ public record ServerConfig(
     Duration electionTimeout,
     Member.@Nullable Endpoint listenClient,
     Member.@Nullable Endpoint listenPeer,
-    List<String> httpHosts) {
+    List<String> httpHosts,
+    StorageConfig storage) {
   /** The default election timeout, which tolerates leader pauses of up to 0.9 s. */
   public static final Duration DEFAULT_ELECTION_TIMEOUT = RaftConfig.DEFAULT_ELECTION_TIMEOUT;
 
@@ -95,6 +98,46 @@ public record ServerConfig(
               .formatted(ratisAdmin, member));
     }
     check(ids.contains(id), "server ID " + id + " is not one of " + ids);
+  }
+
+  /** The constructor without a storage engine, which selects memory. Prefer {@link #builder}. */
+  public ServerConfig(
+      String cluster,
+      String id,
+      List<Member> members,
+      boolean joins,
+      boolean autoRejoin,
+      Path data,
+      SnapshotPolicy snapshots,
+      ServiceLimits limits,
+      Member.@Nullable Endpoint http,
+      SecurityConfig security,
+      Member.@Nullable Endpoint ratisAdmin,
+      Member.@Nullable Endpoint redis,
+      int featureLevel,
+      Duration electionTimeout,
+      Member.@Nullable Endpoint listenClient,
+      Member.@Nullable Endpoint listenPeer,
+      List<String> httpHosts) {
+    this(
+        cluster,
+        id,
+        members,
+        joins,
+        autoRejoin,
+        data,
+        snapshots,
+        limits,
+        http,
+        security,
+        ratisAdmin,
+        redis,
+        featureLevel,
+        electionTimeout,
+        listenClient,
+        listenPeer,
+        httpHosts,
+        StorageConfig.DEFAULT);
   }
 
   /** The constructor of release 0.2.0. Prefer {@link #builder}. */
@@ -216,7 +259,8 @@ public record ServerConfig(
         electionTimeout,
         listenClient,
         listenPeer,
-        httpHosts);
+        httpHosts,
+        storage);
   }
 
   /**
@@ -249,6 +293,7 @@ public record ServerConfig(
     private Member.@Nullable Endpoint listenClient;
     private Member.@Nullable Endpoint listenPeer;
     private List<String> httpHosts = List.of();
+    private StorageConfig storage = StorageConfig.DEFAULT;
 
     private Builder(String cluster, String id, List<Member> members, Path data) {
       this.cluster = cluster;
@@ -317,6 +362,11 @@ public record ServerConfig(
       return this;
     }
 
+    public Builder storage(StorageConfig value) {
+      storage = value;
+      return this;
+    }
+
     public Builder featureLevel(int value) {
       featureLevel = value;
       return this;
@@ -349,7 +399,8 @@ public record ServerConfig(
           electionTimeout,
           listenClient,
           listenPeer,
-          httpHosts);
+          httpHosts,
+          storage);
     }
   }
 }

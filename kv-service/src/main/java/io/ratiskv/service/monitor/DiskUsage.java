@@ -39,10 +39,7 @@ public final class DiskUsage implements AutoCloseable {
       for (File segment : segments == null ? new File[0] : segments) {
         log += segment.length();
       }
-      return new Sizes(
-          log,
-          directory.getUsableSpace(),
-          raft.snapshotFile().map(file -> file.toFile().length()).orElse(0L));
+      return new Sizes(log, directory.getUsableSpace(), raft.snapshotBytes());
     }
   }
 

@@ -3,7 +3,7 @@ package io.ratiskv.service.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.BackupPart;
-import java.nio.file.Path;
+import io.ratiskv.statemachine.SnapshotContent;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.Status;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class BackupsTest {
   /** A snapshot that never completes. */
-  private final CompletableFuture<Path> snapshot = new CompletableFuture<>();
+  private final CompletableFuture<SnapshotContent.Source> snapshot = new CompletableFuture<>();
 
   private final Backups backups = new Backups();
 

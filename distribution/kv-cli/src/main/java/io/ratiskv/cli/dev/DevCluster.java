@@ -10,6 +10,7 @@ import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.statemachine.StorageConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,8 +38,8 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
    *
    * @throws IllegalArgumentException if a port is out of range
    */
-  static DevCluster at(Path data, int port, ServiceLimits limits) {
-    return of(data, 3, limits, (server, kind) -> port + server + 100 * kind);
+  static DevCluster at(Path data, int port, ServiceLimits limits, StorageConfig storage) {
+    return of(data, 3, limits, storage, (server, kind) -> port + server + 100 * kind);
   }
 
   /** Returns servers on free ports, with a new temporary directory in {@code parent}. */
@@ -47,7 +48,12 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
     Files.createDirectories(parent);
     Path data = Files.createTempDirectory(parent.toAbsolutePath().normalize(), "kv-");
     List<Integer> ports = FreePorts.next(PORTS * count);
-    return of(data, count, limits, (server, kind) -> ports.get(PORTS * server + kind));
+    return of(
+        data,
+        count,
+        limits,
+        StorageConfig.DEFAULT,
+        (server, kind) -> ports.get(PORTS * server + kind));
   }
 
   /**
@@ -56,7 +62,7 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
    * @param ports maps a server index and a port kind (0 client, 1 peer, 2 HTTP, 3 Redis) to a port
    */
   private static DevCluster of(
-      Path data, int count, ServiceLimits limits, IntBinaryOperator ports) {
+      Path data, int count, ServiceLimits limits, StorageConfig storage, IntBinaryOperator ports) {
     List<Member> members =
         IntStream.range(0, count)
             .mapToObj(i -> new Member("n" + (i + 1), at(ports, i, 0), at(ports, i, 1)))
@@ -68,6 +74,7 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
                   String id = members.get(i).id();
                   return ServerConfig.builder(NAME, id, members, data.resolve(id))
                       .limits(limits)
+                      .storage(storage)
                       .http(at(ports, i, 2))
                       .redis(at(ports, i, 3))
                       .build();

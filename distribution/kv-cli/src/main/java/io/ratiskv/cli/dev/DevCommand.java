@@ -8,6 +8,7 @@ import io.ratiskv.cli.server.Foreground;
 import io.ratiskv.cli.server.LocalServers;
 import io.ratiskv.cli.server.ServerLog;
 import io.ratiskv.cli.server.Servers;
+import io.ratiskv.cli.server.StorageOptions;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;
@@ -16,6 +17,7 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -58,6 +60,8 @@ public final class DevCommand implements Callable<Integer> {
               + " goes to DIR/ID.log.")
   private boolean processes;
 
+  @Mixin private StorageOptions storage = new StorageOptions();
+
   public DevCommand(Shell shell) {
     this.shell = shell;
   }
@@ -74,7 +78,8 @@ public final class DevCommand implements Callable<Integer> {
 
   private DevCluster cluster(Path directory) {
     try {
-      return DevCluster.at(directory, port, ServiceLimits.forEachOf(processes ? 1 : 3));
+      return DevCluster.at(
+          directory, port, ServiceLimits.forEachOf(processes ? 1 : 3), storage.config());
     } catch (IllegalArgumentException e) {
       throw new CommandException(ExitCode.USAGE, "--port: " + e.getMessage(), e);
     }

@@ -125,6 +125,8 @@ public final class ServerOptions {
               + " --servers.")
   @Nullable String listenPeer;
 
+  @Mixin StorageOptions storage = new StorageOptions();
+
   @Mixin FileOption file = new FileOption();
 
   @Mixin SecurityOptions security = new SecurityOptions();
@@ -196,6 +198,7 @@ public final class ServerOptions {
               maxData == null
                   ? ServiceLimits.DEFAULT
                   : ServiceLimits.DEFAULT.withDataBytes(maxData))
+          .storage(storage.config())
           .http(endpoint(http))
           .security(security.config())
           .ratisAdmin(endpoint(ratisAdmin))
@@ -254,6 +257,7 @@ public final class ServerOptions {
         "--election-timeout",
         config.electionTimeout().toMillis() + "ms",
         ServerConfig.DEFAULT_ELECTION_TIMEOUT.toMillis() + "ms");
+    StorageOptions.addWords(words, config.storage());
     add(words, "--listen-client", config.listenClient(), "");
     add(words, "--listen-peer", config.listenPeer(), "");
     add(words, "--http", config.http(), "");

@@ -42,6 +42,7 @@ class ServerOptionsTest {
       case "ID=HOST:PORT/HOST:PORT,..." -> "=n1=127.0.0.1:7001/127.0.0.1:7101";
       case "HOST:PORT" -> "=127.0.0.1:" + unique;
       case "FILE", "DIR" -> "=/path" + unique;
+      case "ENGINE" -> "=rocksdb";
       case "NUMBER" -> "=" + unique;
       case "SIZE" -> "=" + unique + "KiB";
       case "DURATION" -> "=" + unique + "ms";

@@ -1,0 +1,170 @@
+package io.ratiskv.rocksdb;
+
+import io.ratiskv.statemachine.core.Base;
+import io.ratiskv.statemachine.core.StorageException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.PerfContext;
+import org.rocksdb.PerfLevel;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+import org.rocksdb.Snapshot;
+
+/** A {@link Base} that is a RocksDB snapshot. Each read and each cursor holds a reference to it. */
+final class RocksBase implements Base {
+  private final RocksDB db;
+  private final NativeGuard guard;
+
+  /** Null for a read-only database, which never changes. */
+  private final @Nullable Snapshot snapshot;
+
+  private final ReadOptions options = new ReadOptions();
+  private final AtomicInteger references = new AtomicInteger(1);
+
+  /** Takes a snapshot. Must be called inside {@link NativeGuard#call}. */
+  RocksBase(RocksDB db, NativeGuard guard, boolean isReadOnly) {
+    this.db = db;
+    this.guard = guard;
+    this.snapshot = isReadOnly ? null : db.getSnapshot();
+    options.setSnapshot(snapshot);
+    guard.register(
+        this,
+        () -> {
+          options.close();
+          db.releaseSnapshot(snapshot);
+        });
+  }
+
+  /** Reads one row. RocksDB's {@code multiGet} is unusable: it reports a corrupt row as absent. */
+  @Override
+  public byte @Nullable [] get(byte[] row) {
+    retain();
+    try {
+      return guard.<byte @Nullable []>call(() -> db.get(options, row));
+    } finally {
+      release();
+    }
+  }
+
+  @Override
+  public Cursor cursor(byte[] from, byte[] end, boolean descending) {
+    retain();
+    try {
+      return guard.call(() -> new RocksCursor(from, end, descending));
+    } catch (RuntimeException e) {
+      release();
+      throw e;
+    }
+  }
+
+  @Override
+  public void retain() {
+    if (references.getAndUpdate(count -> count == 0 ? 0 : count + 1) == 0) {
+      throw new StorageException(
+          "the data was read too late: the server no longer keeps this version of it", false, null);
+    }
+  }
+
+  @Override
+  public void release() {
+    if (references.decrementAndGet() == 0) {
+      guard.free(this);
+    }
+  }
+
+  private final class RocksCursor implements Cursor {
+    private final RocksIterator iterator;
+    private final boolean descending;
+    private boolean hasStarted;
+    private boolean isClosed;
+    private byte[] row = {};
+    private byte[] value = {};
+
+    RocksCursor(byte[] from, byte[] end, boolean descending) {
+      this.descending = descending;
+      // The bounds keep RocksDB from passing tombstones outside the range.
+      Slice lower = new Slice(from);
+      Slice upper = new Slice(end);
+      ReadOptions bounded = new ReadOptions();
+      bounded.setSnapshot(snapshot).setIterateLowerBound(lower).setIterateUpperBound(upper);
+      iterator = db.newIterator(bounded);
+      guard.register(
+          this,
+          () -> {
+            iterator.close();
+            bounded.close();
+            lower.close();
+            upper.close();
+          });
+    }
+
+    @Override
+    public boolean next() {
+      if (isClosed) {
+        throw new IllegalStateException("the cursor is closed");
+      }
+      return guard.call(this::advance);
+    }
+
+    private boolean advance() throws RocksDBException {
+      if (hasStarted && !iterator.isValid()) {
+        throw new IllegalStateException("the cursor has ended or failed");
+      }
+      // The level is per thread, and enables the count in tombstones().
+      db.setPerfLevel(PerfLevel.ENABLE_COUNT);
+      if (hasStarted && descending) {
+        iterator.prev();
+      } else if (hasStarted) {
+        iterator.next();
+      } else if (descending) {
+        iterator.seekToLast();
+      } else {
+        iterator.seekToFirst();
+      }
+      hasStarted = true;
+      if (!iterator.isValid()) {
+        // After a failed read, the iterator looks as if it had ended.
+        iterator.status();
+        return false;
+      }
+      row = iterator.key();
+      value = iterator.value();
+      return true;
+    }
+
+    @Override
+    public byte[] row() {
+      return row;
+    }
+
+    @Override
+    public byte[] value() {
+      return value;
+    }
+
+    @Override
+    public long tombstones() {
+      return guard.call(
+          () -> {
+            PerfContext counts = db.getPerfContext();
+            long skipped = counts.getInternalDeleteSkippedCount();
+            if (skipped > 0) {
+              counts.reset();
+            }
+            return skipped;
+          });
+    }
+
+    @Override
+    public void close() {
+      if (!isClosed) {
+        isClosed = true;
+        guard.free(this);
+        release();
+      }
+    }
+  }
+}

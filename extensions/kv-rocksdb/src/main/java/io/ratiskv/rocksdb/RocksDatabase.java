@@ -1,0 +1,104 @@
+package io.ratiskv.rocksdb;
+
+import io.ratiskv.statemachine.DatabaseProvider.Mode;
+import io.ratiskv.statemachine.core.Base;
+import io.ratiskv.statemachine.core.Database;
+import io.ratiskv.statemachine.core.StorageException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
+
+/**
+ * A {@link Database} in one column family of RocksDB. It has no write-ahead log, because the Raft
+ * log serves as one: each write is a single batch, followed by a flush.
+ */
+final class RocksDatabase implements Database {
+  private final Path directory;
+  private final NativeGuard guard;
+  private final RocksSettings settings;
+  private final RocksDB db;
+  private final boolean isReadOnly;
+  private final AtomicInteger loaders = new AtomicInteger();
+
+  RocksDatabase(
+      Path directory, Mode mode, long cacheBytes, Consumer<StorageException> onCorruption) {
+    this.directory = directory;
+    this.isReadOnly = mode == Mode.READ_ONLY;
+    this.guard = new NativeGuard(directory, onCorruption);
+    if (mode != Mode.CREATE && Files.notExists(directory.resolve("CURRENT"))) {
+      throw new StorageException(
+          "the file " + directory.resolve("CURRENT") + " is missing", true, null);
+    }
+    this.settings = new RocksSettings(cacheBytes, mode == Mode.CREATE);
+    try {
+      this.db =
+          isReadOnly
+              ? RocksDB.openReadOnly(settings.options, directory.toString())
+              : RocksDB.open(settings.options, directory.toString());
+    } catch (RocksDBException e) {
+      settings.close();
+      throw guard.convert(e);
+    }
+  }
+
+  @Override
+  public Base base() {
+    return guard.call(() -> new RocksBase(db, guard, isReadOnly));
+  }
+
+  @Override
+  public void write(Consumer<Batch> changes) {
+    try (WriteBatch batch = new WriteBatch();
+        WriteOptions options = new WriteOptions()) {
+      changes.accept(new RocksBatch(batch));
+      guard.run(() -> db.write(options.setDisableWAL(true), batch));
+    }
+    try (FlushOptions options = new FlushOptions()) {
+      guard.run(() -> db.flush(options.setWaitForFlush(true)));
+    }
+  }
+
+  private final class RocksBatch implements Batch {
+    private final WriteBatch batch;
+
+    RocksBatch(WriteBatch batch) {
+      this.batch = batch;
+    }
+
+    @Override
+    public void put(byte[] row, byte[] value) {
+      guard.run(() -> batch.put(row, value));
+    }
+
+    @Override
+    public void append(byte[] row, byte[] tail) {
+      guard.run(() -> batch.merge(row, tail));
+    }
+
+    @Override
+    public void delete(byte[] row) {
+      guard.run(() -> batch.delete(row));
+    }
+  }
+
+  @Override
+  public Loader loader() {
+    Path file = directory.resolve("load-" + loaders.incrementAndGet() + ".tmp");
+    return guard.call(() -> new RocksLoader(db, settings, guard, file));
+  }
+
+  @Override
+  public void close() {
+    guard.close(
+        () -> {
+          db.close();
+          settings.close();
+        });
+  }
+}

@@ -1,0 +1,56 @@
+package io.ratiskv.statemachine;
+
+import io.ratiskv.statemachine.core.Database;
+import io.ratiskv.statemachine.core.StorageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ServiceLoader;
+import java.util.function.Consumer;
+
+/** Opens the database of the disk engine. The module {@code kv-rocksdb} provides this service. */
+public interface DatabaseProvider {
+  /** How a database is opened. */
+  enum Mode {
+    /** Creates a database, which must not exist. */
+    CREATE,
+    /** Opens an existing database. */
+    READ_WRITE,
+    /** Opens an existing database, and changes none of its files. */
+    READ_ONLY
+  }
+
+  /**
+   * Returns the provider on the class path, ready for use.
+   *
+   * @throws IOException if there is none, or it does not support this platform
+   */
+  static DatabaseProvider find() throws IOException {
+    DatabaseProvider provider =
+        ServiceLoader.load(DatabaseProvider.class, DatabaseProvider.class.getClassLoader())
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    new IOException(
+                        "the rocksdb engine and its data directories need the module"
+                            + " io.ratiskv:kv-rocksdb, which is not on the class path"));
+    provider.loadLibrary();
+    return provider;
+  }
+
+  /**
+   * Loads the native library, unless it is loaded.
+   *
+   * @throws IOException if this platform is not supported
+   */
+  void loadLibrary() throws IOException;
+
+  /**
+   * Opens a database.
+   *
+   * @param onCorruption receives each corruption that is found after the database was opened,
+   *     before it is thrown. Called on any thread
+   * @throws StorageException if the database cannot be opened
+   */
+  Database open(
+      Path directory, Mode mode, long cacheBytes, Consumer<StorageException> onCorruption);
+}

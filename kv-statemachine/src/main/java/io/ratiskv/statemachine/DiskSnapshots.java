@@ -1,0 +1,330 @@
+package io.ratiskv.statemachine;
+
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.statemachine.DatabaseDirectory.Opened;
+import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
+import io.ratiskv.statemachine.core.DiskState;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.SnapshotExport;
+import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.StorageException;
+import java.io.IOException;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Lock;
+import java.util.function.LongSupplier;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
+import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The snapshots of the disk engine. Its database is the only snapshot, and a dedicated thread
+ * advances it by seals. A snapshot file in {@code sm/} exists only until it has been imported: it
+ * comes from a bootstrap, a restore, the leader, or the memory engine.
+ */
+final class DiskSnapshots implements SnapshotStorage {
+  private static final Logger LOG = LoggerFactory.getLogger(DiskSnapshots.class);
+  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+
+  /** The heap usage of the unsealed changes at which a seal is due. */
+  private static final long MAX_TREE_BYTES = Math.min(64L << 20, HEAP_BYTES / 16);
+
+  /** Ratis keeps about 290 bytes on the heap for each entry in the log. */
+  private static final long MAX_RETAINED_ENTRIES = HEAP_BYTES / 4 / 290;
+
+  /** Handles {@code sm/}; it never writes a snapshot. */
+  private final SnapshotFiles files = new SnapshotFiles();
+
+  private final ExecutorService writer =
+      Executors.newSingleThreadExecutor(DaemonThreads.named("kv-snapshot"));
+  private final SnapshotCounter counter = new SnapshotCounter();
+  private final AtomicBoolean isCorrupt = new AtomicBoolean();
+  private final long cacheBytes;
+  private final long minRetainedBytes;
+  private final Lock applying;
+  private final LongSupplier slowestCommitIndex;
+  private final Fatal fatal;
+
+  /** Null while there is no open database. */
+  private volatile @Nullable Opened opened;
+
+  private volatile @Nullable SnapshotInfo latest;
+
+  /** Set once a seal has failed. No further seal may start. */
+  private volatile boolean hasFailed;
+
+  /** The last seal; never completed exceptionally. */
+  private volatile CompletableFuture<?> writing = CompletableFuture.completedFuture(true);
+
+  /** Guarded by {@link #applying}. */
+  private SealedLog log = new SealedLog(-1);
+
+  /** Whether a seal has finished since {@link #purgeable} last returned an index. */
+  private volatile boolean isPurgeDue;
+
+  /**
+   * Creates the storage.
+   *
+   * @param applying the lock that excludes all use of the state
+   * @param slowestCommitIndex returns the lowest commit index of all members
+   */
+  DiskSnapshots(
+      long cacheBytes,
+      SnapshotPolicy policy,
+      Lock applying,
+      LongSupplier slowestCommitIndex,
+      Fatal fatal) {
+    this.cacheBytes = cacheBytes;
+    long sealBytes = policy.logBytes() == SnapshotPolicy.NEVER ? MAX_TREE_BYTES : policy.logBytes();
+    this.minRetainedBytes = 2 * Math.min(sealBytes, MAX_TREE_BYTES);
+    this.applying = applying;
+    this.slowestCommitIndex = slowestCommitIndex;
+    this.fatal = fatal;
+  }
+
+  @Override
+  public void init(RaftStorage storage) throws IOException {
+    files.init(storage);
+    directory().deleteLeftovers();
+  }
+
+  private DatabaseDirectory directory() {
+    return new DatabaseDirectory(files.groupDirectory());
+  }
+
+  /** Opens the database, after importing a snapshot file if one is newer. */
+  @Override
+  public SnapshotReader.@Nullable Loaded load() throws IOException {
+    OptionalLong logStart = files.logStart();
+    if (directory().exists()) {
+      SnapshotReader.Loaded loaded = open();
+      List<SnapshotFile> found = SnapshotFile.list(files.snapshotDirectory());
+      if (found.isEmpty() || !found.get(0).isAfter(loaded.term(), loaded.index())) {
+        directory().checkLogContinues(loaded.index(), logStart);
+        files.deleteAll();
+        return loaded;
+      }
+      closeDatabase();
+    }
+    StartingSnapshot found =
+        StartingSnapshot.load(files.snapshotDirectory(), logStart, this::importFile);
+    if (found == null) {
+      return null;
+    }
+    if (!found.corrupt().isEmpty()) {
+      LOG.warn("{}using {} and the log after it instead", found.faults(), found.file().file());
+    }
+    files.deleteAll();
+    return found.loaded();
+  }
+
+  /** Deletes the old database before the import, so that the disk need not hold both. */
+  @Override
+  public SnapshotReader.Loaded install() throws IOException {
+    awaitSeal();
+    SnapshotFile installed = files.forceInstalled();
+    closeDatabase();
+    directory().delete();
+    SnapshotReader.Loaded loaded = importFile(installed);
+    files.deleteAll();
+    return loaded;
+  }
+
+  @Override
+  public KvState createEmpty() throws IOException {
+    directory().createEmpty();
+    return open().state();
+  }
+
+  private SnapshotReader.Loaded importFile(SnapshotFile file) throws IOException {
+    directory().importFile(file);
+    return open();
+  }
+
+  private SnapshotReader.Loaded open() throws IOException {
+    Opened now = directory().open(DatabaseProvider.Mode.READ_WRITE, cacheBytes, this::corrupt);
+    SnapshotReader.Loaded loaded = now.state().loaded();
+    opened = now;
+    log = new SealedLog(loaded.index());
+    latest = loaded.index() < 0 ? null : info(TermIndex.valueOf(loaded.term(), loaded.index()));
+    return loaded;
+  }
+
+  /** Describes the database to Ratis. It lists no files, because only exports leave the server. */
+  private static SnapshotInfo info(TermIndex last) {
+    return new FileListSnapshotInfo(List.of(), last);
+  }
+
+  /** Halts the server, and prevents it from starting with this database again. */
+  private void corrupt(StorageException cause) {
+    // While the database is being opened, the caller reports the exception.
+    if (opened == null || isCorrupt.getAndSet(true)) {
+      return;
+    }
+    try {
+      directory().markCorrupt(cause);
+    } catch (IOException e) {
+      cause.addSuppressed(e);
+    }
+    fatal.halt(
+        Fatal.Reason.APPLY_FAILED,
+        "the database is corrupt, and this server must rejoin the cluster: " + cause.getMessage(),
+        cause);
+  }
+
+  private DiskState state() {
+    return requireNonNull(opened).state();
+  }
+
+  /** Returns whether the unsealed changes take so much heap that a seal is due. */
+  boolean isTreeFull() {
+    return state().unsealedBytes() >= MAX_TREE_BYTES;
+  }
+
+  /**
+   * Waits for the seal in progress if the changes since it began have reached twice their limit.
+   * This bounds the heap when RocksDB stalls writes. The caller must not hold the apply lock.
+   */
+  void awaitCapacity() {
+    if (state().unsealedBytes() >= 2 * MAX_TREE_BYTES) {
+      awaitSeal();
+    }
+  }
+
+  /** Waits for the seal in progress, if any. The caller must not hold the apply lock. */
+  void awaitSeal() {
+    writing.join();
+  }
+
+  /** Returns whether the database is open and intact, and does not contain this entry. */
+  boolean canSeal(long index) {
+    SnapshotInfo sealed = latest;
+    return opened != null
+        && !hasFailed
+        && !isCorrupt.get()
+        && (sealed == null || sealed.getIndex() < index);
+  }
+
+  @Override
+  public void begin(
+      KvState state, TermIndex applied, long logBytes, CompletableFuture<Long> request) {
+    DiskState.Seal seal = state().seal(applied.getTerm(), applied.getIndex());
+    writing = CompletableFuture.runAsync(() -> write(seal, applied, logBytes, request), writer);
+  }
+
+  private void write(
+      DiskState.Seal seal, TermIndex applied, long logBytes, CompletableFuture<Long> request) {
+    long beginNanos = System.nanoTime();
+    try {
+      seal.write();
+      applying.lock();
+      try {
+        seal.finish();
+        latest = info(applied);
+        log.add(applied.getIndex(), logBytes);
+        isPurgeDue = true;
+      } finally {
+        applying.unlock();
+      }
+      long millis = counter.taken(beginNanos);
+      LOG.info("took a snapshot at index {} in {} ms", applied.getIndex(), millis);
+      request.complete(applied.getIndex());
+    } catch (IOException | RuntimeException | Error e) {
+      hasFailed = true;
+      counter.failed();
+      request.completeExceptionally(e);
+      // The log still has every entry, so a restart recovers once the disk works again.
+      fatal.halt(Fatal.Reason.LOG_FAILED, "cannot write the database: " + e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public boolean isBeingWritten() {
+    return !writing.isDone() || hasFailed;
+  }
+
+  /** Retains the log for the slowest member, up to a quarter of the data's size. */
+  @Override
+  public long purgeable(LogRetention retention) {
+    if (!isPurgeDue) {
+      return -1;
+    }
+    isPurgeDue = false;
+    long needed = Math.min(slowestCommitIndex.getAsLong(), retention.neededIndex());
+    long maxBytes = Math.max(minRetainedBytes, state().loaded().state().dataBytes() / 4);
+    applying.lock();
+    try {
+      return log.purgeable(needed, maxBytes, MAX_RETAINED_ENTRIES);
+    } finally {
+      applying.unlock();
+    }
+  }
+
+  /** Returns 0, because a seal writes only the changes. */
+  @Override
+  public long latestBytes() {
+    return 0;
+  }
+
+  @Override
+  public long diskBytes() {
+    return opened == null ? 0 : directory().bytes();
+  }
+
+  @Override
+  public SnapshotContent openLatest() throws IOException {
+    Opened now = opened;
+    if (now == null) {
+      throw new IOException("the server has no snapshot");
+    }
+    SnapshotExport export = now.state().export();
+    return new SnapshotContent(export.summary().index(), OptionalLong.empty(), export);
+  }
+
+  @Override
+  public SnapshotCounts counts() {
+    return counter.counts();
+  }
+
+  @Override
+  public @Nullable SnapshotInfo getLatestSnapshot() {
+    return latest;
+  }
+
+  @Override
+  public void cleanupOldSnapshots(@Nullable SnapshotRetentionPolicy policy) {
+    // There is only one snapshot.
+  }
+
+  @Override
+  public void format() {
+    // Ratis has already emptied the directory.
+  }
+
+  private void closeDatabase() {
+    Opened now = opened;
+    opened = null;
+    if (now != null) {
+      now.close();
+    }
+  }
+
+  /** Waits for the seal in progress, and closes the database. Open views then fail. */
+  @Override
+  public void close() {
+    awaitSeal();
+    writer.shutdown();
+    files.close();
+    closeDatabase();
+  }
+}

@@ -1,0 +1,49 @@
+package io.ratiskv.statemachine;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * The part of the log that a disk engine's database already contains. It is retained for members
+ * that lag behind, because replaying it is far cheaper than installing a snapshot. Not thread-safe.
+ */
+final class SealedLog {
+  /**
+   * A seal.
+   *
+   * @param totalBytes the size of all entries up to {@code index}, since the server started
+   */
+  private record Seal(long index, long totalBytes) {}
+
+  /** The seals after which the log is retained, oldest first. Never empty. */
+  private final Deque<Seal> seals = new ArrayDeque<>();
+
+  /** Starts with the index at which the database was loaded. */
+  SealedLog(long index) {
+    seals.add(new Seal(index, 0));
+  }
+
+  /** Records a finished seal, with the size of the entries since the previous one. */
+  void add(long index, long bytes) {
+    seals.add(new Seal(index, seals.getLast().totalBytes() + bytes));
+  }
+
+  /**
+   * Returns the index up to which the log may be purged, at most that of the last seal.
+   *
+   * @param neededIndex the first entry that another member needs; retained within the two limits
+   */
+  long purgeable(long neededIndex, long maxBytes, long maxEntries) {
+    Seal last = seals.getLast();
+    long purgeable = Math.min(last.index(), neededIndex - 1);
+    while (seals.getFirst().index() < purgeable) {
+      seals.removeFirst();
+    }
+    while (last.totalBytes() - seals.getFirst().totalBytes() > maxBytes
+        || last.index() - seals.getFirst().index() > maxEntries) {
+      seals.removeFirst();
+      purgeable = seals.getFirst().index();
+    }
+    return purgeable;
+  }
+}

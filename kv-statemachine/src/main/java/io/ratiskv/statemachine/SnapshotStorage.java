@@ -1,0 +1,59 @@
+package io.ratiskv.statemachine;
+
+import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.SnapshotReader;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.statemachine.StateMachineStorage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where an engine keeps its snapshots: {@link SnapshotFiles} or {@link DiskSnapshots}. Only the
+ * applying thread may call a method, unless it is marked as thread-safe.
+ */
+interface SnapshotStorage extends StateMachineStorage, AutoCloseable {
+  /**
+   * Loads the state at startup.
+   *
+   * @return null if there is no snapshot and none is needed
+   * @throws DamagedSnapshotsException if a snapshot is needed and none is usable
+   */
+  SnapshotReader.@Nullable Loaded load() throws IOException;
+
+  /** Makes the snapshot that the leader sent durable, loads it, and deletes obsolete files. */
+  SnapshotReader.Loaded install() throws IOException;
+
+  /** Returns the state of a server that starts from the first entry of the log. */
+  KvState createEmpty() throws IOException;
+
+  /**
+   * Starts a snapshot in the background. The caller must hold the apply lock, and {@link
+   * #isBeingWritten} must be false.
+   *
+   * @param logBytes the size of the entries since the last snapshot
+   * @param request completed with the snapshot's index once it is on disk, or exceptionally
+   */
+  void begin(KvState state, TermIndex applied, long logBytes, CompletableFuture<Long> request);
+
+  boolean isBeingWritten();
+
+  /** Returns the index up to which the log may be purged, once per finished snapshot; else -1. */
+  long purgeable(LogRetention retention);
+
+  /** Returns how many bytes a snapshot writes even if little has changed. Thread-safe. */
+  long latestBytes();
+
+  /** Returns the disk usage of the newest snapshot in bytes. Thread-safe; may block on the disk. */
+  long diskBytes();
+
+  /** Opens the newest snapshot. Thread-safe. */
+  SnapshotContent openLatest() throws IOException;
+
+  /** Returns the counts of the snapshots taken. Thread-safe. */
+  SnapshotCounts counts();
+
+  @Override
+  void close();
+}
