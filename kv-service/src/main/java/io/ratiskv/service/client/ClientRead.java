@@ -34,6 +34,8 @@ record ClientRead(
     int bytes,
     long arrivedNanos)
     implements Request.ReadOnly {
+  static final ReadResult DENIED = ReadResult.newBuilder().setDenied(true).build();
+
   ClientRead(ClientStream stream, Read read, Set<Integer> denied, LongSupplier clusterMillis) {
     this(stream, read, denied, clusterMillis, read.getSerializedSize(), System.nanoTime());
   }
@@ -55,7 +57,11 @@ record ClientRead(
       stream.metrics.read(read.getKeysCount());
       Outcome outcome = denied.isEmpty() ? Outcome.DONE : Outcome.DENIED;
       stream.metrics.ended(Kind.READ, outcome, arrivedNanos);
-      stream.respond(new Pages(this, state));
+      if (state.isOnDisk()) {
+        DiskRead.start(this, state);
+      } else {
+        stream.respond(new Pages(this, state));
+      }
     } catch (RuntimeException e) {
       stream.failUnexpectedly(e);
     }
@@ -72,7 +78,6 @@ record ClientRead(
    * constructor looks up all values, without copying them, so all pages show the same state.
    */
   private static final class Pages implements Iterator<ServerMessage> {
-    private static final ReadResult DENIED = ReadResult.newBuilder().setDenied(true).build();
 
     private final long id;
     private final long version;
@@ -121,17 +126,22 @@ record ClientRead(
     }
 
     private ReadResult result(int position) {
-      Value value = values[position];
-      if (value == null) {
-        return ReadResult.getDefaultInstance();
-      }
-      return ReadResult.newBuilder()
-          .setFound(true)
-          .setValue(value.toByteString())
-          .setVersion(value.version())
-          .setExpiresAfterMillis(expiresAfterMillis == null ? 0 : expiresAfterMillis[position])
-          .setHasTtl(value.expires() && !value.isLeased())
-          .build();
+      return ClientRead.result(
+          values[position], expiresAfterMillis == null ? 0 : expiresAfterMillis[position]);
     }
+  }
+
+  /** Encodes the value of a key, which is null if the key does not exist. */
+  static ReadResult result(@Nullable Value value, long expiresAfterMillis) {
+    if (value == null) {
+      return ReadResult.getDefaultInstance();
+    }
+    return ReadResult.newBuilder()
+        .setFound(true)
+        .setValue(value.toByteString())
+        .setVersion(value.version())
+        .setExpiresAfterMillis(expiresAfterMillis)
+        .setHasTtl(value.expires() && !value.isLeased())
+        .build();
   }
 }

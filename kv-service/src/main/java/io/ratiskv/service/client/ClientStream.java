@@ -7,6 +7,7 @@ import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.Welcome;
 import io.ratiskv.service.config.ServiceLimits;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
@@ -44,6 +45,12 @@ final class ClientStream {
 
   /** The read responses that still have unsent pages. */
   private final Queue<Iterator<ServerMessage>> pages = new ArrayDeque<>();
+
+  /** Resumes the reads from disk that wait for the client. Each retains old data on disk. */
+  private final List<Runnable> deferred = new ArrayList<>();
+
+  /** When the first of {@link #deferred} began to wait, by {@link System#nanoTime}. */
+  private long deferredNanos;
 
   private int pending;
   private boolean awaitingMessage;
@@ -161,6 +168,46 @@ final class ClientStream {
     proceed();
   }
 
+  /** Sends a message of a response, but not its last one. */
+  synchronized void sendPart(ServerMessage message) {
+    send(message);
+  }
+
+  synchronized boolean isOpen() {
+    return !closed;
+  }
+
+  /**
+   * Returns false if the stream is closed or can send now. Otherwise returns true, and runs {@code
+   * resume} once one of these holds. It runs with this stream's lock held, so it must be quick.
+   */
+  synchronized boolean deferUntilReady(Runnable resume) {
+    if (closed || out.isReady()) {
+      return false;
+    }
+    if (deferred.isEmpty()) {
+      deferredNanos = System.nanoTime();
+    }
+    deferred.add(resume);
+    return true;
+  }
+
+  /** Closes the stream if a read from disk has waited for the client as long as a scan may. */
+  synchronized void failIfStalled(long nowNanos) {
+    if (!deferred.isEmpty() && nowNanos - deferredNanos >= Scans.TIMEOUT.toNanos()) {
+      fail(
+          Status.ABORTED.withDescription(
+              "the stream was closed because the client read nothing for "
+                  + Scans.TIMEOUT.toSeconds()
+                  + " s"));
+    }
+  }
+
+  private void resumeDeferred() {
+    deferred.forEach(Runnable::run);
+    deferred.clear();
+  }
+
   /** Responds to a request with a refusal, and records it in the metrics. */
   void refuse(RequestMetrics.Kind kind, Refusal.Builder refusal, long arrivedNanos) {
     try {
@@ -172,6 +219,7 @@ final class ClientStream {
   }
 
   private synchronized void proceed() {
+    resumeDeferred();
     while (!closed && out.isReady() && !pages.isEmpty()) {
       Iterator<ServerMessage> first = pages.element();
       if (first.hasNext()) {
@@ -227,6 +275,7 @@ final class ClientStream {
   private synchronized void end() {
     closed = true;
     pages.clear();
+    resumeDeferred();
     open.remove(this);
   }
 }

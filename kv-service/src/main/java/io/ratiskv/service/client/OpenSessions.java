@@ -86,6 +86,7 @@ public final class OpenSessions {
     ServerMessage redirect =
         ServerMessage.newBuilder().setRefusal(committer.raft().notLeader()).build();
     streams.forEach(stream -> stream.requestReconnect(isLeader, now.featureLevel(), redirect));
+    streams.forEach(stream -> stream.failIfStalled(System.nanoTime()));
     if (committer.raft().hasQuorum()) {
       // Heartbeats stop clients from leaving a slow leader; they should leave a partitioned one.
       streams.forEach(ClientStream::reportProgress);

@@ -66,7 +66,7 @@ final class ScanPages implements AutoCloseable {
   }
 
   /** Returns the remaining TTL: 0 without an expiry, and 1 ms if expired but not yet deleted. */
-  private static long ttlMillis(long expiryMillis, long nowMillis) {
+  static long ttlMillis(long expiryMillis, long nowMillis) {
     return expiryMillis == Long.MAX_VALUE ? 0 : Math.max(1, expiryMillis - nowMillis);
   }
 

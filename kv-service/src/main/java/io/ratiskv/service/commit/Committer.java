@@ -229,12 +229,23 @@ public final class Committer {
           index -> {
             boolean isConfirmed = index != LeadershipCheck.FAILED;
             metrics.checkEnded(startNanos, isConfirmed);
-            if (!isConfirmed || !raft.readAt(index, state -> serveReads(check, state))) {
+            if (!isConfirmed) {
               queue.checkFailed(check);
+            } else if (raft.state().isOnDisk()) {
+              // This may be an event loop, which must not wait for an apply that reads the disk.
+              Background.THREADS.execute(() -> serveReadsAt(index, check));
+            } else {
+              serveReadsAt(index, check);
             }
           });
     } catch (RuntimeException e) {
       LOG.warn("could not start a leadership check; the reads will go through the log instead", e);
+      queue.checkFailed(check);
+    }
+  }
+
+  private void serveReadsAt(long index, ReadChecks.Check check) {
+    if (!raft.readAt(index, state -> serveReads(check, state))) {
       queue.checkFailed(check);
     }
   }

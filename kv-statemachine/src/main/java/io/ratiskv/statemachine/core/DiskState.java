@@ -22,7 +22,7 @@ public final class DiskState {
   /** The latest snapshot. Guarded by {@code this}. */
   private Base base;
 
-  /** The base before {@link #base}, kept for long values that watches and reads have not sent. */
+  /** The base before {@link #base}, kept for long values that watches have not sent yet. */
   private @Nullable Base previous;
 
   /** The changes in the history before this position may refer to {@link #previous}. */

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Threads</h2>
  *
- * One thread applies entries, calls {@link #get} and {@link #walk}, and takes snapshots. Any thread
- * may call the other methods. While an entry is being applied, their results may already include
- * some of its commands.
+ * One thread applies entries, calls {@link #get}, {@link #lookUp} and {@link #walk}, and takes
+ * snapshots. Any thread may call the other methods. While an entry is being applied, their results
+ * may already include some of its commands.
  */
 public final class KvState {
   /** The average heap overhead of a key in the store, in bytes. */
@@ -263,8 +263,22 @@ public final class KvState {
     return store.history();
   }
 
+  /** Returns a key's value; null if there is none. With a disk engine, prefer {@link #lookUp}. */
   public @Nullable Value get(Bytes key) {
     return store.get(key);
+  }
+
+  /** Returns whether a disk engine holds the data, so that applying an entry may block on it. */
+  public boolean isOnDisk() {
+    return store.values() instanceof Layers;
+  }
+
+  /**
+   * Captures the current values of some keys without blocking. The state must be {@linkplain
+   * #isOnDisk on disk}, and the caller must close the result.
+   */
+  public Lookup lookUp(List<Bytes> keys) {
+    return ((Layers) store.values()).lookUp(keys);
   }
 
   /**

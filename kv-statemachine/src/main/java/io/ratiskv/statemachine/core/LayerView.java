@@ -27,6 +27,11 @@ record LayerView(RadixNode active, RadixNode sealed, Base base) implements Froze
     if (RadixTree.get(sealed, row) instanceof RowChange change) {
       return fromSealed(row, change);
     }
+    return read(base, row);
+  }
+
+  /** Returns the value of a data row in a base; null if there is none. */
+  static @Nullable Value read(Base base, Bytes row) {
     byte[] encoded = base.get(row.array());
     return encoded == null ? null : Rows.decode(row, encoded, base);
   }

@@ -2,6 +2,7 @@ package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.v1.Selector;
 import io.ratiskv.statemachine.core.RowChange.Below;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,10 @@ final class Layers implements Values {
   public @Nullable Value get(Bytes key) {
     Bytes row = Rows.data(key);
     return valueOf(row, changeOf(row));
+  }
+
+  Lookup lookUp(List<Bytes> keys) {
+    return new Lookup(current(), keys);
   }
 
   private @Nullable RowChange changeOf(Bytes row) {

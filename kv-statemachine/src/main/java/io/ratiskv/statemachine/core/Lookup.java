@@ -1,0 +1,67 @@
+package io.ratiskv.statemachine.core;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The values of some keys at one log position, for a disk engine. Creating it searches only the
+ * heap. Another thread can then read the rest from disk while entries are applied. It retains old
+ * data on disk until it is closed. Not thread-safe.
+ */
+public final class Lookup implements AutoCloseable {
+  private final Base base;
+  private final @Nullable Value[] values;
+
+  /** The rows that the trees do not have; null at the other positions. */
+  private final @Nullable Bytes[] missed;
+
+  private boolean needsDisk;
+  private boolean isClosed;
+
+  Lookup(LayerView view, List<Bytes> keys) {
+    base = view.base();
+    values = new Value[keys.size()];
+    missed = new Bytes[keys.size()];
+    for (int i = 0; i < values.length; i++) {
+      Bytes row = Rows.data(keys.get(i));
+      Value value = null;
+      if (RadixTree.get(view.active(), row) instanceof RowChange change) {
+        value = view.fromActive(row, change);
+      } else if (RadixTree.get(view.sealed(), row) instanceof RowChange change) {
+        value = view.fromSealed(row, change);
+      } else {
+        missed[i] = row;
+      }
+      values[i] = value;
+      needsDisk |= missed[i] != null || (value != null && value.storedLength() > 0);
+    }
+    base.retain();
+  }
+
+  /** Returns whether reading the values or their bytes may block on the disk. */
+  public boolean needsDisk() {
+    return needsDisk;
+  }
+
+  /**
+   * Returns the value of the key at a position, only once; null if the key does not exist. Its
+   * bytes must be read before this object is closed.
+   *
+   * @throws StorageException if the disk cannot be read
+   */
+  public @Nullable Value take(int position) {
+    Bytes row = missed[position];
+    Value value = row == null ? values[position] : LayerView.read(base, row);
+    values[position] = null;
+    return value;
+  }
+
+  /** Releases the data. Idempotent. */
+  @Override
+  public void close() {
+    if (!isClosed) {
+      isClosed = true;
+      base.release();
+    }
+  }
+}
