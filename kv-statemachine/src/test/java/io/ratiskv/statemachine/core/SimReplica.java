@@ -25,7 +25,14 @@ final class SimReplica implements EntryListener {
   private final int id;
   private final SimLog log;
 
-  private KvState state = KvState.empty();
+  private KvState state;
+
+  /** The disk engine, which the server with id 1 uses; null for the others. */
+  private @Nullable DiskState engine;
+
+  /** The disk engine's seal that belongs to {@link #view}. */
+  private DiskState.@Nullable Seal seal;
+
   private long applied;
 
   /** The simulated time when the last entry was applied. */
@@ -56,6 +63,20 @@ final class SimReplica implements EntryListener {
     this.run = run;
     this.id = id;
     this.log = log;
+    this.state = inEngine(KvState.empty());
+  }
+
+  /** Returns a loaded state as this server's engine holds it. */
+  private KvState inEngine(KvState loaded) {
+    if (id != 1) {
+      return loaded;
+    }
+    try {
+      engine = DiskReplica.imported(Replica.write(loaded.view(Long.MAX_VALUE, Long.MAX_VALUE))).disk();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return engine.loaded().state();
   }
 
   /** Returns this server's estimate of the cluster time. */
@@ -138,7 +159,7 @@ final class SimReplica implements EntryListener {
     up = true;
     if (disk == null) {
       run.count(Event.RESTART_FROM_NOTHING);
-      state = KvState.empty();
+      state = inEngine(KvState.empty());
       applied = 0;
       origin = Origin.NOTHING;
     } else {
@@ -164,7 +185,7 @@ final class SimReplica implements EntryListener {
     SnapshotReader.Loaded loaded = load(snapshot);
     run.require(
         loaded.term() == log.entry(loaded.index()).term, () -> "a snapshot of another term");
-    state = loaded.state();
+    state = inEngine(loaded.state());
     appliedMillis = run.millis();
     applied = loaded.index();
     restoredVersion = state.version();
@@ -195,6 +216,7 @@ final class SimReplica implements EntryListener {
       run.count(Event.SNAPSHOT_ON_RAFTS_OWN_ENTRY);
     }
     view = state.view(log.entry(applied).term, applied);
+    seal = engine == null ? null : engine.seal(view.term(), applied);
     for (Session session : view.sessions()) {
       run.require(
           session.replies().size() <= Limits.SESSION_FENCE_WINDOW,
@@ -211,12 +233,24 @@ final class SimReplica implements EntryListener {
     if (begun.index() < applied) {
       run.count(Event.SNAPSHOT_WRITTEN_LATE);
     }
-    byte[] bytes = Replica.write(begun);
+    byte[] bytes = engine == null ? Replica.write(begun) : finishSeal();
     log.checkSnapshot(begun.index(), bytes);
     disk = bytes;
     diskIndex = begun.index();
     closeView();
     run.say(() -> this + " has written its snapshot of " + diskIndex);
+  }
+
+  private byte[] finishSeal() {
+    try {
+      seal.write();
+      seal.finish();
+      try (SnapshotExport export = engine.export()) {
+        return export.readAllBytes();
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private void closeView() {
