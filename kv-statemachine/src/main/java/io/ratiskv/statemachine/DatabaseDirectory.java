@@ -7,7 +7,6 @@ import io.ratiskv.statemachine.DatabaseProvider.Mode;
 import io.ratiskv.statemachine.core.Database;
 import io.ratiskv.statemachine.core.DiskState;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.SnapshotExport;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.StorageException;
@@ -141,8 +140,10 @@ public record DatabaseDirectory(Path group) {
    */
   void importFile(SnapshotFile file) throws IOException {
     long beginNanos = System.nanoTime();
-    LOG.info("importing {} ({} MiB) into RocksDB", file.file(), Files.size(file.file()) >> 20);
-    try (InputStream in = Files.newInputStream(file.file())) {
+    long bytes = Files.size(file.file());
+    LOG.info("importing {} ({} MiB) into RocksDB", file.file(), bytes >> 20);
+    try (InputStream in =
+        new ProgressStream(Files.newInputStream(file.file()), "imported", bytes)) {
       SnapshotSummary summary = importNew(file.file().toString(), in);
       file.checkName(summary.term(), summary.index());
       publishNew();
@@ -214,7 +215,7 @@ public record DatabaseDirectory(Path group) {
     Path partial = group.resolve("tmp").resolve(file.getFileName() + ".partial");
     DurableFiles.createDirectory(group.resolve("tmp"));
     DurableFiles.createDirectory(snapshots);
-    try (SnapshotExport export = state.export()) {
+    try (InputStream export = new ProgressStream(state.export(), "exported", at.state().bytes())) {
       DurableFiles.write(partial, export::transferTo);
       // The database is the only copy until this file has proved intact.
       var unused = SnapshotReader.check(partial);

@@ -4,14 +4,20 @@ import io.ratiskv.statemachine.DatabaseProvider;
 import io.ratiskv.statemachine.core.Database;
 import io.ratiskv.statemachine.core.StorageException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 
 /** Provides RocksDB as the database of the disk engine, through {@link java.util.ServiceLoader}. */
 public final class RocksProvider implements DatabaseProvider {
-  /** Why the native library could not be loaded. RocksDB must not be asked again after an error. */
+  /** The library is loaded at most once. Guarded by the class, as is the next field. */
+  private static boolean hasTried;
+
+  /** Why the library could not be loaded; null if it could. */
   private static @Nullable String loadFailure;
 
   /** Creates the provider, without loading the native library. */
@@ -30,14 +36,33 @@ public final class RocksProvider implements DatabaseProvider {
   }
 
   private static synchronized @Nullable String tryLoad() {
-    if (loadFailure == null) {
+    if (!hasTried) {
+      hasTried = true;
       try {
-        RocksDB.loadLibrary();
-      } catch (RuntimeException | LinkageError e) {
+        load();
+      } catch (IOException | RuntimeException | LinkageError e) {
         loadFailure = e.getCause() == null ? e.toString() : e + ": " + e.getCause();
       }
     }
     return loadFailure;
+  }
+
+  /**
+   * Extracts the library to a new directory, loads it, and deletes it at once. RocksDB would delete
+   * it only when the JVM exits normally, so each crash would leave a copy behind.
+   */
+  private static void load() throws IOException {
+    Path directory = Files.createTempDirectory("kv-rocksdb-");
+    try {
+      NativeLibraryLoader.getInstance().loadLibrary(directory.toString());
+      RocksDB.loadLibrary();
+    } finally {
+      // This fails on Windows, which cannot delete a loaded library.
+      try (Stream<Path> files = Files.list(directory)) {
+        files.forEach(file -> file.toFile().delete());
+      }
+      directory.toFile().delete();
+    }
   }
 
   @Override

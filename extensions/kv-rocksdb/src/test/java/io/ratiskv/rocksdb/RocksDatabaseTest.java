@@ -18,6 +18,8 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class RocksDatabaseTest {
@@ -69,6 +71,17 @@ class RocksDatabaseTest {
         assertThat(database.base().get(bytes("c"))).isNull();
       }
     }
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void theExtractedLibraryIsDeletedOnceItIsLoaded() throws IOException {
+    var unused = DatabaseProvider.find();
+
+    assertThat(Files.readAllLines(Path.of("/proc/self/maps")))
+        .filteredOn(line -> line.contains("librocksdbjni") && line.contains(".so"))
+        .isNotEmpty()
+        .allMatch(line -> line.endsWith("(deleted)"));
   }
 
   @Test

@@ -72,7 +72,8 @@ final class SimReplica implements EntryListener {
       return loaded;
     }
     try {
-      engine = DiskReplica.imported(Replica.write(loaded.view(Long.MAX_VALUE, Long.MAX_VALUE))).disk();
+      engine =
+          DiskReplica.imported(Replica.write(loaded.view(Long.MAX_VALUE, Long.MAX_VALUE))).disk();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
