@@ -62,13 +62,13 @@
     <library name="kv-client"/>
     <library name="kv-protocol"/>
     <library name="kv-ratis"/>
-    <library name="kv-rocksdb"/>
     <library name="kv-service"/>
     <library name="kv-statemachine"/>
     <library name="kv-client-micrometer" in="extensions"/>
     <library name="kv-embedded" in="extensions"/>
     <library name="kv-recipes" in="extensions"/>
     <library name="kv-redis" in="extensions"/>
+    <library name="kv-rocksdb" in="extensions"/>
     <library name="kv-spring-boot-starter" in="extensions"/>
     <library name="kv-testkit" in="extensions"/>
 

@@ -248,9 +248,10 @@ final class DiskSnapshots implements SnapshotStorage {
     }
   }
 
+  /** Also returns true whenever no seal may start: after a failed one, or without a database. */
   @Override
   public boolean isBeingWritten() {
-    return !writing.isDone() || hasFailed;
+    return !writing.isDone() || hasFailed || opened == null;
   }
 
   /** Retains the log for the slowest member, up to a quarter of the data's size. */

@@ -141,6 +141,23 @@ class EnginesTest {
   }
 
   @Test
+  void aMemoryLeaderSendsItsSnapshotToADiskFollower() throws Exception {
+    startCluster(MEMORY, ROCKSDB, MEMORY);
+    lead(0);
+    long behind = admin.status(endpoint(1)).raft().lastIndex();
+    stop(1);
+    do {
+      write(50);
+    } while (logStart(0) <= behind + 20);
+
+    start(1, ROCKSDB);
+
+    lead(1);
+    assertClientReadsAllWrites();
+    assertThat(group(1).resolve("sm")).isEmptyDirectory();
+  }
+
+  @Test
   void theMemoryEngineRejectsADatabaseThatExceedsHalfTheHeapAndChangesNothing() throws Exception {
     startCluster(ROCKSDB, ROCKSDB, ROCKSDB);
     write(20);

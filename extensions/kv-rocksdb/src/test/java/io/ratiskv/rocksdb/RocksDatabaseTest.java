@@ -15,6 +15,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -142,6 +144,34 @@ class RocksDatabaseTest {
                   IntStream.range(0, count).forEach(i -> assertThat(base.get(row(i))).hasSize(100)))
           .isInstanceOf(StorageException.class);
       assertThat(corruptions).hasSize(2).allMatch(StorageException::isCorruption);
+    }
+  }
+
+  @Test
+  void closingDuringScansFailsThemWithoutACrash() throws Exception {
+    Database database = open(Mode.CREATE);
+    database.write(batch -> IntStream.range(0, 100).forEach(i -> batch.put(row(i), row(i))));
+    CountDownLatch scanned = new CountDownLatch(200);
+    List<FutureTask<Void>> scans = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      scans.add(
+          new FutureTask<>(
+              () -> {
+                while (true) {
+                  Base base = database.base();
+                  assertThat(rows(base, "a", "z", false)).hasSize(100);
+                  base.release();
+                  scanned.countDown();
+                }
+              }));
+      new Thread(scans.get(i)).start();
+    }
+    scanned.await();
+
+    database.close();
+
+    for (FutureTask<Void> scan : scans) {
+      assertThatThrownBy(scan::get).cause().hasMessageEndingWith("is closed");
     }
   }
 
