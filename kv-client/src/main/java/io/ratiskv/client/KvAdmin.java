@@ -29,13 +29,16 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.StatusException;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.thirdparty.io.grpc.stub.BlockingClientCall;
+import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -199,7 +202,8 @@ public final class KvAdmin implements AutoCloseable {
 
   /**
    * Writes a backup to {@code out}, with every write that was acknowledged before the call. Verify
-   * the backup before you rely on it.
+   * the backup before you rely on it. The timeout applies to each wait for more data, so a large
+   * backup may take longer.
    *
    * @param endpoint {@code host:port} of any server
    * @param out is not closed; after a failure it may contain a partial backup
@@ -224,18 +228,23 @@ public final class KvAdmin implements AutoCloseable {
   private long backup(Endpoint server, BackupRequest request, OutputStream out) throws IOException {
     requireNonNull(out, "out");
     try {
-      return invoke(server, stub -> receive(stub.backup(request), out));
+      return invoke(server, stub -> receive(stub, request, out));
     } catch (UncheckedIOException e) {
       throw requireNonNull(e.getCause());
     }
   }
 
-  private static long receive(Iterator<BackupPart> parts, OutputStream out) {
+  private long receive(AdminBlockingStub stub, BackupRequest request, OutputStream out) {
+    BlockingClientCall<BackupRequest, BackupPart> parts =
+        ClientCalls.blockingV2ServerStreamingCall(
+            stub.getChannel(),
+            AdminGrpc.getBackupMethod(),
+            stub.getCallOptions().withDeadline(null),
+            request);
     long announced = 0;
     long received = 0;
     try {
-      while (parts.hasNext()) {
-        BackupPart part = parts.next();
+      for (BackupPart part = next(parts); part != null; part = next(parts)) {
         announced = Math.max(announced, part.getTotalBytes());
         part.getContent().writeTo(out);
         received += part.getContent().size();
@@ -249,6 +258,22 @@ public final class KvAdmin implements AutoCloseable {
           .asRuntimeException();
     }
     return received;
+  }
+
+  /** Returns the next part of a backup; null at its end. */
+  private @Nullable BackupPart next(BlockingClientCall<BackupRequest, BackupPart> parts) {
+    try {
+      return parts.read(timeoutNanos, TimeUnit.NANOSECONDS);
+    } catch (StatusException e) {
+      throw e.getStatus().asRuntimeException(e.getTrailers());
+    } catch (TimeoutException e) {
+      throw Status.DEADLINE_EXCEEDED
+          .withDescription("the backup made no progress for " + timeoutNanos / 1_000_000 + " ms")
+          .asRuntimeException();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw Status.CANCELLED.withDescription("interrupted").withCause(e).asRuntimeException();
+    }
   }
 
   /** Closes this client, so that further calls fail with {@link ClientClosedException}. */
@@ -366,7 +391,19 @@ public final class KvAdmin implements AutoCloseable {
             status.getSessions(),
             Duration.ofMillis(status.getSessionTtlMillis()),
             status.getExpired(),
-            status.getDuplicates()));
+            status.getDuplicates()),
+        new ServerStatus.Storage(
+            status.getEngine().isEmpty() ? "memory" : status.getEngine(),
+            status.getDiskBytes(),
+            status.getDiskFreeBytes(),
+            status.getDiskLow(),
+            status.getCacheHits(),
+            status.getCacheMisses(),
+            Duration.ofMillis(status.getWriteStallMillis())),
+        status.getStep().isEmpty()
+            ? null
+            : new ServerStatus.Step(
+                status.getStep(), status.getStepDoneBytes(), status.getStepTotalBytes()));
   }
 
   private static ServerStatus.Role role(io.ratiskv.protocol.v1.ServerStatus.Role role) {

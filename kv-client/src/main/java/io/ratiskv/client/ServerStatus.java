@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The status of one server, and its view of the cluster.
@@ -12,6 +13,7 @@ import java.time.Duration;
  * @param uptime the time since the server started
  * @param ready whether the server is a working leader, or a follower that keeps up with one
  * @param readiness a human-readable reason for {@code ready}; empty for release 0.1.0
+ * @param step the long step in progress; null if there is none
  */
 public record ServerStatus(
     String cluster,
@@ -23,7 +25,36 @@ public record ServerStatus(
     String readiness,
     Raft raft,
     Data data,
-    Sessions sessions) {
+    Sessions sessions,
+    Storage storage,
+    @Nullable Step step) {
+
+  /** Creates a status without storage details or a step, for compatibility with release 0.3.0. */
+  public ServerStatus(
+      String cluster,
+      long epoch,
+      int featureLevel,
+      String server,
+      Duration uptime,
+      boolean ready,
+      String readiness,
+      Raft raft,
+      Data data,
+      Sessions sessions) {
+    this(
+        cluster,
+        epoch,
+        featureLevel,
+        server,
+        uptime,
+        ready,
+        readiness,
+        raft,
+        data,
+        sessions,
+        new Storage("memory", 0, 0, false, 0, 0, Duration.ZERO),
+        null);
+  }
 
   /**
    * The server's Raft state. A log index of -1 means none.
@@ -84,7 +115,8 @@ public record ServerStatus(
    * @param keysRead the keys read for clients since the server started
    * @param expiringKeys the number of keys with a TTL or a lease
    * @param leases the number of open leases
-   * @param size the estimated heap usage of the data in bytes, including per-key overhead
+   * @param size the size of the data in bytes, including per-key overhead; with the memory engine,
+   *     an estimate of its heap usage
    * @param sizeLimit the {@code max-data} setting, beyond which writes that increase {@code size}
    *     are rejected; 0 if the server's release has no limit
    */
@@ -109,6 +141,36 @@ public record ServerStatus(
    * @param duplicates the retried batches that were deduplicated since the server started
    */
   public record Sessions(long open, Duration ttl, long expired, long duplicates) {}
+
+  /**
+   * The server's storage engine. Servers before release 0.4.0 report all numbers as 0.
+   *
+   * @param engine {@code memory} or {@code rocksdb}
+   * @param diskBytes the size of the database or, with the memory engine, of the newest snapshot
+   * @param diskFreeBytes the free space of the disk
+   * @param diskLow whether the disk is so full that the server, as the leader, rejects growth
+   * @param cacheHits the data blocks that the rocksdb engine found in its cache, since the server
+   *     started or last received a snapshot
+   * @param cacheMisses the data blocks that it read from a file in that time
+   * @param writeStalls the total time that writes have waited for the rocksdb engine
+   */
+  public record Storage(
+      String engine,
+      long diskBytes,
+      long diskFreeBytes,
+      boolean diskLow,
+      long cacheHits,
+      long cacheMisses,
+      Duration writeStalls) {}
+
+  /**
+   * The progress of a step whose duration grows with the data.
+   *
+   * @param name a human-readable description, such as "importing a snapshot"
+   * @param doneBytes the bytes that were processed
+   * @param totalBytes an estimate of all bytes
+   */
+  public record Step(String name, long doneBytes, long totalBytes) {}
 
   /** A server's role in Raft. */
   public enum Role {

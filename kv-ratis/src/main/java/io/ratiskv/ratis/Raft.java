@@ -67,4 +67,12 @@ public interface Raft {
 
   /** Returns the recent network round-trip time from this leader to a quorum, or 0 if unknown. */
   long roundTripNanos();
+
+  /**
+   * Returns the minimum time between two log entries that are not full, normally 0. Fewer, larger
+   * entries let the log cover more time for a follower that installs a snapshot.
+   */
+  default long minEntryGapNanos() {
+    return 0;
+  }
 }

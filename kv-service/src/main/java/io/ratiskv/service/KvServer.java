@@ -22,12 +22,14 @@ import io.ratiskv.service.security.Security;
 import io.ratiskv.service.storage.DataFolderException;
 import io.ratiskv.statemachine.DatabaseProvider;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.LongSteps;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -94,16 +96,25 @@ public final class KvServer implements AutoCloseable {
     // Validate before anything is written to disk.
     check(config);
     ServerContext context = ServerContext.open(config, fatal, TestHooks.of(isReachable), status);
+    AtomicBoolean isStarting = new AtomicBoolean(true);
+    LongSteps steps =
+        LongSteps.logged(
+            line -> {
+              if (isStarting.get()) {
+                context.status().accept(line);
+              }
+            });
     KvServer server = null;
     try {
       Rejoin rejoin = Rejoin.automatic(config, context.security(), context.status());
-      server = rejoin.open(() -> open(config, context, rejoin));
+      server = rejoin.open(() -> open(config, context, rejoin, steps));
       String id = server.directory.incarnation().server().server();
       // A leader failure can roll back the membership change even after the new member was listed.
       while (!id.equals(config.id()) && !server.directory.wasMember()) {
-        rejoin.join(config.as(id).self(), server.gate::isClosed);
+        rejoin.join(config.as(id).self(), server.status()::now, server.gate::isClosed);
       }
       server.membership.start();
+      isStarting.set(false);
       return server;
     } catch (IOException | RuntimeException e) {
       closeAll(server == null ? context : server::close);
@@ -189,7 +200,8 @@ public final class KvServer implements AutoCloseable {
     }
   }
 
-  private static KvServer open(ServerConfig configured, ServerContext context, Rejoin rejoin)
+  private static KvServer open(
+      ServerConfig configured, ServerContext context, Rejoin rejoin, LongSteps steps)
       throws IOException {
     DataDirectory directory =
         DataDirectory.open(
@@ -204,10 +216,10 @@ public final class KvServer implements AutoCloseable {
       ServerConfig config = configured.as(directory.incarnation().server().server());
       context.status().accept("reading data");
       RaftConfig ratis = RatisMapping.config(config, context.security());
-      directory.prepareRaft(ratis.self(), ratis.members(), ratis.storage());
+      directory.prepareRaft(ratis.self(), ratis.members(), ratis.storage(), steps);
       rejoin.check(directory);
       PeerGate gate = new PeerGate(context.hooks().isConnected());
-      raft = new RatisServer(ratis, directory, gate, context.fatal());
+      raft = new RatisServer(ratis, directory, gate, steps, context.fatal());
       raft.start();
       directory.update(directory.incarnation().asRunning());
       MembershipWatch membership =

@@ -171,6 +171,7 @@ public final class KvService implements AutoCloseable {
             new ExpiryTrigger(() -> raft.state().nextExpiryMillis(), committer)::check,
             silent::check,
             recent::measure,
+            () -> committer.dataLimit().update(disk.sizes().isLow()),
             featureLevel::check,
             check);
     Relay relay = new Relay(raft, outgoing, gate, metrics);
@@ -199,6 +200,7 @@ public final class KvService implements AutoCloseable {
       closeParts();
       throw e;
     }
+    committer.dataLimit().update(disk.sizes().isLow());
     committer.start(fatal);
     var unused =
         checkExecutor.scheduleWithFixedDelay(

@@ -7,6 +7,7 @@ import io.ratiskv.statemachine.DatabaseProvider.Mode;
 import io.ratiskv.statemachine.core.Database;
 import io.ratiskv.statemachine.core.DiskState;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.SnapshotExport;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.StorageException;
@@ -37,12 +38,17 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * @param group the directory of the Raft group
+ * @param steps tracks imports and exports
  */
-public record DatabaseDirectory(Path group) {
+public record DatabaseDirectory(Path group, LongSteps steps) {
   private static final Logger LOG = LoggerFactory.getLogger(DatabaseDirectory.class);
 
   /** The cache of a database that is read or written once, in order. */
   private static final long SEQUENTIAL_CACHE_BYTES = 32 << 20;
+
+  public DatabaseDirectory(Path group) {
+    this(group, LongSteps.logged());
+  }
 
   public Path path() {
     return group.resolve("db");
@@ -142,8 +148,7 @@ public record DatabaseDirectory(Path group) {
     long beginNanos = System.nanoTime();
     long bytes = Files.size(file.file());
     LOG.info("importing {} ({} MiB) into RocksDB", file.file(), bytes >> 20);
-    try (InputStream in =
-        new ProgressStream(Files.newInputStream(file.file()), "imported", bytes)) {
+    try (InputStream in = steps.read("importing a snapshot", file.file())) {
       SnapshotSummary summary = importNew(file.file().toString(), in);
       file.checkName(summary.term(), summary.index());
       publishNew();
@@ -215,15 +220,22 @@ public record DatabaseDirectory(Path group) {
     Path partial = group.resolve("tmp").resolve(file.getFileName() + ".partial");
     DurableFiles.createDirectory(group.resolve("tmp"));
     DurableFiles.createDirectory(snapshots);
-    try (InputStream export = new ProgressStream(state.export(), "exported", at.state().bytes())) {
+    try (InputStream export = openExport(state, "exporting the database")) {
       DurableFiles.write(partial, export::transferTo);
       // The database is the only copy until this file has proved intact.
-      var unused = SnapshotReader.check(partial);
+      var unused = steps.verify(partial);
       Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(partial);
     }
     DurableFiles.forceDirectory(snapshots);
+  }
+
+  /** Exports a database as a long step with this name. The caller must close the stream. */
+  public InputStream openExport(DiskState state, String step) throws IOException {
+    SnapshotExport export = state.export();
+    SnapshotSummary summary = export.summary();
+    return steps.read(step, SnapshotFile.estimateLength(summary.keys(), summary.bytes()), export);
   }
 
   /** Deletes the database, which must be closed, atomically and durably. */

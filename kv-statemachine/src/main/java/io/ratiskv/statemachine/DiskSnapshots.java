@@ -4,18 +4,21 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.statemachine.DatabaseDirectory.Opened;
 import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
+import io.ratiskv.statemachine.core.Database;
 import io.ratiskv.statemachine.core.DiskState;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotExport;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.StorageException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.function.LongSupplier;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -53,7 +56,9 @@ final class DiskSnapshots implements SnapshotStorage {
   private final long minRetainedBytes;
   private final Lock applying;
   private final LongSupplier slowestCommitIndex;
+  private final LongSteps steps;
   private final Fatal fatal;
+  private final AtomicLong sealWaitNanos = new AtomicLong();
 
   /** Null while there is no open database. */
   private volatile @Nullable Opened opened;
@@ -83,12 +88,14 @@ final class DiskSnapshots implements SnapshotStorage {
       SnapshotPolicy policy,
       Lock applying,
       LongSupplier slowestCommitIndex,
+      LongSteps steps,
       Fatal fatal) {
     this.cacheBytes = cacheBytes;
     long sealBytes = policy.logBytes() == SnapshotPolicy.NEVER ? MAX_TREE_BYTES : policy.logBytes();
     this.minRetainedBytes = 2 * Math.min(sealBytes, MAX_TREE_BYTES);
     this.applying = applying;
     this.slowestCommitIndex = slowestCommitIndex;
+    this.steps = steps;
     this.fatal = fatal;
   }
 
@@ -99,7 +106,7 @@ final class DiskSnapshots implements SnapshotStorage {
   }
 
   private DatabaseDirectory directory() {
-    return new DatabaseDirectory(files.groupDirectory());
+    return new DatabaseDirectory(files.groupDirectory(), steps);
   }
 
   /** Opens the database, after importing a snapshot file if one is newer. */
@@ -186,33 +193,39 @@ final class DiskSnapshots implements SnapshotStorage {
     return requireNonNull(opened).state();
   }
 
-  /** Returns whether the unsealed changes take so much heap that a seal is due. */
-  boolean isTreeFull() {
-    return state().unsealedBytes() >= MAX_TREE_BYTES;
-  }
-
   /**
-   * Waits for the seal in progress if the changes since it began have reached twice their limit.
-   * This bounds the heap when RocksDB stalls writes. The caller must not hold the apply lock.
+   * Bounds the changes on the heap. A seal is due when they reach their limit. If RocksDB stalls,
+   * and they reach twice the limit during a seal, this waits for that seal.
    */
-  void awaitCapacity() {
-    if (state().unsealedBytes() >= 2 * MAX_TREE_BYTES) {
+  @Override
+  public boolean awaitCapacity(boolean isDue) {
+    long unsealedBytes = state().unsealedBytes();
+    if (unsealedBytes >= 2 * MAX_TREE_BYTES) {
+      long startNanos = System.nanoTime();
       awaitSeal();
+      sealWaitNanos.addAndGet(System.nanoTime() - startNanos);
     }
+    return !isBeingWritten() && (isDue || unsealedBytes >= MAX_TREE_BYTES);
   }
 
   /** Waits for the seal in progress, if any. The caller must not hold the apply lock. */
-  void awaitSeal() {
+  private void awaitSeal() {
     writing.join();
   }
 
-  /** Returns whether the database is open and intact, and does not contain this entry. */
-  boolean canSeal(long index) {
+  @Override
+  public void prepareClose() {
+    awaitSeal();
+  }
+
+  /** Asks for a last seal if the database is intact, because this engine replays the log slowly. */
+  @Override
+  public boolean isDueAtClose(long appliedIndex) {
     SnapshotInfo sealed = latest;
     return opened != null
         && !hasFailed
         && !isCorrupt.get()
-        && (sealed == null || sealed.getIndex() < index);
+        && (sealed == null || sealed.getIndex() < appliedIndex);
   }
 
   @Override
@@ -271,6 +284,11 @@ final class DiskSnapshots implements SnapshotStorage {
     }
   }
 
+  @Override
+  public long maxRetainedEntries() {
+    return MAX_RETAINED_ENTRIES;
+  }
+
   /** Returns 0, because a seal writes only the changes. */
   @Override
   public long latestBytes() {
@@ -278,8 +296,24 @@ final class DiskSnapshots implements SnapshotStorage {
   }
 
   @Override
-  public long diskBytes() {
-    return opened == null ? 0 : directory().bytes();
+  public EngineStatus status() {
+    Opened now = opened;
+    Database.Counters counters = Database.Counters.NONE;
+    try {
+      counters = now == null ? counters : now.database().counters();
+    } catch (StorageException e) {
+      LOG.debug("the database was closed meanwhile", e);
+    }
+    long bytes = now == null ? 0 : directory().bytes();
+    return new EngineStatus(StorageConfig.Engine.ROCKSDB, bytes, counters, sealWaitNanos.get());
+  }
+
+  /**
+   * Checks only the space for the file, because the size of its database depends on compression.
+   */
+  @Override
+  public void checkCapacity(SnapshotFile snapshot) throws IOException {
+    snapshot.checkSpace(Files.getFileStore(snapshot.file()).getUsableSpace());
   }
 
   @Override

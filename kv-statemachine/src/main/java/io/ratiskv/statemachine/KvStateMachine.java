@@ -1,12 +1,13 @@
 package io.ratiskv.statemachine;
 
+import io.ratiskv.statemachine.core.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
@@ -55,9 +56,8 @@ public final class KvStateMachine extends BaseStateMachine {
   private final PendingTruncations truncations = new PendingTruncations();
   private final ApplyBacklog backlog = new ApplyBacklog();
   private final LogRetention retention = new LogRetention();
-  private final AtomicReference<@Nullable CompletableFuture<Long>> snapshotRequest =
-      new AtomicReference<>();
-  private final SnapshotPolicy policy;
+  private final SnapshotScheduler snapshots;
+  private final LongSteps steps;
   private final Fatal fatal;
   private final Consumer<LogEntryProto> members;
   private final Runnable leaderChanged;
@@ -83,17 +83,6 @@ public final class KvStateMachine extends BaseStateMachine {
   private volatile long appliedNanos = System.nanoTime();
 
   /**
-   * The entries and bytes applied since the last snapshot started. Written by the applying thread
-   * with {@link #applying} held; other threads hold it to read them.
-   */
-  private long entriesSince;
-
-  private long bytesSince;
-
-  /** The highest snapshot index known to Ratis. A lower index must never be reported. */
-  private long reported = RaftLog.INVALID_LOG_INDEX;
-
-  /**
    * Counts the snapshots that this server has taken since it started.
    *
    * @param nanos the total time spent writing them
@@ -103,6 +92,16 @@ public final class KvStateMachine extends BaseStateMachine {
 
   public KvStateMachine(SnapshotPolicy policy, Fatal fatal) {
     this(policy, StorageConfig.DEFAULT, fatal, entry -> {}, () -> {});
+  }
+
+  /** Creates a state machine that reports its long steps only to the log. */
+  public KvStateMachine(
+      SnapshotPolicy policy,
+      StorageConfig storage,
+      Fatal fatal,
+      Consumer<LogEntryProto> members,
+      Runnable leaderChanged) {
+    this(policy, storage, LongSteps.logged(), fatal, members, leaderChanged);
   }
 
   /**
@@ -115,15 +114,18 @@ public final class KvStateMachine extends BaseStateMachine {
   public KvStateMachine(
       SnapshotPolicy policy,
       StorageConfig storage,
+      LongSteps steps,
       Fatal fatal,
       Consumer<LogEntryProto> members,
       Runnable leaderChanged) {
     this.files =
         storage.isOnDisk()
             ? new DiskSnapshots(
-                storage.diskCacheBytes(), policy, applying, this::slowestCommitIndex, fatal)
+                storage.diskCacheBytes(), policy, applying, this::slowestCommitIndex, steps, fatal)
             : new SnapshotFiles();
-    this.policy = policy;
+    this.snapshots =
+        new SnapshotScheduler(files, policy, applying, this::state, this::getLastAppliedTermIndex);
+    this.steps = steps;
     this.fatal = fatal;
     this.members = members;
     this.leaderChanged = leaderChanged;
@@ -148,6 +150,12 @@ public final class KvStateMachine extends BaseStateMachine {
   /** Returns whether the state was dropped for a snapshot that is being loaded. */
   public boolean isLoading() {
     return isLoading;
+  }
+
+  /** Returns whether a snapshot from the leader has arrived and is not loaded yet. */
+  public boolean isInstalling() {
+    LifeCycle.State now = getLifeCycleState();
+    return now.isPausingOrPaused() || now == LifeCycle.State.STARTING;
   }
 
   /**
@@ -197,6 +205,11 @@ public final class KvStateMachine extends BaseStateMachine {
     return retention;
   }
 
+  /** Returns whether the log that is retained for one of these followers nears its entry limit. */
+  public boolean isRetentionHalfUsed(Set<String> followers, long lastIndex) {
+    return retention.isHalfUsed(followers, lastIndex, files.maxRetainedEntries());
+  }
+
   @Override
   public StateMachineStorage getStateMachineStorage() {
     return files;
@@ -231,12 +244,10 @@ public final class KvStateMachine extends BaseStateMachine {
       isEmpty = false;
       isLoading = false;
       setLastAppliedTermIndex(TermIndex.valueOf(loaded.term(), loaded.index()));
-      entriesSince = 0;
-      bytesSince = 0;
+      snapshots.loaded(loaded.index());
     } finally {
       applying.unlock();
     }
-    reported = loaded.index();
     backlog.skip(loaded.index());
   }
 
@@ -332,8 +343,7 @@ public final class KvStateMachine extends BaseStateMachine {
               ? message.listener()
               : EntryListener.NONE;
       state.apply(entry.getTerm(), entry.getIndex(), bytes, listener);
-      entriesSince++;
-      bytesSince += bytes.length;
+      snapshots.count(bytes.length);
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
     } catch (RuntimeException | Error e) {
       hasFailed = true;
@@ -346,9 +356,7 @@ public final class KvStateMachine extends BaseStateMachine {
       applying.unlock();
     }
     backlog.release(entry.getIndex());
-    if (files instanceof DiskSnapshots disk) {
-      sealIfDue(disk);
-    }
+    snapshots.afterEntry();
     return CompletableFuture.completedFuture(APPLIED);
   }
 
@@ -387,9 +395,7 @@ public final class KvStateMachine extends BaseStateMachine {
    *     the server is stopped first
    */
   public CompletableFuture<Long> requestSnapshot() {
-    CompletableFuture<Long> request = new CompletableFuture<>();
-    CompletableFuture<Long> earlier = snapshotRequest.compareAndExchange(null, request);
-    return earlier == null ? request : earlier;
+    return snapshots.request();
   }
 
   /**
@@ -397,17 +403,12 @@ public final class KvStateMachine extends BaseStateMachine {
    * after a restart. Thread-safe.
    */
   public boolean isSnapshotDueWhenIdle() {
-    applying.lock();
-    try {
-      return policy.isDueWhenIdle(bytesSince, files.latestBytes());
-    } finally {
-      applying.unlock();
-    }
+    return snapshots.isDueWhenIdle();
   }
 
   /** Returns whether a requested snapshot has not started yet. Thread-safe. */
   public boolean isSnapshotRequested() {
-    return snapshotRequest.get() != null;
+    return snapshots.isRequested();
   }
 
   /**
@@ -420,62 +421,7 @@ public final class KvStateMachine extends BaseStateMachine {
    */
   @Override
   public long takeSnapshot() {
-    long purgeable = files.purgeable(retention);
-    if (!files.isBeingWritten() && (isSnapshotDue() || isSnapshotRequested())) {
-      beginSnapshot();
-    }
-    if (purgeable <= reported) {
-      return RaftLog.INVALID_LOG_INDEX;
-    }
-    reported = purgeable;
-    return purgeable;
-  }
-
-  private boolean isSnapshotDue() {
-    return policy.isDue(bytesSince, entriesSince, files.latestBytes());
-  }
-
-  private void beginSnapshot() {
-    CompletableFuture<Long> request = snapshotRequest.getAndSet(null);
-    applying.lock();
-    try {
-      files.begin(
-          state,
-          getLastAppliedTermIndex(),
-          bytesSince,
-          request == null ? new CompletableFuture<>() : request);
-      entriesSince = 0;
-      bytesSince = 0;
-    } finally {
-      applying.unlock();
-    }
-  }
-
-  /**
-   * Bounds the changes that a disk engine keeps on the heap. This cannot wait for {@link
-   * #takeSnapshot}, which Ratis calls only after it has applied all committed entries.
-   */
-  private void sealIfDue(DiskSnapshots disk) {
-    disk.awaitCapacity();
-    if (!disk.isBeingWritten() && (disk.isTreeFull() || isSnapshotDue())) {
-      beginSnapshot();
-    }
-  }
-
-  /** Seals before a shutdown, because a disk engine replays the log slowly. */
-  private void sealLast(DiskSnapshots disk) {
-    disk.awaitSeal();
-    applying.lock();
-    try {
-      if (!isEmpty
-          && !isLoading
-          && !hasFailed
-          && disk.canSeal(getLastAppliedTermIndex().getIndex())) {
-        beginSnapshot();
-      }
-    } finally {
-      applying.unlock();
-    }
+    return snapshots.afterEntries(retention);
   }
 
   /** Returns the lowest commit index of all members, as far as this server knows. */
@@ -491,14 +437,42 @@ public final class KvStateMachine extends BaseStateMachine {
     }
   }
 
-  /** Opens the newest snapshot. Thread-safe. */
+  /** Opens the newest snapshot, and tracks it as a long step until it is closed. Thread-safe. */
   public SnapshotContent openSnapshot() throws IOException {
-    return files.openLatest();
+    SnapshotContent content = files.openLatest();
+    long bytes = content.length().orElse(SnapshotFile.estimateLength(state.keys(), state.bytes()));
+    return new SnapshotContent(
+        content.index(),
+        content.length(),
+        steps.read("sending a snapshot", bytes, content.bytes()));
   }
 
-  /** Returns the disk usage of the newest snapshot in bytes. Thread-safe; may block on the disk. */
-  public long snapshotBytes() {
-    return files.diskBytes();
+  /**
+   * Halts the server if it cannot hold a snapshot whose first bytes have arrived. Nothing has been
+   * replaced at that point. Thread-safe.
+   *
+   * @throws CorruptSnapshotException if the file has no intact header
+   */
+  public void admitSnapshot(SnapshotFile partial) throws CorruptSnapshotException {
+    try {
+      files.checkCapacity(partial);
+    } catch (CorruptSnapshotException e) {
+      throw e;
+    } catch (IOException e) {
+      fatal.halt(
+          Fatal.Reason.SNAPSHOT_INSTALL_FAILED,
+          "rejected the leader's snapshot, and changed nothing: " + e.getMessage(),
+          e);
+    }
+  }
+
+  /** Returns the state of the storage engine. Thread-safe; may block on the disk. */
+  public EngineStatus engineStatus() {
+    return files.status();
+  }
+
+  public LongSteps longSteps() {
+    return steps;
   }
 
   @Override
@@ -526,16 +500,6 @@ public final class KvStateMachine extends BaseStateMachine {
   @Override
   public void close() {
     getLifeCycle()
-        .checkStateAndClose(
-            () -> {
-              if (files instanceof DiskSnapshots disk) {
-                sealLast(disk);
-              }
-              files.close();
-              CompletableFuture<Long> request = snapshotRequest.get();
-              if (request != null) {
-                request.completeExceptionally(new IllegalStateException("the server was stopped"));
-              }
-            });
+        .checkStateAndClose(() -> snapshots.close(() -> !isEmpty && !isLoading && !hasFailed));
   }
 }

@@ -3,6 +3,8 @@ package io.ratiskv.statemachine;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
@@ -49,6 +51,18 @@ public final class LogRetention {
         .mapToLong(hold -> hold.neededIndex.getAsLong())
         .min()
         .orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * Returns whether one of these followers needs over half of the entries that can be retained for
+   * it after its snapshot, but can still catch up.
+   */
+  synchronized boolean isHalfUsed(Set<String> followers, long lastIndex, long maxEntries) {
+    return followers.stream()
+        .map(holds::get)
+        .filter(Objects::nonNull)
+        .mapToLong(hold -> lastIndex - hold.neededIndex.getAsLong())
+        .anyMatch(entries -> entries > maxEntries / 2 && entries <= maxEntries);
   }
 
   /** Returns the index up to which the log may be purged, given what the snapshots allow. */

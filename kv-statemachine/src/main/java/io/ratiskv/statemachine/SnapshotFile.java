@@ -22,6 +22,9 @@ import java.util.stream.Stream;
 public record SnapshotFile(Path file, long term, long index) {
   private static final Pattern NAME = Pattern.compile("snapshot\\.(\\d{1,18})_(\\d{1,18})");
 
+  /** The typical size of an entry's version and two lengths. */
+  private static final long ENTRY_OVERHEAD_BYTES = 8;
+
   public static String name(long term, long index) {
     return "snapshot." + term + "_" + index;
   }
@@ -59,7 +62,12 @@ public record SnapshotFile(Path file, long term, long index) {
    * @throws CorruptSnapshotException if it is corrupt
    */
   public SnapshotSummary check() throws IOException {
-    SnapshotSummary summary = SnapshotReader.check(file);
+    return check(LongSteps.logged());
+  }
+
+  /** Verifies the file like {@link #check()}, and reports the progress. */
+  public SnapshotSummary check(LongSteps steps) throws IOException {
+    SnapshotSummary summary = steps.verify(file);
     checkName(summary.term(), summary.index());
     return summary;
   }
@@ -73,6 +81,49 @@ public record SnapshotFile(Path file, long term, long index) {
     SnapshotReader.Loaded loaded = SnapshotReader.read(file);
     checkName(loaded.term(), loaded.index());
     return loaded;
+  }
+
+  /** Estimates the length of a snapshot with this many keys, and bytes of keys and values. */
+  public static long estimateLength(long keys, long bytes) {
+    return bytes + ENTRY_OVERHEAD_BYTES * keys;
+  }
+
+  /** Estimates the length of the complete file. Reads only the header. */
+  public long estimateLength() throws IOException {
+    SnapshotSummary header = SnapshotReader.header(file);
+    return estimateLength(header.keys(), header.bytes());
+  }
+
+  /**
+   * Checks that the heap is at least as large as the data. Reads only the header.
+   *
+   * @throws IOException if it is not
+   */
+  public void checkHeap(long heapBytes) throws IOException {
+    long data = SnapshotReader.dataBytes(file);
+    if (data > heapBytes) {
+      throw new IOException(
+          String.format(
+              "the snapshot has %s bytes of data, but the heap has only %s bytes. Raise -Xmx in"
+                  + " KV_JAVA_OPTS, or use the rocksdb engine",
+              data, heapBytes));
+    }
+  }
+
+  /**
+   * Checks that the disk can hold the complete file. Reads only the header.
+   *
+   * @throws IOException if it cannot
+   */
+  void checkSpace(long freeBytes) throws IOException {
+    long needed = estimateLength();
+    if (needed > freeBytes) {
+      throw new IOException(
+          String.format(
+              "the snapshot has about %s bytes, but the disk has only %s bytes free. Free twice"
+                  + " the snapshot's size, which its import needs",
+              needed, freeBytes));
+    }
   }
 
   void checkName(long foundTerm, long foundIndex) throws CorruptSnapshotException {

@@ -2,6 +2,7 @@ package io.ratiskv.statemachine;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
+import io.ratiskv.statemachine.core.Database;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.SnapshotView;
@@ -83,9 +84,15 @@ final class SnapshotFiles implements SnapshotStorage {
   }
 
   @Override
-  public long diskBytes() {
+  public EngineStatus status() {
     SnapshotInfo newest = latest;
-    return newest == null ? 0 : fileOf(newest).toFile().length();
+    long bytes = newest == null ? 0 : fileOf(newest).toFile().length();
+    return new EngineStatus(StorageConfig.Engine.MEMORY, bytes, Database.Counters.NONE, 0);
+  }
+
+  @Override
+  public void checkCapacity(SnapshotFile snapshot) throws IOException {
+    snapshot.checkHeap(Runtime.getRuntime().maxMemory());
   }
 
   @Override

@@ -39,14 +39,44 @@ interface SnapshotStorage extends StateMachineStorage, AutoCloseable {
 
   boolean isBeingWritten();
 
+  /**
+   * Waits until the engine can take the next entry. The caller must not hold the apply lock.
+   *
+   * @param isDue whether the snapshot policy asks for a snapshot
+   * @return whether a snapshot must begin before that entry
+   */
+  default boolean awaitCapacity(boolean isDue) {
+    return false;
+  }
+
+  /** Waits until {@link #isDueAtClose} can be called. The caller must not hold the apply lock. */
+  default void prepareClose() {}
+
+  /** Returns whether a snapshot must begin before a shutdown at this applied index. */
+  default boolean isDueAtClose(long appliedIndex) {
+    return false;
+  }
+
+  /**
+   * Checks that the engine can hold a snapshot, of which only the header is needed. Thread-safe.
+   *
+   * @throws IOException if it cannot; the message gives the sizes and the remedy
+   */
+  void checkCapacity(SnapshotFile snapshot) throws IOException;
+
   /** Returns the index up to which the log may be purged, once per finished snapshot; else -1. */
   long purgeable(LogRetention retention);
+
+  /** Returns the most entries that the log retains for another member. Thread-safe. */
+  default long maxRetainedEntries() {
+    return Long.MAX_VALUE;
+  }
 
   /** Returns how many bytes a snapshot writes even if little has changed. Thread-safe. */
   long latestBytes();
 
-  /** Returns the disk usage of the newest snapshot in bytes. Thread-safe; may block on the disk. */
-  long diskBytes();
+  /** Returns the state of the engine. Thread-safe; may block on the disk. */
+  EngineStatus status();
 
   /** Opens the newest snapshot. Thread-safe. */
   SnapshotContent openLatest() throws IOException;

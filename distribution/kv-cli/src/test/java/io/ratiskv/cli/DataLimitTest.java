@@ -91,7 +91,7 @@ class DataLimitTest {
                 assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
                 assertThat(refused)
                     .hasMessage(
-                        "Store is full: 1.15 MiB needed, limit 976.56 KiB. Delete keys or raise max-data. [NOT_APPLIED]");
+                        "Store is full: 1.15 MiB needed, limit 976.56 KiB. Delete keys, raise max-data, or free disk space if 'kv status' reports a full disk. [NOT_APPLIED]");
                 assertThat(refused.limit()).isEqualTo(LIMIT);
               });
       assertThatThrownBy(() -> kv.append("a", LARGE)).isInstanceOf(LimitExceededException.class);

@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.TickerType;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -91,6 +92,16 @@ final class RocksDatabase implements Database {
   public Loader loader() {
     Path file = directory.resolve("load-" + loaders.incrementAndGet() + ".tmp");
     return guard.call(() -> new RocksLoader(db, settings, guard, file));
+  }
+
+  @Override
+  public Counters counters() {
+    return guard.call(
+        () ->
+            new Counters(
+                settings.statistics.getTickerCount(TickerType.BLOCK_CACHE_DATA_HIT),
+                settings.statistics.getTickerCount(TickerType.BLOCK_CACHE_DATA_MISS),
+                settings.statistics.getTickerCount(TickerType.STALL_MICROS)));
   }
 
   @Override

@@ -1,12 +1,15 @@
 package io.ratiskv.rocksdb;
 
 import java.time.Duration;
+import java.util.EnumSet;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.CompressionType;
+import org.rocksdb.HistogramType;
 import org.rocksdb.IndexType;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
+import org.rocksdb.Statistics;
 import org.rocksdb.StringAppendOperator;
 
 /** The options of a database, with the native objects that they refer to. */
@@ -21,6 +24,9 @@ final class RocksSettings implements AutoCloseable {
   private final StringAppendOperator append = new StringAppendOperator("");
   final Options options = new Options();
 
+  /** Only counters: without histograms, RocksDB does not read the clock for each call. */
+  final Statistics statistics = new Statistics(EnumSet.allOf(HistogramType.class));
+
   RocksSettings(long cacheBytes, boolean creates) {
     cache =
         new LRUCache(
@@ -28,6 +34,7 @@ final class RocksSettings implements AutoCloseable {
     options
         .setCreateIfMissing(creates)
         .setErrorIfExists(creates)
+        .setStatistics(statistics)
         .setMergeOperator(append)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
         .setMaxBackgroundJobs(2)
@@ -55,6 +62,7 @@ final class RocksSettings implements AutoCloseable {
   @Override
   public void close() {
     options.close();
+    statistics.close();
     append.close();
     filter.close();
     cache.close();

@@ -39,7 +39,7 @@ public final class LimitMessages {
   public static String of(String quantity, long actual, long limit) {
     if (quantity.equals(STORE)) {
       // Round in opposite directions, so that the two sizes never look equal.
-      return "Store is full: %s needed, limit %s. Delete keys or raise max-data."
+      return "Store is full: %s needed, limit %s. Delete keys, raise max-data, or free disk space if 'kv status' reports a full disk."
           .formatted(size(actual, RoundingMode.UP), size(limit, RoundingMode.DOWN));
     }
     if (actual < limit) {

@@ -57,6 +57,7 @@ import org.slf4j.LoggerFactory;
  *       SegmentedRaftLogWorker.syncWithSnapshot}), never replies to them, and holds back all later
  *       replies on the stream. The leader could then no longer count this server toward a commit.
  *   <li>The files of an incomplete snapshot transfer are deleted when its stream ends.
+ *   <li>A server that installs a snapshot accepts no leadership: see {@link Candidacy}.
  *   <li>Votes pass through {@link VoteCall}.
  * </ul>
  */
@@ -98,6 +99,7 @@ final class PeerInterceptor implements ServerInterceptor {
       public void onMessage(Q message) {
         if (checked.accepts(message) && checked.awaitCapacity(message, super::onMessage)) {
           super.onMessage(message);
+          checked.handled(message);
         }
       }
 
@@ -150,6 +152,8 @@ final class PeerInterceptor implements ServerInterceptor {
     /** Where Ratis stores the snapshot that arrives on this stream; null if none does. */
     private volatile @Nullable Path transfer;
 
+    private final SnapshotReceipt receipt = new SnapshotReceipt();
+
     /** The call ids of the append requests that have no reply yet. Guarded by this. */
     private final ArrayDeque<Long> pendingCallIds = new ArrayDeque<>();
 
@@ -169,6 +173,9 @@ final class PeerInterceptor implements ServerInterceptor {
             new Metadata());
       } else if (!gate.allows(from)) {
         close(Status.UNAVAILABLE.withDescription("cut off"), new Metadata());
+      } else if (message instanceof StartLeaderElectionRequestProto
+          && Candidacy.isSuspended(division(request.getRaftGroupId()))) {
+        close(Status.FAILED_PRECONDITION.withDescription(Candidacy.REASON), new Metadata());
       } else if (!closed && message instanceof AppendEntriesRequestProto append) {
         followerDivision =
             followerDivision == null ? followerOf(request.getRaftGroupId()) : followerDivision;
@@ -190,12 +197,25 @@ final class PeerInterceptor implements ServerInterceptor {
       } else if (message instanceof InstallSnapshotRequestProto install) {
         hasLastChunk = install.getSnapshotChunk().getDone();
         transfer = transfer == null ? transferDirectory(install) : transfer;
-        if (division(request.getRaftGroupId()) != null) {
+        RaftServer.Division division = division(request.getRaftGroupId());
+        if (division != null) {
+          Candidacy.register(division);
           leaderProgress.accumulateAndGet(
               install.getSnapshotChunk().getTermIndex().getIndex(), Math::max);
         }
       }
       return !closed;
+    }
+
+    /** Called after Ratis has handled a request. */
+    void handled(Q message) {
+      Path directory = transfer;
+      if (directory != null && message instanceof InstallSnapshotRequestProto install) {
+        RaftServer.Division division = division(install.getServerRequest().getRaftGroupId());
+        if (division != null && division.getStateMachine() instanceof KvStateMachine machine) {
+          receipt.received(install.getSnapshotChunk(), directory, machine);
+        }
+      }
     }
 
     /** Blocks while this server has no capacity for a request. Returns false if the call closed. */
@@ -322,6 +342,7 @@ final class PeerInterceptor implements ServerInterceptor {
 
     void ended() {
       appending.remove(this);
+      receipt.close();
       deleteTransfer();
       RaftServer.Division division = followerDivision;
       if (division != null) {

@@ -17,6 +17,9 @@ import org.slf4j.LoggerFactory;
 public final class RaftHealth {
   private static final Logger LOG = LoggerFactory.getLogger(RaftHealth.class);
 
+  /** Slows the growth of a log that is retained for an install to 200 entries per second. */
+  private static final long INSTALL_ENTRY_GAP_NANOS = Duration.ofMillis(5).toNanos();
+
   private final RatisRaft raft;
   private final RaftServer.Division division;
   private final RaftPorts ports;
@@ -84,6 +87,10 @@ public final class RaftHealth {
     long now = System.nanoTime();
     RaftLog log = division.getRaftLog();
     long last = log.getNextIndex() - 1;
+    boolean isLogScarce =
+        raft.machine().isRetentionHalfUsed(raft.responsivePeers(timeouts.staging()), last);
+    raft.minEntryGapNanos = isLogScarce ? INSTALL_ENTRY_GAP_NANOS : 0;
+
     long due = raft.isLeader() ? last : ports.leaderProgress.get();
     Duration delay =
         applying.measure(

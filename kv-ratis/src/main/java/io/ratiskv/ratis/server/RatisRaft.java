@@ -7,9 +7,11 @@ import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.Lifecycle;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.Raft;
+import io.ratiskv.statemachine.EngineStatus;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
+import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.SnapshotContent;
 import io.ratiskv.statemachine.core.KvState;
 import java.io.IOException;
@@ -61,6 +63,9 @@ public final class RatisRaft implements Raft {
   /** Measured by {@link RaftHealth}. */
   volatile long roundTripNanos;
 
+  /** Set by {@link RaftHealth}. */
+  volatile long minEntryGapNanos;
+
   private final LifecycleTracker lifecycle;
 
   /** Wraps a division that has just started and runs a {@link KvStateMachine}. */
@@ -107,6 +112,11 @@ public final class RatisRaft implements Raft {
   @Override
   public long roundTripNanos() {
     return roundTripNanos;
+  }
+
+  @Override
+  public long minEntryGapNanos() {
+    return minEntryGapNanos;
   }
 
   @Override
@@ -316,9 +326,14 @@ public final class RatisRaft implements Raft {
     return machine().openSnapshot();
   }
 
-  /** Returns the disk usage of the newest snapshot in bytes. May block on the disk. */
-  public long snapshotBytes() {
-    return machine().snapshotBytes();
+  /** Returns the state of the storage engine. May block on the disk. */
+  public EngineStatus engineStatus() {
+    return machine().engineStatus();
+  }
+
+  /** Returns the progress of the oldest long step; null if there is none. */
+  public LongSteps.@Nullable Report longStep() {
+    return machine().longSteps().current();
   }
 
   public SnapshotCounts snapshotCounts() {

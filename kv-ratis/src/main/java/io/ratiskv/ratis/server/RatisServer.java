@@ -9,6 +9,7 @@ import io.ratiskv.ratis.storage.RaftMetaGuard;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.LongSteps;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
@@ -50,9 +51,11 @@ public final class RatisServer implements Closeable {
    *
    * @param directory the data directory, whose files must have been checked
    * @param gate closed when this server stops or fails
+   * @param steps tracks imports and snapshot transfers
    * @param fatal called when the server must halt because of a failure. The gate is closed first
    */
-  public RatisServer(RaftConfig config, DataDirectory directory, PeerGate gate, Fatal fatal)
+  public RatisServer(
+      RaftConfig config, DataDirectory directory, PeerGate gate, LongSteps steps, Fatal fatal)
       throws IOException {
     this.group = directory.incarnation().raftGroup();
     this.gate = gate;
@@ -82,6 +85,7 @@ public final class RatisServer implements Closeable {
                     new KvStateMachine(
                         config.snapshots(),
                         config.storage(),
+                        steps,
                         guard,
                         guard::membersWritten,
                         guard::persistVote))

@@ -46,6 +46,9 @@ final class ReplicationCalls implements ClientInterceptor {
   @Override
   public <Q, A> ClientCall<Q, A> interceptCall(
       MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+    if (method.equals(RaftServerProtocolServiceGrpc.getRequestVoteMethod())) {
+      return Candidacy.guard(next.newCall(method, options));
+    }
     PeerLink link = LINK.get();
     if (link == null) {
       return next.newCall(method, options);

@@ -1,7 +1,7 @@
 package io.ratiskv.ratis.storage;
 
 import io.ratiskv.statemachine.DurableFiles;
-import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -29,13 +29,21 @@ public final class BackupFile {
    * @throws IOException thrown by {@code content}, or if the file can't be written
    */
   public static SnapshotSummary write(Path file, DurableFiles.Content content) throws IOException {
+    return write(file, content, LongSteps.logged());
+  }
+
+  /** Writes a backup like {@link #write(Path, DurableFiles.Content)}, and reports the progress. */
+  public static SnapshotSummary write(Path file, DurableFiles.Content content, LongSteps steps)
+      throws IOException {
     Path target = file.toAbsolutePath();
     checkAbsent(target);
     // Temporary files are readable by their owner only.
     Path partial = Files.createTempFile(target.getParent(), target.getFileName() + ".", ".partial");
     try {
-      DurableFiles.write(partial, content);
-      SnapshotSummary summary = SnapshotReader.check(partial);
+      try (LongSteps.Step step = steps.begin("receiving the backup", 0)) {
+        DurableFiles.write(partial, out -> content.writeTo(step.counting(out)));
+      }
+      SnapshotSummary summary = steps.verify(partial);
       publish(partial, target);
       DurableFiles.forceParent(target);
       return summary;

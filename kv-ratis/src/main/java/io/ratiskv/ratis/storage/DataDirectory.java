@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.StorageConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -277,7 +278,8 @@ public final class DataDirectory implements AutoCloseable {
    * @param members the configured members
    * @throws DataDirectoryException if the data is corrupt, missing or from another epoch
    */
-  public void prepareRaft(Peer self, List<Peer> members, StorageConfig storage) throws IOException {
+  public void prepareRaft(Peer self, List<Peer> members, StorageConfig storage, LongSteps steps)
+      throws IOException {
     for (Block block : Block.values()) {
       if (Files.exists(file(block))) {
         String reason = new String(Files.readAllBytes(file(block)), UTF_8).strip();
@@ -286,7 +288,7 @@ public final class DataDirectory implements AutoCloseable {
             block == Block.REPLACED);
       }
     }
-    RaftDirectory raft = raftDirectory();
+    RaftDirectory raft = raftDirectory().with(steps);
     long heapBytes = Runtime.getRuntime().maxMemory();
     if (!storage.isOnDisk()) {
       raft.checkHeap(heapBytes);

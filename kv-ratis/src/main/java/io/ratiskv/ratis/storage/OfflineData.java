@@ -2,17 +2,18 @@ package io.ratiskv.ratis.storage;
 
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.DatabaseDirectory;
+import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.StartingSnapshot;
 import io.ratiskv.statemachine.core.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.SnapshotExport;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.StorageException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,10 +36,11 @@ public final class OfflineData implements AutoCloseable {
   /** The databases that the views from {@link #state} read. */
   private final List<DatabaseDirectory.Opened> databases = new ArrayList<>();
 
-  private OfflineData(Path root, @Nullable DirectoryLock lock, Incarnation incarnation) {
+  private OfflineData(
+      Path root, @Nullable DirectoryLock lock, Incarnation incarnation, LongSteps steps) {
     this.lock = lock;
     this.incarnation = incarnation;
-    this.raft = RaftDirectory.in(root, incarnation);
+    this.raft = RaftDirectory.in(root, incarnation).with(steps);
   }
 
   /**
@@ -78,6 +80,11 @@ public final class OfflineData implements AutoCloseable {
    * @throws DataDirectoryException if it is not a data directory, or a server is using it
    */
   public static OfflineData open(Path root) throws IOException {
+    return open(root, LongSteps.logged());
+  }
+
+  /** Opens a data directory like {@link #open(Path)}, and reports the progress of its checks. */
+  public static OfflineData open(Path root, LongSteps steps) throws IOException {
     Path directory = root.toAbsolutePath();
     // A copy may lack the lock file; a server's own directory always has it.
     DirectoryLock lock =
@@ -93,7 +100,7 @@ public final class OfflineData implements AutoCloseable {
             Files.isDirectory(directory) ? "no " + Incarnation.FILE_NAME : "no directory",
             "specify the server's --data directory");
       }
-      return new OfflineData(directory, lock, incarnation);
+      return new OfflineData(directory, lock, incarnation, steps);
     } catch (IOException | RuntimeException e) {
       if (lock != null) {
         lock.close();
@@ -128,7 +135,7 @@ public final class OfflineData implements AutoCloseable {
     List<Snapshot> snapshots = new ArrayList<>();
     for (SnapshotFile file : SnapshotFile.list(raft.snapshots())) {
       try {
-        snapshots.add(new Snapshot(file.file(), file.check(), ""));
+        snapshots.add(new Snapshot(file.file(), file.check(raft.steps()), ""));
         // The log may have later entries of a lower term. They were never committed: see
         // Replay.apply.
         if (file.isAfter(lastTerm, lastIndex)) {
@@ -158,7 +165,7 @@ public final class OfflineData implements AutoCloseable {
   private Snapshot checkDatabase() throws IOException {
     Path path = raft.database().path();
     try (DatabaseDirectory.Opened opened = raft.database().openReadOnly();
-        SnapshotExport export = opened.state().export()) {
+        InputStream export = raft.database().openExport(opened.state(), "verifying the database")) {
       return new Snapshot(path, SnapshotReader.check(path.toString(), export), "");
     } catch (CorruptSnapshotException | DamagedSnapshotsException | StorageException e) {
       return new Snapshot(path, null, String.valueOf(e.getMessage()));

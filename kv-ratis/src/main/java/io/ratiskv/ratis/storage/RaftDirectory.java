@@ -3,7 +3,9 @@ package io.ratiskv.ratis.storage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.ratis.Peer;
+import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.DatabaseDirectory;
+import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.SnapshotReader;
@@ -43,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * If it can't read the members, it starts without them. The members have no checksum, so a changed
  * address is not detected.
  */
-public record RaftDirectory(Path path, Incarnation owner) {
+public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
   static final String VOTE = "raft-meta";
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftDirectory.class);
@@ -57,6 +59,15 @@ public record RaftDirectory(Path path, Incarnation owner) {
     byte[] text() {
       return ("term=" + term + "\nvotedFor=" + votedFor + "\n").getBytes(UTF_8);
     }
+  }
+
+  RaftDirectory(Path path, Incarnation owner) {
+    this(path, owner, LongSteps.logged());
+  }
+
+  /** Returns this directory with another tracker of its long steps. */
+  RaftDirectory with(LongSteps tracker) {
+    return new RaftDirectory(path, owner, tracker);
   }
 
   /** Returns the directory of the owner's Raft group inside the data directory {@code root}. */
@@ -74,7 +85,7 @@ public record RaftDirectory(Path path, Incarnation owner) {
   }
 
   DatabaseDirectory database() {
-    return new DatabaseDirectory(path);
+    return new DatabaseDirectory(path, steps);
   }
 
   Path voteFile() {
@@ -165,18 +176,12 @@ public record RaftDirectory(Path path, Incarnation owner) {
   /** Checks that the heap is at least as large as the data in the newest snapshot, if readable. */
   void checkHeap(long heapBytes) throws IOException {
     List<SnapshotFile> snapshots = SnapshotFile.list(snapshots());
-    long data;
     try {
-      data = snapshots.isEmpty() ? 0 : SnapshotReader.dataBytes(snapshots.get(0).file());
+      if (!snapshots.isEmpty()) {
+        snapshots.get(0).checkHeap(heapBytes);
+      }
     } catch (CorruptSnapshotException e) {
-      return;
-    }
-    if (data > heapBytes) {
-      throw new IOException(
-          String.format(
-              "the snapshot has %s bytes of data, but the heap has only %s bytes. Raise -Xmx in"
-                  + " KV_JAVA_OPTS",
-              data, heapBytes));
+      // Reported when the snapshot is loaded.
     }
   }
 
@@ -214,6 +219,9 @@ public record RaftDirectory(Path path, Incarnation owner) {
     for (SnapshotFile snapshot : snapshots) {
       checkEpoch(snapshot);
     }
+    if (database().exists()) {
+      checkDatabaseEpoch();
+    }
   }
 
   /**
@@ -237,9 +245,25 @@ public record RaftDirectory(Path path, Incarnation owner) {
     } catch (CorruptSnapshotException e) {
       return;
     }
+    checkEpoch(snapshot.file(), found);
+  }
+
+  private void checkDatabaseEpoch() throws IOException {
+    try (DatabaseDirectory.Opened opened = database().openReadOnly()) {
+      SnapshotReader.Loaded loaded = opened.state().loaded();
+      // A database that precedes the first entry has no epoch yet.
+      if (loaded.index() >= 0) {
+        checkEpoch(database().path(), loaded.state().clusterEpoch());
+      }
+    } catch (DamagedSnapshotsException e) {
+      // Reported when the database is loaded.
+    }
+  }
+
+  private void checkEpoch(Path snapshot, long found) throws DataDirectoryException {
     if (found != owner.epoch()) {
       throw DataDirectoryException.lost(
-          snapshot.file(),
+          snapshot,
           "a snapshot of epoch " + Long.toUnsignedString(owner.epoch()) + " of the cluster",
           "one of epoch " + Long.toUnsignedString(found));
     }
@@ -255,7 +279,7 @@ public record RaftDirectory(Path path, Incarnation owner) {
       return;
     }
     try {
-      snapshots.get(0).check();
+      snapshots.get(0).check(steps);
     } catch (CorruptSnapshotException e) {
       throw DataDirectoryException.lost(
           snapshots.get(0).file(),

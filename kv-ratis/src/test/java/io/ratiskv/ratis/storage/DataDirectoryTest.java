@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
@@ -82,7 +83,10 @@ class DataDirectoryTest {
     Files.delete(root.resolve("raft"));
     Peer self = new Peer("s1", "127.0.0.1:1", "127.0.0.1:2");
     try (DataDirectory directory = DataDirectory.open(root, S1)) {
-      assertThatThrownBy(() -> directory.prepareRaft(self, List.of(self), StorageConfig.DEFAULT))
+      assertThatThrownBy(
+              () ->
+                  directory.prepareRaft(
+                      self, List.of(self), StorageConfig.DEFAULT, LongSteps.logged()))
           .hasMessageContaining("If the files were moved, move them back");
     }
     assertThat(root.resolve("raft")).doesNotExist();

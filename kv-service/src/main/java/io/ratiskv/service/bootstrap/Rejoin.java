@@ -3,6 +3,7 @@ package io.ratiskv.service.bootstrap;
 import io.ratiskv.protocol.v1.AddMemberRequest;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.DataDirectoryException;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
@@ -39,7 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class Rejoin {
   private static final Logger LOG = LoggerFactory.getLogger(Rejoin.class);
 
-  /** How long an automatic rejoin keeps trying. */
+  /** How long an automatic rejoin keeps trying without progress. */
   private static final Duration MAX_TIME = Duration.ofHours(1);
 
   /** How long to look for a leader before checking again whether the cluster still exists. */
@@ -87,7 +89,7 @@ public final class Rejoin {
    * Creates a manual rejoin, for an operator who has declared the server's data lost.
    *
    * @param config the configuration, with the server's previous id
-   * @param timeout the timeout for each step that waits for the cluster
+   * @param timeout how long each step may wait for the cluster without progress
    */
   public static Rejoin asked(ServerConfig config, Security security, Duration timeout) {
     return new Rejoin(config, false, security, timeout, words -> {});
@@ -208,11 +210,15 @@ public final class Rejoin {
    * Adds the new member, and returns when it has caught up and is a voter.
    *
    * @param self the new member, which must be running
+   * @param selfStatus returns the status of the new member, which shows its progress
    * @param failed returns whether the new member has failed, which aborts the attempt
-   * @throws MemberDataLostException if the cluster rejects the change, or it times out
+   * @throws MemberDataLostException if the cluster rejects the change, or the member makes no
+   *     progress
    */
-  public void join(Member self, BooleanSupplier failed) throws IOException {
-    long start = System.nanoTime();
+  public void join(Member self, Supplier<ServerStatus> selfStatus, BooleanSupplier failed)
+      throws IOException {
+    CatchUpTimeout catchUp = new CatchUpTimeout(timeout, selfStatus.get(), System.nanoTime());
+    boolean hasAdvanced = false;
     int rejections = 0;
     while (!failed.getAsBoolean()) {
       Leader leader = leader();
@@ -227,7 +233,9 @@ public final class Rejoin {
               .setRaftEndpoint(self.raft().toString());
       String replaced = replaced(leader.members(), self.id());
       try {
-        LOG.info("{} is catching up to replace {}", self.id(), replaced);
+        if (!hasAdvanced) {
+          LOG.info("{} is catching up to replace {}", self.id(), replaced);
+        }
         peers.add(
             leader.endpoint(),
             AddMemberRequest.newBuilder().setMember(member).setReplaced(replaced).build(),
@@ -235,10 +243,13 @@ public final class Rejoin {
       } catch (StatusRuntimeException e) {
         String why = e.getStatus().getDescription();
         rejections += e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION ? 1 : 0;
-        if (rejections == MAX_REJECTIONS || System.nanoTime() - start > timeout.toNanos()) {
+        hasAdvanced = catchUp.restartIfAdvanced(selfStatus.get(), System.nanoTime());
+        if (rejections == MAX_REJECTIONS || catchUp.hasExpired(System.nanoTime())) {
           throw cannot(why);
         }
-        LOG.warn("{} is not added yet: {}", self.id(), why);
+        if (!hasAdvanced) {
+          LOG.warn("{} is not added yet: {}", self.id(), why);
+        }
         PeerAdminClient.pause();
       }
     }

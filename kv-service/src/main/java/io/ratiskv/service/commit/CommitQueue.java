@@ -86,6 +86,8 @@ final class CommitQueue {
   /** Whether an entry was taken and is not submitted yet. No other step may overtake it. */
   private boolean submitting;
 
+  private long lastEntryNanos;
+
   private boolean closed;
 
   /** The thread in {@link #next}, and when its wait times out. */
@@ -101,6 +103,7 @@ final class CommitQueue {
     this.raft = raft;
     this.nanoTime = nanoTime;
     this.pacing = new Pacing(limits.entriesInFlight(), 1);
+    this.lastEntryNanos = nanoTime.getAsLong();
     this.checks = new ReadChecks(pacing, nanoTime.getAsLong());
   }
 
@@ -201,6 +204,12 @@ final class CommitQueue {
     boolean isFull =
         !isSaturated
             && (waitingWriteBytes >= MAX_COMMAND_BYTES || waiting.size() >= MAX_ENTRY_REQUESTS);
+    long gap = isFull ? 0 : raft.minEntryGapNanos();
+    long wait = pacedWaitNanos(isFull, now);
+    return gap == 0 ? wait : Math.max(wait, gap - (now - lastEntryNanos));
+  }
+
+  private long pacedWaitNanos(boolean isFull, long now) {
     if (entries.isEmpty()) {
       return isFull ? 0 : commitDelay.waitNanos(now);
     }
@@ -276,6 +285,7 @@ final class CommitQueue {
       entry.add(remove());
     }
     entries.add(entry);
+    lastEntryNanos = now;
     writesInFlight += entry.writes();
     hasCheckFailed = false;
     submitting = true;

@@ -8,6 +8,7 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.Transaction;
+import io.ratiskv.ratis.Lifecycle;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.MalformedException;
@@ -17,30 +18,62 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * This server's {@code max-data}. From feature level 5 on, replicas enforce it while they apply an
  * entry. Below that level the leader rejects operations by an upper bound on their growth: every
- * write counts as a new key until it is applied. Thread-safe.
+ * write counts as a new key until it is applied.
+ *
+ * <p>While the disk of the rocksdb engine is nearly full, the limit is lowered to the size of the
+ * data, so that it can only shrink. Thread-safe.
  */
 public final class DataLimit {
   /** The length of the longest result of an increment. */
   private static final int NUMBER_BYTES = 20;
 
-  private final long limit;
+  private static final Logger LOG = LoggerFactory.getLogger(DataLimit.class);
+
+  private final long configured;
   private final Raft raft;
+
+  /** The limit while the disk is nearly full; otherwise {@link Long#MAX_VALUE}. */
+  private volatile long diskLimit = Long.MAX_VALUE;
 
   /** The estimated growth, in bytes, of the admitted requests that have no response yet. */
   private final AtomicLong reserved = new AtomicLong();
 
   DataLimit(long limit, Raft raft) {
-    this.limit = limit;
+    this.configured = limit;
     this.raft = raft;
   }
 
-  /** Returns the data limit in bytes. */
+  /** Returns the data limit that is in effect, in bytes. */
   public long bytes() {
-    return limit;
+    return Math.min(configured, diskLimit);
+  }
+
+  /** Returns the {@code max-data} setting in bytes. */
+  public long configuredBytes() {
+    return configured;
+  }
+
+  /** Stops or allows the growth of the data. Call it periodically, from one thread. */
+  public void update(boolean isDiskLow) {
+    boolean wasLow = diskLimit != Long.MAX_VALUE;
+    if (isDiskLow && !wasLow) {
+      LOG.warn(
+          "the disk is nearly full; as the leader, this server rejects writes that grow the data."
+              + " Free disk space or delete keys");
+    } else if (wasLow && !isDiskLow) {
+      LOG.info("the disk has enough free space again");
+    }
+    // A limit of 0 would mean none.
+    long data = Math.max(1, raft.state().dataBytes());
+    // A leader never raises the limit, or the lock reserve beyond it would have no bound.
+    boolean isEnforced = raft.isLeader() && raft.lifecycle() == Lifecycle.SERVING;
+    diskLimit = !isDiskLow ? Long.MAX_VALUE : isEnforced ? Math.min(diskLimit, data) : data;
   }
 
   /**
@@ -103,6 +136,7 @@ public final class DataLimit {
     Command.Builder command = write.command().toBuilder();
     // Read the reservations first, so that a concurrently applied request counts at least once.
     long before = reserved.get() + raft.state().dataBytes();
+    long limit = bytes();
     long growth = 0;
     for (int i = 0; i < operations.size(); i++) {
       Operation operation = operations.get(i);

@@ -2,6 +2,8 @@ package io.ratiskv.service.monitor;
 
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.EngineStatus;
+import io.ratiskv.statemachine.StorageConfig;
 import java.io.File;
 import java.time.Duration;
 import java.util.concurrent.Executors;
@@ -29,9 +31,18 @@ public final class DiskUsage implements AutoCloseable {
    *
    * @param log the Raft log, preallocated space included
    * @param free the free space of the disk
-   * @param snapshot the newest snapshot
+   * @param capacity the size of the disk; 0 if it is unknown
    */
-  public record Sizes(long log, long free, long snapshot) {
+  public record Sizes(long log, long free, long capacity, EngineStatus engine) {
+    /** This much free space is enough for seals and compactions on a disk of any size. */
+    private static final long MAX_RESERVE_BYTES = 4L << 30;
+
+    /** Returns whether the rocksdb engine has less than 5 % of the disk, and 4 GiB, left. */
+    public boolean isLow() {
+      return engine.engine() == StorageConfig.Engine.ROCKSDB
+          && free < Math.min(capacity / 20, MAX_RESERVE_BYTES);
+    }
+
     private static Sizes of(RatisRaft raft) {
       File directory = raft.logDirectory().toFile();
       File[] segments = directory.listFiles((in, name) -> name.startsWith("log_"));
@@ -39,7 +50,8 @@ public final class DiskUsage implements AutoCloseable {
       for (File segment : segments == null ? new File[0] : segments) {
         log += segment.length();
       }
-      return new Sizes(log, directory.getUsableSpace(), raft.snapshotBytes());
+      return new Sizes(
+          log, directory.getUsableSpace(), directory.getTotalSpace(), raft.engineStatus());
     }
   }
 

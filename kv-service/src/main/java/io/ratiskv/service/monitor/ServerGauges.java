@@ -22,7 +22,9 @@ import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
+import io.ratiskv.statemachine.EngineStatus;
 import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
+import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.OperationCounts;
 import java.util.ArrayList;
@@ -70,6 +72,7 @@ public record ServerGauges(
     requests(out, server.committer().load());
     streams(out);
     files(out, server.disk().sizes(), server.raft().snapshotCounts());
+    engine(out, server.disk().sizes());
     return new MetricSnapshots(out.all);
   }
 
@@ -82,9 +85,7 @@ public record ServerGauges(
     out.add("ratiskv_role", "1 for the server's role in Raft, 0 for the others.", roles);
     out.add("ratiskv_has_leader", "1 if the server knows a leader.", raft.leader() == null ? 0 : 1);
     out.add(
-        "ratiskv_ready",
-        "1 if /readyz returns 200.",
-        StatusReport.Readiness.of(raft, progress, "").isReady() ? 1 : 0);
+        "ratiskv_ready", "1 if /readyz returns 200.", server.readiness(raft, "").isReady() ? 1 : 0);
     out.add(
         "ratiskv_apply_delay_seconds",
         "How long a log entry that this server knows of has been waiting to be applied here.",
@@ -209,7 +210,10 @@ public record ServerGauges(
         "ratiskv_disk_free_bytes",
         "Free space on the disk that holds the server's data.",
         disk.free());
-    out.add("ratiskv_snapshot_bytes", "Size of the newest snapshot.", disk.snapshot());
+    out.add(
+        "ratiskv_snapshot_bytes",
+        "Size of the newest snapshot, which is the database with the rocksdb engine.",
+        disk.engine().diskBytes());
     out.add(
         "ratiskv_snapshots_total",
         "Snapshots that this server took or failed to take.",
@@ -224,6 +228,31 @@ public record ServerGauges(
         "ratiskv_snapshot_last_timestamp_seconds",
         "When this server last took a snapshot, since the epoch; 0: not since its start.",
         snapshots.lastMillis() / 1e3);
+  }
+
+  private static void engine(Values out, DiskUsage.Sizes disk) {
+    EngineStatus engine = disk.engine();
+    Map<Labels, Number> engines = new LinkedHashMap<>();
+    for (StorageConfig.Engine each : StorageConfig.Engine.values()) {
+      engines.put(Labels.of("engine", label(each)), each == engine.engine() ? 1 : 0);
+    }
+    out.add("ratiskv_engine", "1 for the server's storage engine, 0 for the other.", engines);
+    out.add(
+        "ratiskv_disk_low",
+        "1 if the disk is so full that this server, as the leader, rejects growth.",
+        disk.isLow() ? 1 : 0);
+    out.add(
+        "ratiskv_disk_cache_reads_total",
+        "Data blocks that the rocksdb engine found in its cache, or read from a file.",
+        Map.of(
+            Labels.of("outcome", "hit"), engine.database().cacheHits(),
+            Labels.of("outcome", "miss"), engine.database().cacheMisses()));
+    out.add(
+        "ratiskv_write_stall_seconds_total",
+        "Time that apply waited for a seal, and that seals waited for the database's compactions.",
+        Map.of(
+            Labels.of("cause", "seal"), engine.sealWaitNanos() / 1e9,
+            Labels.of("cause", "compaction"), engine.database().stallMicros() / 1e6));
   }
 
   private static String label(Enum<?> value) {

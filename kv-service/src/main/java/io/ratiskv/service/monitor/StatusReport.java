@@ -3,6 +3,7 @@ package io.ratiskv.service.monitor;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.ratis.Lifecycle;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.server.RaftHealth;
 import io.ratiskv.ratis.server.RaftStatus;
@@ -10,6 +11,8 @@ import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.UnreachablePeers;
 import io.ratiskv.service.client.RequestMetrics;
 import io.ratiskv.service.commit.Committer;
+import io.ratiskv.statemachine.EngineStatus;
+import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.KvState;
 import java.lang.management.ManagementFactory;
 
@@ -28,7 +31,9 @@ public record StatusReport(
     RaftStatus raftStatus = raft.status();
     KvState state = raft.state();
     KvState.DigestAt digest = state.digest();
-    Readiness readiness = Readiness.of(raftStatus, health.progress(), silent.list());
+    Readiness readiness = readiness(raftStatus, silent.list());
+    DiskUsage.Sizes sizes = disk.sizes();
+    EngineStatus engine = sizes.engine();
     ServerStatus.Builder status =
         ServerStatus.newBuilder()
             .setCluster(identity.cluster())
@@ -45,7 +50,7 @@ public record StatusReport(
             .setDigest(digest.digest())
             .setDigestIndex(digest.index())
             .setDuplicates(state.duplicates())
-            .setLogBytes(disk.sizes().log())
+            .setLogBytes(sizes.log())
             .setSessionTtlMillis(state.parameters().sessionTtlMillis())
             .setEpoch(state.clusterEpoch())
             .setExpired(state.expired())
@@ -54,13 +59,27 @@ public record StatusReport(
             .setLeases(state.leases())
             .setExpiringKeys(state.expiringKeys())
             .setDataBytes(state.dataBytes())
-            .setDataBytesLimit(committer.dataLimit().bytes())
+            .setDataBytesLimit(committer.dataLimit().configuredBytes())
             .setOperations(state.operations().all())
             .setKeysRead(requests.keysRead())
             .setPendingRequests(committer.load().requests())
             .setUptimeMillis(ManagementFactory.getRuntimeMXBean().getUptime())
             .setReady(readiness.isReady())
-            .setReadiness(readiness.words());
+            .setReadiness(readiness.words())
+            .setEngine(engine.engine().toString())
+            .setDiskBytes(engine.diskBytes())
+            .setDiskFreeBytes(sizes.free())
+            .setDiskLow(sizes.isLow())
+            .setCacheHits(engine.database().cacheHits())
+            .setCacheMisses(engine.database().cacheMisses())
+            .setWriteStallMillis(engine.stallMillis());
+    LongSteps.Report step = raft.longStep();
+    if (step != null) {
+      status
+          .setStep(step.step())
+          .setStepDoneBytes(step.doneBytes())
+          .setStepTotalBytes(step.totalBytes());
+    }
     for (RecentLoad.Period period : recent.periods()) {
       status.addRecentWrites(period.writes()).addRecentWriteMicros(period.micros());
     }
@@ -70,6 +89,13 @@ public record StatusReport(
           .setLeaderEndpoint(raftStatus.leader().getEndpoint());
     }
     return status.build();
+  }
+
+  /** Determines whether this server is ready; see {@link Readiness#of}. */
+  Readiness readiness(RaftStatus raftStatus, String unreachable) {
+    return raftStatus.terminalState().isEmpty() && raft.lifecycle() == Lifecycle.LOADING
+        ? new Readiness(false, "is loading a snapshot from the leader")
+        : Readiness.of(raftStatus, health.progress(), unreachable);
   }
 
   /**

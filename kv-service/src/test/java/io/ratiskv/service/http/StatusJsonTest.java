@@ -31,6 +31,9 @@ class StatusJsonTest {
                 + "\"dataBytes\":0,\"dataBytesLimit\":0,"
                 + "\"operations\":0,\"keysRead\":0,\"pendingRequests\":0,\"uptimeMillis\":0,"
                 + "\"recentWrites\":[7,8],\"recentWriteMicros\":[],"
-                + "\"ready\":true,\"readiness\":\"leads\",\"lastIndex\":0}");
+                + "\"ready\":true,\"readiness\":\"leads\",\"lastIndex\":0,"
+                + "\"engine\":\"\",\"diskBytes\":0,\"diskFreeBytes\":0,\"diskLow\":false,"
+                + "\"cacheHits\":0,\"cacheMisses\":0,\"writeStallMillis\":0,"
+                + "\"step\":\"\",\"stepDoneBytes\":0,\"stepTotalBytes\":0}");
   }
 }

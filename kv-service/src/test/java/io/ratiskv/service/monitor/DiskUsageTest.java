@@ -3,6 +3,9 @@ package io.ratiskv.service.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.statemachine.EngineStatus;
+import io.ratiskv.statemachine.StorageConfig.Engine;
+import io.ratiskv.statemachine.core.Database;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,7 +31,7 @@ class DiskUsageTest {
         throw new IllegalStateException(e);
       }
     }
-    return new DiskUsage.Sizes(time, 0, 0);
+    return new DiskUsage.Sizes(time, 0, 0, engine(Engine.MEMORY));
   }
 
   @Test
@@ -41,5 +44,23 @@ class DiskUsageTest {
       resume.countDown();
       await().until(() -> disk.sizes().log() > 3);
     }
+  }
+
+  private static EngineStatus engine(Engine engine) {
+    return new EngineStatus(engine, 0, Database.Counters.NONE, 0);
+  }
+
+  private static boolean isLow(long free, long capacity, Engine engine) {
+    return new DiskUsage.Sizes(0, free, capacity, engine(engine)).isLow();
+  }
+
+  @Test
+  void aDiskIsLowBelowFivePercentAndFourGibibytesOnlyWithTheRocksdbEngine() {
+    assertThat(isLow(49, 1_000, Engine.ROCKSDB)).isTrue();
+    assertThat(isLow(50, 1_000, Engine.ROCKSDB)).isFalse();
+    assertThat(isLow((4L << 30) - 1, 1L << 40, Engine.ROCKSDB)).isTrue();
+    assertThat(isLow(4L << 30, 1L << 40, Engine.ROCKSDB)).isFalse();
+    assertThat(isLow(0, 0, Engine.ROCKSDB)).as("a disk of unknown size").isFalse();
+    assertThat(isLow(0, 1_000, Engine.MEMORY)).isFalse();
   }
 }

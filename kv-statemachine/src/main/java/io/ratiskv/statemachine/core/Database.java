@@ -19,9 +19,25 @@ public interface Database extends AutoCloseable {
   /** Starts a bulk load of rows that do not exist yet. */
   Loader loader();
 
+  /** Returns the counters since the database was opened. Thread-safe. */
+  default Counters counters() {
+    return Counters.NONE;
+  }
+
   /** Closes the database with all its bases and cursors. Thread-safe and idempotent. */
   @Override
   void close();
+
+  /**
+   * The statistics of a database.
+   *
+   * @param cacheHits the data blocks that were found in the cache
+   * @param cacheMisses the data blocks that were read from a file
+   * @param stallMicros how long writes have waited for flushes and compactions
+   */
+  record Counters(long cacheHits, long cacheMisses, long stallMicros) {
+    public static final Counters NONE = new Counters(0, 0, 0);
+  }
 
   /** The changes of one {@link #write}. */
   interface Batch {

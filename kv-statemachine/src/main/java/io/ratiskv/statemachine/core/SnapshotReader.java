@@ -168,7 +168,8 @@ public final class SnapshotReader {
     return header.bytes() + KvState.KEY_OVERHEAD_BYTES * header.keys();
   }
 
-  private static SnapshotSummary header(Path file) throws IOException {
+  /** Reads only the header. The result lacks the retired servers. */
+  public static SnapshotSummary header(Path file) throws IOException {
     return open(
         file,
         (name, in) ->

@@ -11,6 +11,7 @@ import io.ratiskv.cli.console.Shell;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.ratis.storage.BackupFile;
+import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,7 +44,7 @@ public final class BackupCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "Timeout for the whole backup. Default: 10m.")
+      description = "How long the backup may make no progress. Default: 10m.")
   private Duration timeout = Duration.ofMinutes(10);
 
   @Option(
@@ -102,7 +103,8 @@ public final class BackupCommand implements Callable<Integer> {
           file,
           out -> {
             var unused = stale ? admin.staleBackup(endpoint, out) : admin.backup(endpoint, out);
-          });
+          },
+          new LongSteps(shell::note));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -5,8 +5,10 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.service.monitor.Json;
-import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.LongSteps;
+import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.SnapshotView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,8 +103,10 @@ public final class OfflineCommand {
       Survivor best = mostAdvanced(from);
       String name = cluster == null ? best.cluster() : cluster;
       options.check(name);
-      try (OfflineData directory = OfflineData.open(best.directory())) {
-        options.create(shell, directory.state(), name);
+      try (OfflineData directory = OfflineData.open(best.directory(), new LongSteps(shell::note))) {
+        SnapshotView state = directory.state();
+        long bytes = SnapshotFile.estimateLength(state.summary().keys(), state.summary().bytes());
+        options.create(shell, new RestoreProgress(state, bytes, shell), name);
       }
       return ExitCode.DONE.number();
     } catch (IOException e) {
@@ -132,7 +136,7 @@ public final class OfflineCommand {
   private Survivor mostAdvanced(List<Path> directories) throws IOException {
     List<Survivor> survivors = new ArrayList<>();
     for (Path path : directories) {
-      try (OfflineData directory = OfflineData.open(path)) {
+      try (OfflineData directory = OfflineData.open(path, new LongSteps(shell::note))) {
         OfflineData.Contents contents = directory.contents();
         survivors.add(
             new Survivor(
@@ -195,7 +199,7 @@ public final class OfflineCommand {
   }
 
   private ExitCode examineBackup(Path path, boolean verifies, boolean json) throws IOException {
-    SnapshotSummary backup = SnapshotReader.check(path);
+    SnapshotSummary backup = new LongSteps(shell::note).verify(path);
     say(
         json,
         OfflineReport.json(path, backup),
@@ -204,7 +208,7 @@ public final class OfflineCommand {
   }
 
   private ExitCode examineDirectory(Path path, boolean verifies, boolean json) throws IOException {
-    try (OfflineData directory = OfflineData.open(path)) {
+    try (OfflineData directory = OfflineData.open(path, new LongSteps(shell::note))) {
       OfflineData.Contents contents = directory.contents();
       boolean isIntact =
           contents.snapshots().stream().allMatch(snapshot -> snapshot.summary() != null);

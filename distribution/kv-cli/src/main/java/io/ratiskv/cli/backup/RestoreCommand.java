@@ -4,6 +4,7 @@ import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.server.ServerOptions;
+import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.Backup;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,7 +59,8 @@ public final class RestoreCommand implements Callable<Integer> {
       if (bytes >= RestoreProgress.STEP_BYTES) {
         shell.note("verifying " + file + " (" + (bytes >> 20) + " MiB)");
       }
-      options.create(shell, new RestoreProgress(Backup.verify(file), bytes, shell), cluster);
+      Backup backup = new Backup(file, new LongSteps(shell::note).verify(file));
+      options.create(shell, new RestoreProgress(backup, bytes, shell), cluster);
       return ExitCode.DONE.number();
     } catch (IOException e) {
       throw OfflineReport.failure("nothing was restored", e);

@@ -3,6 +3,7 @@ package io.ratiskv.cli.cluster;
 import static io.ratiskv.protocol.FeatureLevel.NEWEST;
 
 import io.ratiskv.client.ServerStatus;
+import io.ratiskv.statemachine.LongSteps;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -150,7 +151,41 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
                 + " bytes. Delete keys or raise max-data");
       }
     }
+    statuses.forEach(status -> lines.addAll(storageLines(status)));
     lines.addAll(differences());
+    return lines;
+  }
+
+  /** Describes a server's long step, and its engine unless that is the default. */
+  private static List<String> storageLines(ServerStatus status) {
+    List<String> lines = new ArrayList<>();
+    ServerStatus.Storage storage = status.storage();
+    if (!storage.engine().equals("memory")) {
+      long blocks = storage.cacheHits() + storage.cacheMisses();
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "%s uses %s: %d MiB on disk, %d MiB free, cache hit rate %s, write stalls %.1f s",
+              status.server(),
+              storage.engine(),
+              storage.diskBytes() >> 20,
+              storage.diskFreeBytes() >> 20,
+              blocks == 0 ? "-" : 100 * storage.cacheHits() / blocks + " %",
+              storage.writeStalls().toMillis() / 1e3));
+    }
+    if (storage.diskLow()) {
+      lines.add(
+          status.server()
+              + " has a nearly full disk, and as the leader rejects writes that grow the data."
+              + " Free disk space or delete keys");
+    }
+    ServerStatus.Step step = status.step();
+    if (step != null) {
+      lines.add(
+          status.server()
+              + " is "
+              + new LongSteps.Report(step.name(), step.doneBytes(), step.totalBytes()).line());
+    }
     return lines;
   }
 

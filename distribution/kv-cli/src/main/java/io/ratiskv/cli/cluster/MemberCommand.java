@@ -13,7 +13,7 @@ import io.ratiskv.service.config.Member;
 import io.ratiskv.service.monitor.Json;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -52,7 +52,7 @@ public final class MemberCommand {
         paramLabel = "TIME",
         converter = DurationConverter.class,
         description =
-            "Timeout, including the time a new server needs to catch up." + " Default: 60s.")
+            "Timeout. It restarts while a new server makes progress in catching up. Default: 60s.")
     private Duration timeout = Duration.ofSeconds(60);
 
     @Option(names = "--json", description = "Print one JSON object per line.")
@@ -65,7 +65,7 @@ public final class MemberCommand {
 
   @Command(name = "list", header = "Lists the members and the retired ids.")
   int list(@Mixin Options options) {
-    return show(options, KvAdmin::members);
+    return show(options, calls -> calls.call(KvAdmin::members));
   }
 
   @Command(
@@ -82,7 +82,11 @@ public final class MemberCommand {
       throw new CommandException(ExitCode.USAGE, "only one member can be added at a time");
     }
     ClusterMembers.Member added = Members.ofClient(members.get(0));
-    return show(options, (admin, leader) -> admin.addMember(leader, added));
+    return show(
+        options,
+        calls ->
+            calls.callWhileCatchingUp(
+                added.endpoint(), (admin, leader) -> admin.addMember(leader, added)));
   }
 
   @Command(
@@ -92,7 +96,7 @@ public final class MemberCommand {
   int remove(
       @Mixin Options options,
       @Parameters(paramLabel = "ID", description = "The server's id.") String id) {
-    return show(options, (admin, leader) -> admin.removeMember(leader, id));
+    return show(options, calls -> calls.call((admin, leader) -> admin.removeMember(leader, id)));
   }
 
   @Command(
@@ -115,9 +119,9 @@ public final class MemberCommand {
     }
   }
 
-  private int show(Options options, BiFunction<KvAdmin, String, ClusterMembers> request) {
+  private int show(Options options, Function<LeaderCalls, ClusterMembers> request) {
     try (LeaderCalls leader = options.leader()) {
-      ClusterMembers members = leader.call(request);
+      ClusterMembers members = request.apply(leader);
       for (ClusterMembers.Member member : members.members()) {
         Json json =
             new Json()

@@ -1,5 +1,7 @@
 package io.ratiskv.cli.cluster;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.ratiskv.cli.connection.ClusterIdentity;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
@@ -69,6 +71,8 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
     }
     ServerStatus.Raft raft = status.raft();
     ServerStatus.Data data = status.data();
+    ServerStatus.Storage storage = status.storage();
+    ServerStatus.Step step = requireNonNullElse(status.step(), new ServerStatus.Step("", 0, 0));
     return json.put("cluster", status.cluster())
         .put("epoch", status.epoch())
         .put("featureLevel", status.featureLevel())
@@ -97,7 +101,17 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
         .put("sessions", status.sessions().open())
         .put("sessionTtlMillis", status.sessions().ttl().toMillis())
         .put("expired", status.sessions().expired())
-        .put("duplicates", status.sessions().duplicates());
+        .put("duplicates", status.sessions().duplicates())
+        .put("engine", storage.engine())
+        .put("diskBytes", storage.diskBytes())
+        .put("diskFreeBytes", storage.diskFreeBytes())
+        .put("diskLow", storage.diskLow())
+        .put("cacheHits", storage.cacheHits())
+        .put("cacheMisses", storage.cacheMisses())
+        .put("writeStallMillis", storage.writeStalls().toMillis())
+        .put("step", step.name())
+        .put("stepDoneBytes", step.doneBytes())
+        .put("stepTotalBytes", step.totalBytes());
   }
 
   /** Formats the responses as a table with a header and one row per server. */

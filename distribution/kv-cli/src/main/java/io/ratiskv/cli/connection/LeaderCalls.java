@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -55,7 +56,17 @@ public final class LeaderCalls implements AutoCloseable {
    *     outcome, because a rejected retry does not reveal whether that attempt was applied
    */
   public <R> R call(BiFunction<KvAdmin, String, R> request) {
-    return call(request, true);
+    return call(request, true, null);
+  }
+
+  /**
+   * Calls the leader like {@link #call}, but restarts the timeout whenever a new member has come
+   * closer to the leader.
+   *
+   * @param member the client endpoint of that member
+   */
+  public <R> R callWhileCatchingUp(String member, BiFunction<KvAdmin, String, R> request) {
+    return call(request, true, member);
   }
 
   /**
@@ -63,7 +74,7 @@ public final class LeaderCalls implements AutoCloseable {
    * disrupt clients on every attempt, such as a leadership transfer.
    */
   public <R> R callOnce(BiFunction<KvAdmin, String, R> request) {
-    return call(request, false);
+    return call(request, false, null);
   }
 
   /** Calls the first endpoint once, whether or not it is the leader. */
@@ -71,8 +82,10 @@ public final class LeaderCalls implements AutoCloseable {
     return request.apply(admin, endpoints.iterator().next());
   }
 
-  private <R> R call(BiFunction<KvAdmin, String, R> request, boolean repeatedly) {
+  private <R> R call(
+      BiFunction<KvAdmin, String, R> request, boolean repeatedly, @Nullable String member) {
     long start = System.nanoTime();
+    List<Long> position = List.of();
     KvException unknown = null;
     KvException last = null;
     while (true) {
@@ -90,6 +103,11 @@ public final class LeaderCalls implements AutoCloseable {
         unknown = e.outcome() == Outcome.UNKNOWN ? e : unknown;
         last = e;
       }
+      List<Long> reached = position(member == null ? null : status(member));
+      if (!reached.isEmpty() && !reached.equals(position)) {
+        position = reached;
+        start = System.nanoTime();
+      }
       if (System.nanoTime() - start >= timeout.toNanos()) {
         throw last != null
             ? failure(unknown, last)
@@ -98,6 +116,19 @@ public final class LeaderCalls implements AutoCloseable {
       }
       pause();
     }
+  }
+
+  /** Returns numbers that change while a server catches up; empty if it has received nothing. */
+  private static List<Long> position(@Nullable ServerStatus status) {
+    if (status == null) {
+      return List.of();
+    }
+    ServerStatus.Step step = status.step();
+    long applied = status.raft().appliedIndex();
+    // A member that has caught up keeps applying entries, which is no progress of the change.
+    return status.ready() || (step == null && applied < 0)
+        ? List.of()
+        : List.of(step == null ? 0 : step.doneBytes(), applied);
   }
 
   private static RuntimeException failure(@Nullable KvException unknown, KvException last) {

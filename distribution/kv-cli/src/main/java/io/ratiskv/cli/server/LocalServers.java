@@ -94,6 +94,11 @@ public final class LocalServers implements Servers {
     }
   }
 
+  /** Returns the server that was the first to start. */
+  KvServer first() {
+    return servers.get(0).server();
+  }
+
   private void releaseMemoryWhenIdle() {
     IdleMemory memory = new IdleMemory(System::gc);
     long period = IdleMemory.PERIOD.toMillis();

@@ -61,7 +61,7 @@ public final class RejoinCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "Timeout for each step. Default: 10m.")
+      description = "How long a step may make no progress. Default: 10m.")
   private Duration timeout = Duration.ofMinutes(10);
 
   public RejoinCommand(Shell shell) {
@@ -95,7 +95,7 @@ public final class RejoinCommand implements Callable<Integer> {
       Rejoin rejoin = Rejoin.asked(old, security, timeout);
       rejoin.makeRoom(config.id()).ifPresent(aside -> shell.say("its data was moved to " + aside));
       server = ServerCommand.start(shell, options, config);
-      rejoin.join(config.self(), () -> false);
+      rejoin.join(config.self(), server.first().status()::now, () -> false);
       return server;
     } catch (IllegalArgumentException e) {
       throw new CommandException(

@@ -1,0 +1,76 @@
+package io.ratiskv.ratis.server;
+
+import io.ratiskv.statemachine.KvStateMachine;
+import java.util.Collections;
+import java.util.Set;
+import java.util.WeakHashMap;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a server from becoming the leader while it installs a snapshot. Ratis 3.3.0 would let it
+ * win an election, although it can serve nothing for minutes. The server still votes.
+ *
+ * <p>Its vote requests fail before they are sent. An election begins with a pre-vote, so no term
+ * changes. A leadership transfer skips the pre-vote, so {@link PeerInterceptor} rejects it.
+ */
+final class Candidacy {
+  static final String REASON = "the server is installing a snapshot and cannot become the leader";
+
+  /** The servers of this JVM, because they share the interceptor of their channels. */
+  private static final Set<RaftServer.Division> SERVERS =
+      Collections.newSetFromMap(new WeakHashMap<>());
+
+  private Candidacy() {}
+
+  /** Makes {@link #guard} check the requests of this server. Idempotent. */
+  static synchronized void register(RaftServer.Division server) {
+    SERVERS.add(server);
+  }
+
+  static boolean isSuspended(RaftServer.@Nullable Division server) {
+    return server != null
+        && server.getStateMachine() instanceof KvStateMachine machine
+        && machine.isInstalling();
+  }
+
+  private static synchronized boolean isFromSuspended(RaftRpcRequestProto request) {
+    return SERVERS.stream()
+        .filter(server -> server.getId().toByteString().equals(request.getRequestorId()))
+        .filter(
+            server ->
+                server
+                    .getMemberId()
+                    .getGroupId()
+                    .toByteString()
+                    .equals(request.getRaftGroupId().getId()))
+        .anyMatch(Candidacy::isSuspended);
+  }
+
+  /** Wraps an outgoing call of {@code requestVote}. */
+  static <Q, A> ClientCall<Q, A> guard(ClientCall<Q, A> call) {
+    return new SimpleForwardingClientCall<>(call) {
+      private boolean isCancelled;
+
+      @Override
+      public void sendMessage(Q request) {
+        isCancelled = isFromSuspended(PeerInterceptor.parties(request));
+        if (isCancelled) {
+          cancel(REASON, null);
+        } else {
+          super.sendMessage(request);
+        }
+      }
+
+      @Override
+      public void halfClose() {
+        if (!isCancelled) {
+          super.halfClose();
+        }
+      }
+    };
+  }
+}

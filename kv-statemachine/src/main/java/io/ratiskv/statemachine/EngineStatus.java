@@ -1,0 +1,18 @@
+package io.ratiskv.statemachine;
+
+import io.ratiskv.statemachine.core.Database;
+
+/**
+ * The state of a server's storage engine. The counters are 0 for the memory engine.
+ *
+ * @param diskBytes the size of the database, or of the newest snapshot file
+ * @param database the counters since the database was opened
+ * @param sealWaitNanos how long apply has waited for seals since the server started
+ */
+public record EngineStatus(
+    StorageConfig.Engine engine, long diskBytes, Database.Counters database, long sealWaitNanos) {
+  /** Returns the total time that writes were stalled, by the database or by a seal. */
+  public long stallMillis() {
+    return database.stallMicros() / 1_000 + sealWaitNanos / 1_000_000;
+  }
+}
