@@ -50,11 +50,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the 99th percentile of fsync latency is {{ $value }} s"
       - alert: RatisKvDiskFull
-        expr: ratiskv_disk_free_bytes < 3 * (ratiskv_log_bytes + ratiskv_snapshot_bytes) or ratiskv_disk_free_bytes < 2e9
+        # The memory engine needs space for further snapshots; the rocksdb engine for one that it receives.
+        expr: >-
+          (ratiskv_disk_free_bytes < 3 * (ratiskv_log_bytes + ratiskv_snapshot_bytes)
+          unless on (job, instance) ratiskv_engine{engine="rocksdb"} == 1)
+          or ratiskv_disk_free_bytes < ratiskv_log_bytes + ratiskv_snapshot_bytes
+          or ratiskv_disk_free_bytes < 2e9
         for: 5m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} bytes left for its log and snapshots"
+      - alert: RatisKvDiskLow
+        expr: ratiskv_disk_low == 1
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: the disk is nearly full; as the leader, it rejects writes that grow the data"
+      - alert: RatisKvWriteStalls
+        expr: rate(ratiskv_write_stall_seconds_total{cause="seal"}[5m]) > 0.1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: writes wait for the database for {{ $value | humanizePercentage }} of the time"
       - alert: RatisKvHeap
         expr: ratiskv_data_bytes > 0.8 * ratiskv_data_bytes_limit
         for: 10m

@@ -3,6 +3,8 @@ package io.ratiskv.client;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.AdminGrpc;
+import io.ratiskv.protocol.v1.BackupPart;
+import io.ratiskv.protocol.v1.BackupRequest;
 import io.ratiskv.protocol.v1.ChangeParametersReply;
 import io.ratiskv.protocol.v1.ChangeParametersRequest;
 import io.ratiskv.protocol.v1.ClientMessage;
@@ -29,7 +31,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
 import org.apache.ratis.thirdparty.io.grpc.Status;
@@ -212,6 +216,17 @@ final class FakeCluster implements AutoCloseable {
 
     Admin(int number) {
       this.number = number;
+    }
+
+    /** Sends half of a backup; only server 0 completes it, unless the call has a deadline. */
+    @Override
+    public void backup(BackupRequest request, StreamObserver<BackupPart> out) {
+      BackupPart half = BackupPart.newBuilder().setContent(ByteString.copyFromUtf8("ab")).build();
+      out.onNext(half);
+      if (number == 0 && Context.current().getDeadline() == null) {
+        out.onNext(half.toBuilder().setTotalBytes(4).build());
+        out.onCompleted();
+      }
     }
 
     @Override

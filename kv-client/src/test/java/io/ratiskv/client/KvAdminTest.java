@@ -3,6 +3,8 @@ package io.ratiskv.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -79,5 +81,16 @@ class KvAdminTest {
         .hasMessageContaining(dead);
     hasty.close();
     assertThatThrownBy(() -> hasty.status(dead)).isInstanceOf(ClientClosedException.class);
+  }
+
+  @Test
+  void aBackupHasNoDeadlineAndTimesOutOnlyWithoutProgress() throws IOException {
+    assertThat(admin.backup(cluster.endpoint(0), OutputStream.nullOutputStream())).isEqualTo(4);
+
+    try (KvAdmin hasty = KvAdmin.withTimeout(Duration.ofMillis(300))) {
+      assertThatThrownBy(() -> hasty.backup(cluster.endpoint(1), OutputStream.nullOutputStream()))
+          .isInstanceOf(DeadlineExceededException.class)
+          .hasMessageContaining("no progress for 300 ms");
+    }
   }
 }

@@ -20,6 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -198,14 +199,14 @@ final class DiskSnapshots implements SnapshotStorage {
    * and they reach twice the limit during a seal, this waits for that seal.
    */
   @Override
-  public boolean awaitCapacity(boolean isDue) {
+  public boolean awaitCapacity(BooleanSupplier isDue) {
     long unsealedBytes = state().unsealedBytes();
     if (unsealedBytes >= 2 * MAX_TREE_BYTES) {
       long startNanos = System.nanoTime();
       awaitSeal();
       sealWaitNanos.addAndGet(System.nanoTime() - startNanos);
     }
-    return !isBeingWritten() && (isDue || unsealedBytes >= MAX_TREE_BYTES);
+    return !isBeingWritten() && (unsealedBytes >= MAX_TREE_BYTES || isDue.getAsBoolean());
   }
 
   /** Waits for the seal in progress, if any. The caller must not hold the apply lock. */

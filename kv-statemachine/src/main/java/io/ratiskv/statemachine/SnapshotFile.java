@@ -105,7 +105,7 @@ public record SnapshotFile(Path file, long term, long index) {
       throw new IOException(
           String.format(
               "the snapshot has %s bytes of data, but the heap has only %s bytes. Raise -Xmx in"
-                  + " KV_JAVA_OPTS, or use the rocksdb engine",
+                  + " KV_JAVA_OPTS",
               data, heapBytes));
     }
   }
@@ -115,7 +115,7 @@ public record SnapshotFile(Path file, long term, long index) {
    *
    * @throws IOException if it cannot
    */
-  void checkSpace(long freeBytes) throws IOException {
+  public void checkSpace(long freeBytes) throws IOException {
     long needed = estimateLength();
     if (needed > freeBytes) {
       throw new IOException(

@@ -90,7 +90,7 @@ final class SnapshotScheduler {
 
   /** Starts a snapshot that cannot wait for {@link #afterEntries}. May block. */
   void afterEntry() {
-    if (storage.awaitCapacity(isDue())) {
+    if (storage.awaitCapacity(this::isDue)) {
       begin();
     }
   }

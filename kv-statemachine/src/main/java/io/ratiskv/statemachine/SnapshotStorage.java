@@ -5,6 +5,7 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.jspecify.annotations.Nullable;
@@ -42,10 +43,10 @@ interface SnapshotStorage extends StateMachineStorage, AutoCloseable {
   /**
    * Waits until the engine can take the next entry. The caller must not hold the apply lock.
    *
-   * @param isDue whether the snapshot policy asks for a snapshot
+   * @param isDue returns whether the snapshot policy asks for a snapshot
    * @return whether a snapshot must begin before that entry
    */
-  default boolean awaitCapacity(boolean isDue) {
+  default boolean awaitCapacity(BooleanSupplier isDue) {
     return false;
   }
 

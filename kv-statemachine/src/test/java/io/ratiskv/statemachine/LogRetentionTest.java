@@ -2,6 +2,7 @@ package io.ratiskv.statemachine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -26,5 +27,18 @@ class LogRetentionTest {
       assertThat(retention.limit(200)).isEqualTo(99);
     }
     assertThat(retention.limit(200)).isEqualTo(200);
+  }
+
+  @Test
+  void theRetainedLogIsScarceOnlyForALiveFollowerThatNeedsOverHalfOfItAndCanStillCatchUp() {
+    retention.hold("n2", () -> 100);
+    retention.hold("n3", () -> Long.MAX_VALUE);
+    Set<String> all = Set.of("n1", "n2", "n3");
+
+    assertThat(retention.isHalfUsed(all, 600, 1_000)).isFalse();
+    assertThat(retention.isHalfUsed(all, 601, 1_000)).isTrue();
+    assertThat(retention.isHalfUsed(Set.of("n1", "n3"), 601, 1_000)).isFalse();
+    assertThat(retention.isHalfUsed(all, 1_101, 1_000)).isFalse();
+    assertThat(retention.isHalfUsed(all, 601, Long.MAX_VALUE)).isFalse();
   }
 }

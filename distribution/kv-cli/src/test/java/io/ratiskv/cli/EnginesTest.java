@@ -12,19 +12,27 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.ServerStatus;
+import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.DatabaseDirectory;
+import io.ratiskv.statemachine.DatabaseProvider;
+import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.StorageConfig.Engine;
+import io.ratiskv.statemachine.core.Database;
+import io.ratiskv.statemachine.core.DiskState;
+import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.testing.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -206,6 +214,28 @@ class EnginesTest {
     assertThatThrownBy(() -> start(1, ROCKSDB)).isInstanceOf(DamagedSnapshotsException.class);
     assertThat(Run.kv("offline", "verify", data(1).toString()).exitCode()).isEqualTo(7);
     assertClientReadsAllWrites();
+  }
+
+  @Test
+  void aServerRejectsTheDatabaseOfAnotherEpoch() throws Exception {
+    startCluster(ROCKSDB, ROCKSDB, ROCKSDB);
+    write(1);
+    ServerStatus.Storage storage = admin.status(endpoint(0)).storage();
+    assertThat(storage.engine()).isEqualTo("rocksdb");
+    assertThat(storage.diskBytes()).isPositive();
+    stop(0);
+    Path foreign = group(0).resolve("sm").resolve(SnapshotFile.name(1, 1_000));
+    DurableFiles.write(foreign, KvState.empty(7, FeatureLevel.NEWEST).view(1, 1_000)::writeTo);
+    DurableFiles.deleteTree(group(0).resolve("db"));
+    try (Database database =
+            DatabaseProvider.find()
+                .open(group(0).resolve("db"), DatabaseProvider.Mode.CREATE, 1 << 20, e -> {});
+        InputStream in = Files.newInputStream(foreign)) {
+      assertThat(DiskState.importSnapshot("foreign", in, database).epoch()).isEqualTo(7);
+    }
+    Files.delete(foreign);
+
+    assertThatThrownBy(() -> start(0, ROCKSDB)).hasMessageContaining("one of epoch 7");
   }
 
   private void startCluster(Engine... engines) throws Exception {

@@ -195,4 +195,20 @@ class RocksDatabaseTest {
     database.close();
     assertThat(corruptions).isEmpty();
   }
+
+  @Test
+  void theCountersShowWhetherABlockCameFromTheCache() throws IOException {
+    try (Database database = open(Mode.CREATE)) {
+      database.write(batch -> batch.put(row(1), bytes("1")));
+      Base base = database.base();
+      Database.Counters before = database.counters();
+
+      for (int i = 0; i < 3; i++) {
+        assertThat(base.get(row(1))).isEqualTo(bytes("1"));
+      }
+
+      assertThat(database.counters())
+          .isEqualTo(new Database.Counters(before.cacheHits() + 2, before.cacheMisses() + 1, 0));
+    }
+  }
 }

@@ -197,9 +197,7 @@ final class PeerInterceptor implements ServerInterceptor {
       } else if (message instanceof InstallSnapshotRequestProto install) {
         hasLastChunk = install.getSnapshotChunk().getDone();
         transfer = transfer == null ? transferDirectory(install) : transfer;
-        RaftServer.Division division = division(request.getRaftGroupId());
-        if (division != null) {
-          Candidacy.register(division);
+        if (division(request.getRaftGroupId()) != null) {
           leaderProgress.accumulateAndGet(
               install.getSnapshotChunk().getTermIndex().getIndex(), Math::max);
         }
@@ -362,7 +360,7 @@ final class PeerInterceptor implements ServerInterceptor {
   }
 
   /**
-   * Installs the workarounds that need private fields of Ratis.
+   * Installs the workarounds that need a running division, or its private fields.
    *
    * @throws IllegalStateException if the log is not open yet, or a field is not accessible
    */
@@ -370,6 +368,7 @@ final class PeerInterceptor implements ServerInterceptor {
     ((PendingTruncations) division.getStateMachine().data()).attach(division.getRaftLog());
     if (division.getStateMachine() instanceof KvStateMachine machine) {
       machine.backlog().attach(division);
+      Candidacy.register(division);
     }
   }
 

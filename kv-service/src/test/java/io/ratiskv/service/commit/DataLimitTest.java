@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operation.Kind;
 import io.ratiskv.protocol.v1.OperationRefusal;
@@ -14,6 +15,7 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.service.client.FakeClient;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.OperationDecoder;
 import java.time.Duration;
@@ -120,5 +122,47 @@ class DataLimitTest {
 
   private static Operation.Builder of(Kind kind, String key) {
     return Operation.newBuilder().setKind(kind).setKey(copyFromUtf8(key));
+  }
+
+  @Test
+  void aNearlyFullDiskRejectsGrowthButNotDeletionsUntilItHasSpaceAgain() {
+    limit.update(true);
+    assertThat(fits(put(0))).isFalse();
+    assertThat(fits(of(Kind.DELETE, "k").build())).isTrue();
+    assertThat(limit.configuredBytes()).isEqualTo(1_000);
+
+    limit.update(false);
+    assertThat(fits(put(0))).isTrue();
+  }
+
+  @Test
+  void aLeaderWithANearlyFullDiskStampsALimitThatDoesNotFollowTheDataUpwards() throws Exception {
+    Committer committer = raft.committer();
+    committer.start(raft);
+    committer.dataLimit().update(true);
+    KvState grown = stateWithOneKey();
+    raft.install(grown);
+    committer.dataLimit().update(true);
+    assertThat(committer.offer(client.open(2))).isNull();
+    FakeRaft.Submitted stamped = raft.next();
+    assertThat(stamped.entry().getMaxDataBytes()).isEqualTo(1);
+    raft.giveUp(stamped);
+
+    raft.loseLeadership();
+    committer.dataLimit().update(true);
+    assertThat(committer.dataLimit().bytes()).isEqualTo(grown.dataBytes()).isGreaterThan(1);
+    committer.close(Duration.ofSeconds(1));
+  }
+
+  private KvState stateWithOneKey() {
+    KvState state = KvState.empty();
+    LogEntry entry =
+        LogEntry.newBuilder()
+            .setFeatureLevel(FeatureLevel.BASIC)
+            .addCommands(((Request.Write) client.open(1)).command())
+            .addCommands(((Request.Write) client.put(1, 1, "k", "v")).command())
+            .build();
+    state.apply(1, 1, entry.toByteArray(), EntryListener.NONE);
+    return state;
   }
 }

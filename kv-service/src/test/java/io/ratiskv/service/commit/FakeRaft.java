@@ -339,6 +339,13 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   /** Supplies each reading of the round-trip time. */
   volatile LongSupplier roundTrips = () -> roundTripNanos;
 
+  volatile long minEntryGapNanos;
+
+  @Override
+  public long minEntryGapNanos() {
+    return minEntryGapNanos;
+  }
+
   @Override
   public long roundTripNanos() {
     return roundTrips.getAsLong();

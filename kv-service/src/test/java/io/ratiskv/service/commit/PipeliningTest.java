@@ -218,4 +218,13 @@ class PipeliningTest {
     assertThat(submitsAfter(10, read)).isFalse();
     return (ReadChecks.Check) queue.next();
   }
+
+  @Test
+  void entriesKeepTheMinimumGapThatRaftAsksFor() {
+    raft.minEntryGapNanos = TimeUnit.MILLISECONDS.toNanos(50);
+
+    assertThat(submitsAfter(50, write())).isTrue();
+    assertThat(submitsAfter(49, write())).isFalse();
+    assertThat(submitsAfter(1, write())).isTrue();
+  }
 }

@@ -249,4 +249,34 @@ class StatusTest {
             new ServerStatus.Sessions(1, Duration.ofMinutes(10), 0, 0)),
         "");
   }
+
+  @Test
+  void statusShowsTheDiskEngineAFullDiskAndALongStep() {
+    ServerStatus plain = response("n1", ServerStatus.Role.LEADER, "n1", 15, 1).status();
+    ServerStatus status =
+        new ServerStatus(
+            plain.cluster(),
+            plain.epoch(),
+            plain.featureLevel(),
+            "n1",
+            plain.uptime(),
+            true,
+            "leads",
+            plain.raft(),
+            plain.data(),
+            plain.sessions(),
+            new ServerStatus.Storage(
+                "rocksdb", 7 << 20, 2 << 20, true, 3, 1, Duration.ofMillis(1_500)),
+            new ServerStatus.Step("sending a snapshot", 1 << 20, 9 << 20));
+    StatusResponse response = new StatusResponse("n1:7001", status, "");
+
+    assertThat(ClusterView.of(List.of(response)).lines())
+        .endsWith(
+            "n1 uses rocksdb: 7 MiB on disk, 2 MiB free, cache hit rate 75 %, write stalls 1.5 s",
+            "n1 has a nearly full disk, and as the leader rejects writes that grow the data. Free"
+                + " disk space or delete keys",
+            "n1 is sending a snapshot: 1 of about 9 MiB");
+    assertThat(response.json().toString())
+        .contains("\"engine\":\"rocksdb\"", "\"diskLow\":true", "\"stepDoneBytes\":1048576");
+  }
 }
