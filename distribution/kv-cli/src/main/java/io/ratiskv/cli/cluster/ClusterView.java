@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The state of a cluster, derived from the statuses of its servers.
@@ -58,11 +59,13 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
    * separate clusters.
    */
   boolean isSplit() {
-    return statuses.stream()
-            .map(status -> List.of(status.cluster(), status.epoch()))
-            .distinct()
-            .count()
-        > statuses.stream().map(ServerStatus::cluster).distinct().count();
+    return withData().map(status -> List.of(status.cluster(), status.epoch())).distinct().count()
+        > withData().map(ServerStatus::cluster).distinct().count();
+  }
+
+  /** Omits joining servers, which have no epoch until they have loaded their first snapshot. */
+  private Stream<ServerStatus> withData() {
+    return statuses.stream().filter(status -> status.epoch() != 0);
   }
 
   /** Returns a server from the majority that agrees on a leader; empty if no majority agrees. */
@@ -195,7 +198,7 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
       return List.of();
     }
     Map<String, List<ServerStatus>> comparable =
-        statuses.stream()
+        withData()
             .collect(
                 Collectors.groupingBy(
                     status -> status.cluster() + " at index " + status.data().digestIndex(),

@@ -279,4 +279,27 @@ class StatusTest {
     assertThat(response.json().toString())
         .contains("\"engine\":\"rocksdb\"", "\"diskLow\":true", "\"stepDoneBytes\":1048576");
   }
+
+  @Test
+  void aServerThatWaitsForItsFirstSnapshotIsNotReportedAsAnotherCluster() {
+    StatusResponse leader = response("n1", ServerStatus.Role.LEADER, "n1", 15, 1);
+    ServerStatus other = response("n2", ServerStatus.Role.FOLLOWER, "n1", 15, 2).status();
+    ServerStatus joining =
+        new ServerStatus(
+            other.cluster(),
+            0,
+            other.featureLevel(),
+            "n2",
+            other.uptime(),
+            false,
+            "is being added",
+            other.raft(),
+            other.data(),
+            other.sessions());
+
+    ClusterView view = ClusterView.of(List.of(leader, new StatusResponse("n2:7001", joining, "")));
+
+    assertThat(view.isSplit()).isFalse();
+    assertThat(view.lines()).noneMatch(line -> line.contains("DIFFER"));
+  }
 }
