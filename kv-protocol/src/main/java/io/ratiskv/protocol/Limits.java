@@ -52,6 +52,13 @@ public final class Limits {
    */
   public static final int MAX_ENTRY_WORK = 2 * MAX_BATCH_WORK;
 
+  /**
+   * The limit that a leader with a disk engine puts in its entries instead of {@link
+   * #MAX_ENTRY_WORK}, because it reads each examined or deleted key from the database. It allows
+   * about {@link #MAX_DELETED_KEYS} deletions.
+   */
+  public static final int MAX_ENTRY_WORK_ON_DISK = 200_000;
+
   /** The maximum number of changes in an operation that uses the {@link #reserveBytes reserve}. */
   public static final int MAX_RESERVE_CHANGES = 8;
 

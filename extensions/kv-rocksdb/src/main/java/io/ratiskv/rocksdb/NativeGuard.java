@@ -45,7 +45,7 @@ final class NativeGuard {
    * @throws StorageException if they fail, or the database is closed
    */
   <T extends @Nullable Object> T call(Call<T> call) {
-    StorageException failure;
+    RocksDBException failure;
     lock.readLock().lock();
     try {
       if (isClosed) {
@@ -53,14 +53,20 @@ final class NativeGuard {
       }
       return call.call();
     } catch (RocksDBException e) {
-      failure = convert(e);
+      failure = e;
     } finally {
       lock.readLock().unlock();
     }
+    throw report(failure);
+  }
+
+  /** Converts a failure of the open database, and reports it. Must not be called inside a call. */
+  StorageException report(RocksDBException e) {
+    StorageException failure = convert(e);
     if (failure.isCorruption()) {
       onCorruption.accept(failure);
     }
-    throw failure;
+    return failure;
   }
 
   void run(Action action) {

@@ -2,6 +2,9 @@ package io.ratiskv.rocksdb;
 
 import io.ratiskv.statemachine.core.Base;
 import io.ratiskv.statemachine.core.StorageException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.PerfContext;
@@ -12,6 +15,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.Status;
 
 /** A {@link Base} that is a RocksDB snapshot. Each read and each cursor holds a reference to it. */
 final class RocksBase implements Base {
@@ -50,6 +54,13 @@ final class RocksBase implements Base {
   }
 
   @Override
+  public List<byte @Nullable []> getAll(List<byte[]> rows) {
+    List<byte @Nullable []> values = new ArrayList<>(Collections.nCopies(rows.size(), null));
+    ParallelReads.run(rows.size(), i -> values.set(i, get(rows.get(i))));
+    return values;
+  }
+
+  @Override
   public Cursor cursor(byte[] from, byte[] end, boolean descending) {
     retain();
     try {
@@ -58,6 +69,12 @@ final class RocksBase implements Base {
       release();
       throw e;
     }
+  }
+
+  @Override
+  public StorageException corrupt(String fault) {
+    Status corruption = new Status(Status.Code.Corruption, Status.SubCode.None, fault);
+    return guard.report(new RocksDBException(fault, corruption));
   }
 
   @Override

@@ -56,6 +56,9 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
   private final ServerIdentity identity;
   private final int limit;
 
+  /** The number of calls that own a view. Used only by {@link #thread}. */
+  int views;
+
   /** Creates an empty registry that runs {@link #check} once per {@code period}. */
   RangeCalls(
       String name,
@@ -136,7 +139,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     KvState current = committer.raft().state();
     // If max-data is raised above the default, scans still get a sixth of the budget.
     long free = Math.max(heapBudget - current.heapBytes(), heapBudget / 6);
-    return view.retainedBytes(current, open.size()) > free;
+    return view.retainedBytes(current, views) > free;
   }
 
   /** Registers a call as open. If the limit is reached, rejects the call and returns false. */
@@ -227,6 +230,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
           () -> {
             closeView();
             ownedView = view;
+            calls.views++;
             run(task);
             if (ended) {
               closeView();
@@ -234,10 +238,12 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
           });
     }
 
-    private void closeView() {
+    /** Releases the call's view, if it has one. */
+    final void closeView() {
       if (ownedView != null) {
         ownedView.close();
         ownedView = null;
+        calls.views--;
       }
     }
 

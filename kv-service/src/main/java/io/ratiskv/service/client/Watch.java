@@ -150,6 +150,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
         WatchReply.newBuilder().setIsState(true).addAllState(page.getEntriesList());
     if (page.getDone()) {
       pages = null;
+      closeView();
       reply.setVersion(version);
     }
     send(reply);
@@ -271,6 +272,12 @@ final class Watch extends RangeCalls.Call<WatchReply> {
       end(
           Refusals.of(
               Code.UNAVAILABLE, "the client stopped reading the initial state for too long"));
+    } else if (pages != null && watches.retainsTooMuch(pages)) {
+      end(
+          Refusals.of(
+              Code.UNAVAILABLE,
+              "the server has no heap left for the old values that were overwritten while it sent"
+                  + " the initial state"));
     }
   }
 

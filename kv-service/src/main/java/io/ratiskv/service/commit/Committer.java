@@ -3,6 +3,7 @@ package io.ratiskv.service.commit;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.Refusal;
@@ -261,6 +262,9 @@ public final class Committer {
   /** Submits an entry. When Ratis replies, any request that apply has not completed is rejected. */
   private void submit(PendingEntry entry) {
     LogEntry.Builder logEntry = entry.logEntry().setMaxDataBytes(dataLimit.bytes());
+    if (raft.state().isOnDisk()) {
+      logEntry.setMaxWork(Limits.MAX_ENTRY_WORK_ON_DISK);
+    }
     EntryMessage message = new EntryMessage(clusterClock.stamp(logEntry), entry);
     var unused =
         submit(message, entry.size())

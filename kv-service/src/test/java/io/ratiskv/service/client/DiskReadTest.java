@@ -171,6 +171,11 @@ class DiskReadTest {
     }
 
     @Override
+    public StorageException corrupt(String fault) {
+      return new StorageException(fault, true, null);
+    }
+
+    @Override
     public void retain() {
       references.incrementAndGet();
     }

@@ -321,6 +321,27 @@ class WatchTest {
   }
 
   @Test
+  void aWatchReleasesItsViewOnceItHasSentTheState() throws Exception {
+    begin(range());
+
+    assertThat(watches.thread.submit(() -> watches.views).get()).isZero();
+  }
+
+  @Test
+  void aWatchThatRetainsTooManyOldValuesWhileItSendsTheStateIsClosed() throws Exception {
+    FakeCall<WatchReply> call = new FakeCall<>();
+    call.setReady(false);
+    begin(range(), call);
+    raft.nextLeadershipCheck().accept(0);
+    await().until(() -> watches.open() == 1);
+    watches.heapBudget = 0;
+
+    write(put("b/1", "x"));
+
+    assertThat(refusal(call).getMessage()).contains("no heap left");
+  }
+
+  @Test
   void aWatchIsClosedWhenItsServerInstallsASnapshot() throws Exception {
     FakeCall<WatchReply> call = begin(range());
     raft.install(KvState.empty());

@@ -1,5 +1,7 @@
 package io.ratiskv.statemachine.core;
 
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,8 +15,21 @@ public interface Base {
   /** Returns the value of a row; null if there is no such row. */
   byte @Nullable [] get(byte[] row);
 
+  /** Returns the values of rows in their order, with null for a missing row. */
+  default List<byte @Nullable []> getAll(List<byte[]> rows) {
+    List<byte @Nullable []> values = new ArrayList<>(rows.size());
+    rows.forEach(row -> values.add(get(row)));
+    return values;
+  }
+
   /** Starts iterating over the rows from {@code from} up to, but not including, {@code end}. */
   Cursor cursor(byte[] from, byte[] end, boolean descending);
+
+  /**
+   * Reports rows that contradict each other, just as the database reports a wrong checksum. Returns
+   * the exception to throw.
+   */
+  StorageException corrupt(String fault);
 
   void retain();
 

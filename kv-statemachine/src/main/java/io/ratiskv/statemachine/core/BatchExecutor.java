@@ -55,9 +55,9 @@ final class BatchExecutor {
     this.quota = new DataQuota(store);
   }
 
-  /** Starts an entry at the cluster's feature level, with the data limit carried in the entry. */
-  void beginEntry(int featureLevel, long maxDataBytes) {
-    budget.beginEntry(featureLevel);
+  /** Starts an entry at the cluster's feature level, with the limits that the entry carries. */
+  void beginEntry(int featureLevel, long maxDataBytes, int maxWork) {
+    budget.beginEntry(featureLevel, maxWork);
     quota.setLimit(featureLevel >= FeatureLevel.ENFORCED_LIMITS ? maxDataBytes : 0);
   }
 
@@ -67,7 +67,7 @@ final class BatchExecutor {
    */
   @Nullable Reply postpone(EntryDecoder.Request batch) {
     return budget.isEntrySpent() && WorkSteps.of(batch.operations()) > 0
-        ? new Reply.Refused(Code.OVERLOADED, budget.entryWork(), Limits.MAX_ENTRY_WORK)
+        ? new Reply.Refused(Code.OVERLOADED, budget.entryWork(), budget.maxEntryWork())
         : null;
   }
 
@@ -348,11 +348,12 @@ final class BatchExecutor {
    */
   private boolean mayAttach(Expiry expiry) {
     Lease lease = ownedLease(expiry.lease());
-    if (lease == null || store.get(expiry.key()) == null) {
+    Value value = store.get(expiry.key());
+    if (lease == null || value == null) {
       return false;
     }
-    if (lease.keys().size() >= Limits.MAX_LEASE_KEYS && !lease.keys().contains(expiry)) {
-      refuse(Code.LEASE_FULL, lease.keys().size(), Limits.MAX_LEASE_KEYS);
+    if (expiries.countOf(lease) >= Limits.MAX_LEASE_KEYS && !expiry.equals(value.expiry())) {
+      refuse(Code.LEASE_FULL, expiries.countOf(lease), Limits.MAX_LEASE_KEYS);
     }
     return refusal == null;
   }
@@ -407,10 +408,10 @@ final class BatchExecutor {
 
   private long closeLease(long id) {
     Lease lease = expiries.lease(id) == null ? null : ownedLease(id);
-    if (lease == null || exceedsWork() || !chargeAtomicDeletion(lease.keys().size())) {
+    if (lease == null || exceedsWork() || !chargeAtomicDeletion(expiries.countOf(lease))) {
       return 0;
     }
-    lease.keys().forEach(each -> budget.listed(each.key()));
+    expiries.keysOf(lease).forEach(budget::listed);
     return transaction == null ? store.end(lease, version) : transaction.close(lease, version);
   }
 }

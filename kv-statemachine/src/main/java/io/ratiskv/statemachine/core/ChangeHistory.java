@@ -31,6 +31,12 @@ public final class ChangeHistory {
   /** The changes that are not published yet. Used only by the applying thread. */
   private final List<Change> unpublished = new ArrayList<>();
 
+  /** How many of them have lost their values, because publishing the rest will evict them. */
+  private int dropped;
+
+  /** The counted size of the unpublished changes that still have their values. */
+  private long unpublishedBytes;
+
   /**
    * A ring buffer: position p is stored at p modulo the length, a power of two. It holds as many
    * changes as can fit in {@link #MAX_BYTES}. Guarded by {@code this}.
@@ -92,6 +98,17 @@ public final class ChangeHistory {
     }
     unpublished.add(
         new Change(end + unpublished.size(), ofVersion, key, now, old, isExpired, kept));
+    unpublishedBytes += kept;
+    // A disk engine reads the old values, and one batch may delete more of them than the heap
+    // holds.
+    while (unpublishedBytes > MAX_BYTES) {
+      Change oldest = unpublished.get(dropped);
+      unpublished.set(
+          dropped++,
+          new Change(
+              oldest.position(), oldest.version(), Bytes.EMPTY, null, null, false, oldest.bytes()));
+      unpublishedBytes -= oldest.bytes();
+    }
   }
 
   /** Makes the changes up to a version visible to other threads. */
@@ -108,6 +125,8 @@ public final class ChangeHistory {
       }
     }
     unpublished.clear();
+    dropped = 0;
+    unpublishedBytes = 0;
     if (woken != null) {
       woken.run();
     }

@@ -31,7 +31,7 @@ public final class DiskState {
   private boolean isSealing;
 
   /**
-   * Loads the sessions, the leases and the names of leased keys from a database.
+   * Loads the sessions and the leases from a database.
    *
    * @throws StorageException if the database cannot be read
    */
@@ -40,15 +40,10 @@ public final class DiskState {
     this.base = database.base();
     this.layers = new Layers(base);
     MetaRow meta = MetaRow.read(base);
-    SnapshotView view = meta.view(LayerView.NO_CHANGES);
+    SnapshotView view = meta.view(base, LayerView.NO_CHANGES);
     SnapshotSummary summary = view.summary();
     this.store = new Store(summary.version(), layers, new DiskExpiryIndex(layers));
     store.restore(view, meta.sizes());
-    try (GapWalk leased = layers.walkRows(Rows.all(Rows.LEASED))) {
-      while (leased.next()) {
-        store.expiries().restoreLeased(Rows.expiry(leased.row()));
-      }
-    }
     SessionTable sessions = new SessionTable(summary.lastSession());
     view.sessions().forEach(sessions::add);
     KvState state = new KvState(summary, view.featureLevel(), store, sessions);
@@ -86,7 +81,7 @@ public final class DiskState {
     }
     try {
       LayerView values = new LayerView(LayerView.NO_CHANGES, LayerView.NO_CHANGES, latest);
-      return new SnapshotExport(MetaRow.read(latest).view(values));
+      return new SnapshotExport(MetaRow.read(latest).view(latest, values));
     } finally {
       latest.release();
     }
@@ -124,13 +119,12 @@ public final class DiskState {
      * applied. It must not be retried after a failure, because appends are not idempotent.
      */
     public void write() throws IOException {
-      MetaRow meta = MetaRow.of(view, sizes);
       database.write(
           batch -> {
             for (RadixWalk all = new RadixWalk(changes, KeyRange.ALL, false); all.next(); ) {
               ((RowChange) all.value()).addTo(batch, all.key());
             }
-            meta.addTo(batch);
+            MetaRow.addTo(batch, view, sizes);
           });
       written = database.base();
     }

@@ -1,6 +1,7 @@
 package io.ratiskv.statemachine.core;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
@@ -48,11 +49,6 @@ final class Expiries {
     bytes = indexBytes;
     view.leases().forEach(this::put);
     findNext();
-  }
-
-  /** Attaches a key that is already in the index to its restored lease. */
-  void restoreLeased(Expiry ofKey) {
-    open(ofKey).keys().add(ofKey);
   }
 
   ClusterTime time() {
@@ -109,16 +105,14 @@ final class Expiries {
     return leases.get(id);
   }
 
-  /**
-   * Returns the lease of a key. It is always open, because a lease's keys are deleted before the
-   * lease is removed.
-   */
-  private Lease open(Expiry ofKey) {
-    Lease lease = leases.get(ofKey.lease());
-    if (lease == null) {
-      throw new IllegalStateException("bug: a key belongs to the closed lease " + ofKey.lease());
-    }
-    return lease;
+  /** Returns the keys that are deleted with a lease, in ascending order, as a copy. */
+  List<Bytes> keysOf(Lease lease) {
+    return ofKeys.keysOf(lease.id());
+  }
+
+  /** Returns the number of keys that are deleted with a lease. */
+  int countOf(Lease lease) {
+    return ofKeys.countOf(lease.id());
   }
 
   /** Adds a lease, or replaces it with its renewed copy. */
@@ -151,17 +145,14 @@ final class Expiries {
     }
     if (before != null) {
       ofKeys.remove(before);
-      if (before.lease() != 0) {
-        open(before).keys().remove(before);
-      }
       keys = keys - 1;
       bytes = bytes - KvState.expiryBytes(before.key().length());
     }
     if (after != null) {
-      ofKeys.add(after);
-      if (after.lease() != 0) {
-        open(after).keys().add(after);
+      if (after.lease() != 0 && !leases.containsKey(after.lease())) {
+        throw new IllegalStateException("bug: a key belongs to the closed lease " + after.lease());
       }
+      ofKeys.add(after);
       keys = keys + 1;
       bytes = bytes + KvState.expiryBytes(after.key().length());
     }

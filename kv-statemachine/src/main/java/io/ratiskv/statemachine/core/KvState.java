@@ -108,8 +108,12 @@ public final class KvState {
         digest.check(read.getCheck());
       }
       begin(term, read);
-      executor.beginEntry(featureLevel, read.getMaxDataBytes());
+      executor.beginEntry(featureLevel, read.getMaxDataBytes(), read.getMaxWork());
+      int prefetched = 0;
       for (int i = 0; i < decoded.requests().size(); i++) {
+        if (i == prefetched && store.values() instanceof Layers layers) {
+          prefetched = Prefetch.next(layers, decoded.requests(), i);
+        }
         reply(i, execute(index, decoded.requests().get(i)), listener);
       }
     } catch (MalformedException e) {

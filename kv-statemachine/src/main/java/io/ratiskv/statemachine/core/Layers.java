@@ -2,7 +2,10 @@ package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.v1.Selector;
 import io.ratiskv.statemachine.core.RowChange.Below;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +23,9 @@ final class Layers implements Values {
   private Bytes lastRow = Bytes.EMPTY;
 
   private @Nullable Value lastBelow;
+
+  /** The prefetched rows of {@link #base}, with null for those that it does not have. */
+  private Map<Bytes, byte @Nullable []> fetched = new HashMap<>();
 
   /** The heap usage of the active tree. Any thread may read this field and the next two. */
   private volatile long activeBytes;
@@ -54,10 +60,39 @@ final class Layers implements Values {
       return current().fromActive(row, change);
     }
     if (!row.equals(lastRow)) {
-      lastBelow = current().below(row);
+      lastBelow = below(row);
       lastRow = row;
     }
     return lastBelow;
+  }
+
+  private @Nullable Value below(Bytes row) {
+    if (!fetched.containsKey(row)) {
+      return current().below(row);
+    }
+    byte[] encoded = fetched.get(row);
+    return encoded == null ? null : Rows.decode(row, encoded, base);
+  }
+
+  /** Reads the keys that the trees do not have, and keeps them until the next call or seal. */
+  void prefetch(List<Bytes> keys) {
+    fetched = new HashMap<>();
+    List<Bytes> rows = new ArrayList<>();
+    for (Bytes key : keys) {
+      Bytes row = Rows.data(key);
+      if (changeOf(row) == null
+          && RadixTree.get(sealed, row) == null
+          && !fetched.containsKey(row)) {
+        fetched.put(row, null);
+        rows.add(row);
+      }
+    }
+    if (!rows.isEmpty()) {
+      List<byte @Nullable []> values = base.getAll(rows.stream().map(Bytes::array).toList());
+      for (int i = 0; i < rows.size(); i++) {
+        fetched.put(rows.get(i), values.get(i));
+      }
+    }
   }
 
   @Override
@@ -134,7 +169,7 @@ final class Layers implements Values {
     active = new RadixTree();
     sealedBytes = activeBytes;
     activeBytes = 0;
-    forgetLastRow();
+    forgetReadRows();
     return sealed;
   }
 
@@ -145,12 +180,13 @@ final class Layers implements Values {
     sealed = LayerView.NO_CHANGES;
     evictedBytes = evictedBytes + sealedBytes;
     sealedBytes = 0;
-    forgetLastRow();
+    forgetReadRows();
   }
 
-  private void forgetLastRow() {
+  private void forgetReadRows() {
     lastRow = Bytes.EMPTY;
     lastBelow = null;
+    fetched = new HashMap<>();
   }
 
   long activeBytes() {

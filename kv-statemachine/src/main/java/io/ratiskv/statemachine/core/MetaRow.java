@@ -1,24 +1,62 @@
 package io.ratiskv.statemachine.core;
 
+import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.SequenceInputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.Enumeration;
 
 /**
- * The row of a {@link Database} that holds all state except the keys and values. It is written
+ * The row of a {@link Database} that describes all state except the keys and values. It is written
  * together with them, so it tells which log entries the database contains.
  *
- * @param frame a snapshot's sections without ENTRIES and EXPIRIES
+ * <p>That state is stored as a <i>frame</i>: a snapshot's sections without ENTRIES and EXPIRIES.
+ * The frame is split into further rows, because the sessions can be too large to copy on the heap.
+ *
+ * @param parts the number of rows that hold the frame
  */
-record MetaRow(Store.ExpiringSizes sizes, Bytes frame) {
+record MetaRow(Store.ExpiringSizes sizes, int parts) {
   private static final int LAYOUT_VERSION = 1;
-  private static final int HEADER_BYTES = Integer.BYTES + 3 * Long.BYTES;
+  private static final int PART_BYTES = 256 << 10;
 
-  static MetaRow of(SnapshotView view, Store.ExpiringSizes sizes) throws IOException {
-    ByteArrayOutputStream frame = new ByteArrayOutputStream();
-    new SnapshotWriter(frame).write(view, noEntries -> {});
-    return new MetaRow(sizes, Bytes.wrap(frame.toByteArray()));
+  /**
+   * Adds the row and the frame to a batch. The surplus parts of a longer, earlier frame remain, and
+   * are never read.
+   */
+  static void addTo(Database.Batch batch, SnapshotView view, Store.ExpiringSizes sizes) {
+    Parts parts = new Parts(batch);
+    try (OutputStream frame = new BufferedOutputStream(parts, PART_BYTES)) {
+      new SnapshotWriter(frame).write(view, noEntries -> {});
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    ByteBuffer row = ByteBuffer.allocate(2 * Integer.BYTES + 3 * Long.BYTES).putInt(LAYOUT_VERSION);
+    row.putLong(sizes.index()).putLong(sizes.expiring()).putLong(sizes.leased());
+    batch.put(Rows.META.array(), row.putInt(parts.count).array());
+  }
+
+  /** Stores each write as one part. */
+  private static final class Parts extends OutputStream {
+    private final Database.Batch batch;
+    private int count;
+
+    Parts(Database.Batch batch) {
+      this.batch = batch;
+    }
+
+    @Override
+    public void write(int one) {
+      write(new byte[] {(byte) one}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) {
+      batch.put(Rows.framePart(count++), Bytes.slice(bytes, offset, offset + length));
+    }
   }
 
   /**
@@ -28,11 +66,7 @@ record MetaRow(Store.ExpiringSizes sizes, Bytes frame) {
    * @throws StorageException if it is missing, as after the loss of the database's latest files
    */
   static MetaRow read(Base base) throws IOException {
-    byte[] row = base.get(Rows.META.array());
-    if (row == null) {
-      throw new StorageException("the database has no metadata", true, null);
-    }
-    ByteBuffer in = ByteBuffer.wrap(row);
+    ByteBuffer in = ByteBuffer.wrap(require(base, Rows.META.array()));
     int version = in.getInt();
     if (version != LAYOUT_VERSION) {
       throw new IOException(
@@ -40,18 +74,34 @@ record MetaRow(Store.ExpiringSizes sizes, Bytes frame) {
               .formatted(LAYOUT_VERSION, version));
     }
     return new MetaRow(
-        new Store.ExpiringSizes(in.getLong(), in.getLong(), in.getLong()),
-        Bytes.wrap(Bytes.slice(row, HEADER_BYTES, row.length)));
+        new Store.ExpiringSizes(in.getLong(), in.getLong(), in.getLong()), in.getInt());
   }
 
-  void addTo(Database.Batch batch) {
-    ByteBuffer row = ByteBuffer.allocate(HEADER_BYTES + frame.length()).putInt(LAYOUT_VERSION);
-    row.putLong(sizes.index()).putLong(sizes.expiring()).putLong(sizes.leased());
-    batch.put(Rows.META.array(), row.put(frame.array()).array());
+  private static byte[] require(Base base, byte[] row) {
+    byte[] value = base.get(row);
+    if (value == null) {
+      throw base.corrupt("the database has no metadata");
+    }
+    return value;
   }
 
-  /** Decodes the frame into a view of {@code values}. */
-  SnapshotView view(FrozenValues values) throws IOException {
-    return SnapshotReader.readFrame(new ByteArrayInputStream(frame.array()), values);
+  /** Reads the frame from the base that has this row, as a view of {@code values}. */
+  @SuppressWarnings("JdkObsolete") // SequenceInputStream needs an Enumeration.
+  SnapshotView view(Base base, FrozenValues values) throws IOException {
+    Enumeration<InputStream> frame =
+        new Enumeration<>() {
+          private int next;
+
+          @Override
+          public boolean hasMoreElements() {
+            return next < parts;
+          }
+
+          @Override
+          public InputStream nextElement() {
+            return new ByteArrayInputStream(require(base, Rows.framePart(next++)));
+          }
+        };
+    return SnapshotReader.readFrame(new SequenceInputStream(frame), values);
   }
 }

@@ -89,10 +89,8 @@ final class OpenTransaction {
 
   /** Deletes the keys of a lease, and returns their number. */
   int close(Lease lease, long version) {
-    List<Expiry> keys = List.copyOf(lease.keys());
-    keys.forEach(each -> store.delete(each.key(), version));
     closed.put(lease.id(), lease);
-    return keys.size();
+    return store.deleteKeysOf(lease, version);
   }
 
   boolean hasClosed(long lease) {

@@ -19,7 +19,7 @@ final class Rows {
   /** An empty row for each leased key. */
   static final byte LEASED = 'l';
 
-  /** The row with everything but the keys and values; see {@link DiskState}. */
+  /** The row that describes everything but the keys and values; see {@link MetaRow}. */
   static final Bytes META = Bytes.wrap(new byte[] {'m'});
 
   /** A longer value has a separate row, so that it is read only if its bytes are needed. */
@@ -70,6 +70,11 @@ final class Rows {
     return row;
   }
 
+  /** Returns the row that holds a part of the {@linkplain MetaRow frame}. */
+  static byte[] framePart(int number) {
+    return ByteBuffer.allocate(1 + Integer.BYTES).put(META.array()).putInt(number).array();
+  }
+
   /** Returns the index row for a key's TTL or lease. */
   static Bytes index(Expiry expiry) {
     boolean isLeased = expiry.lease() != 0;
@@ -79,6 +84,12 @@ final class Rows {
             .putLong(isLeased ? expiry.lease() : expiry.deadlineMillis())
             .put(expiry.key().array())
             .array());
+  }
+
+  /** Returns the range of the index rows of a lease's keys. */
+  static KeyRange ofLease(long lease) {
+    Bytes prefix = index(new Expiry(0, lease, Bytes.EMPTY));
+    return new KeyRange(prefix, prefix.prefixEnd(prefix.length()));
   }
 
   /** Decodes an {@linkplain #index index row}. */
@@ -130,11 +141,9 @@ final class Rows {
     return () -> {
       byte[] bytes = base.get(longValue(dataRow));
       if (bytes == null || bytes.length != length) {
-        throw new StorageException(
+        throw base.corrupt(
             "expected a value of %s bytes in the database, found %s"
-                .formatted(length, bytes == null ? "none" : bytes.length + " bytes"),
-            true,
-            null);
+                .formatted(length, bytes == null ? "none" : bytes.length + " bytes"));
       }
       return UnsafeByteOperations.unsafeWrap(bytes);
     };

@@ -4,6 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.Iterator;
 import java.util.Objects;
 
 /**
@@ -18,6 +19,7 @@ public final class SnapshotExport extends InputStream {
   private final SnapshotSummary summary;
   private final ByteArrayOutputStream written = new ByteArrayOutputStream();
   private final SnapshotWriter writer = new SnapshotWriter(written);
+  private final Iterator<Session> sessions;
   private final KeyWalk walk;
   private ByteBuffer unread = ByteBuffer.allocate(0);
   private long sections;
@@ -25,7 +27,7 @@ public final class SnapshotExport extends InputStream {
 
   SnapshotExport(SnapshotView view) throws IOException {
     summary = view.summary();
-    writer.beforeEntries(view);
+    sessions = writer.beforeSessions(view);
     walk = view.values().walk(KeyRange.ALL, false);
   }
 
@@ -55,7 +57,9 @@ public final class SnapshotExport extends InputStream {
       return true;
     }
     while (written.size() == 0 && !isComplete) {
-      if (walk.next()) {
+      if (sessions.hasNext()) {
+        writer.nextSession(sessions);
+      } else if (walk.next()) {
         writer.entry(walk.key(), walk.value());
       } else {
         writer.afterEntries();

@@ -31,7 +31,7 @@ final class SnapshotImport {
       data.finish();
       longValues.finish();
       copy.writeIndexRows();
-      into.write(MetaRow.of(frame, copy.sizes)::addTo);
+      into.write(batch -> MetaRow.addTo(batch, frame, copy.sizes));
       return frame.summary();
     }
   }

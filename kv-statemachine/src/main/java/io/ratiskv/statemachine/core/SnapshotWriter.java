@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.zip.CRC32C;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
@@ -43,22 +44,28 @@ final class SnapshotWriter {
 
   /** Writes a view, taking its entries from the walk. */
   void write(SnapshotView view, Walk walk) throws IOException {
-    beforeEntries(view);
+    for (Iterator<Session> sessions = beforeSessions(view); sessions.hasNext(); ) {
+      nextSession(sessions);
+    }
     walk.visit(this::entry);
     afterEntries();
   }
 
-  /** Writes all sections that precede the entries. */
-  void beforeEntries(SnapshotView view) throws IOException {
+  /** Writes all sections that precede the sessions, and returns the sessions in their order. */
+  Iterator<Session> beforeSessions(SnapshotView view) throws IOException {
     begin(view.summary());
     if (view.featureLevel() >= FeatureLevel.EXPIRY) {
       time(view);
     }
-    for (Session session : sorted(view.sessions(), Comparator.comparingLong(Session::id))) {
-      session(session);
-      endSectionIfFull(SnapshotFormat.SESSIONS);
+    return sorted(view.sessions(), Comparator.comparingLong(Session::id)).iterator();
+  }
+
+  /** Writes the next session. The entries follow the last one. */
+  void nextSession(Iterator<Session> sessions) throws IOException {
+    session(sessions.next());
+    if (isFull() || !sessions.hasNext()) {
+      endSection(SnapshotFormat.SESSIONS);
     }
-    endSection(SnapshotFormat.SESSIONS);
   }
 
   /** Writes the remaining entries and the end of the snapshot. */

@@ -132,9 +132,15 @@ final class Store {
 
   /** Removes a lease and deletes its keys; returns their number. */
   int end(Lease lease, long version) {
-    List<Expiry> ofLease = List.copyOf(lease.keys());
-    ofLease.forEach(each -> delete(each.key(), version));
+    int deleted = deleteKeysOf(lease, version);
     expiries.remove(lease);
+    return deleted;
+  }
+
+  /** Deletes the keys of a lease, which stays open; returns their number. */
+  int deleteKeysOf(Lease lease, long version) {
+    List<Bytes> ofLease = expiries.keysOf(lease);
+    ofLease.forEach(key -> delete(key, version));
     return ofLease.size();
   }
 
@@ -154,9 +160,9 @@ final class Store {
         break;
       }
       Lease lease = expiries.lease(due.lease());
-      List<Expiry> ended = lease == null ? List.of(due) : List.copyOf(lease.keys());
-      for (Expiry each : ended) {
-        history.add(each.key(), null, replace(each.key(), null), version, true);
+      List<Bytes> ended = lease == null ? List.of(due.key()) : expiries.keysOf(lease);
+      for (Bytes key : ended) {
+        history.add(key, null, replace(key, null), version, true);
       }
       if (lease != null) {
         expiries.remove(lease);

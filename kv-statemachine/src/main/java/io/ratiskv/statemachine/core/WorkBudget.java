@@ -17,6 +17,7 @@ final class WorkBudget {
   private static final int KEY_BYTES_PER_UNIT = 16;
 
   private boolean isEnforced;
+  private long maxEntryWork;
   private long entryWork;
   private long batchWork;
 
@@ -28,7 +29,9 @@ final class WorkBudget {
 
   private int examined;
 
-  void beginEntry(int featureLevel) {
+  /** Starts an entry with the work limit that it carries; 0 stands for the default. */
+  void beginEntry(int featureLevel, int maxWork) {
+    maxEntryWork = maxWork > 0 ? maxWork : Limits.MAX_ENTRY_WORK;
     isEnforced = featureLevel >= FeatureLevel.ENFORCED_LIMITS;
     entryWork = 0;
     deletedStepwise = 0;
@@ -48,7 +51,7 @@ final class WorkBudget {
   }
 
   boolean isEntrySpent() {
-    return isEnforced && entryWork > Limits.MAX_ENTRY_WORK;
+    return isEnforced && entryWork > maxEntryWork;
   }
 
   boolean isBatchSpent() {
@@ -57,6 +60,10 @@ final class WorkBudget {
 
   long entryWork() {
     return entryWork;
+  }
+
+  long maxEntryWork() {
+    return maxEntryWork;
   }
 
   long batchWork() {

@@ -11,6 +11,7 @@ import static io.ratiskv.statemachine.core.Transactions.increment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.Limits;
+import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +43,26 @@ class ChangeHistoryTest {
         + " "
         + key
         + (value == null ? "" : "=" + new String(value.toByteArray(), StandardCharsets.UTF_8));
+  }
+
+  @Test
+  void aBatchDoesNotRetainOldValuesThatPublishingItWouldEvict() {
+    ChangeHistory changes = new ChangeHistory(0);
+    Value first = Value.of(Bytes.wrap(new byte[1_000]), 0);
+    WeakReference<Value> reference = new WeakReference<>(first);
+    changes.add(Bytes.utf8("first"), null, first, 1, false);
+    first = null;
+    for (int i = 0; i < 5; i++) {
+      changes.add(
+          Bytes.utf8("k" + i), null, Value.of(Bytes.wrap(new byte[1 << 20]), 0), 2 + i, false);
+    }
+
+    System.gc();
+
+    assertThat(reference.get()).isNull();
+    changes.publish(6);
+    assertThat(changes.after(2)).isEqualTo(ChangeHistory.UNKNOWN);
+    assertThat(after(changes, 3)).containsExactly("4 k2", "5 k3", "6 k4");
   }
 
   @Test

@@ -13,7 +13,9 @@ import io.ratiskv.protocol.v1.Selector;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
@@ -37,7 +39,7 @@ class DiskStateTest {
 
     assertThat(disk.disk().unsealedBytes()).isZero();
     disk.seal();
-    assertThat(database.rowKinds()).isEqualTo("m");
+    assertThat(database.rowKinds()).isEqualTo("mm");
   }
 
   @Test
@@ -78,6 +80,73 @@ class DiskStateTest {
     }
 
     assertThat(database.passedTombstones).isBetween(499L, (long) jobs);
+  }
+
+  @Test
+  void expiringKeysDoNotEachPassTheTombstonesOfRenewedTtls() throws IOException {
+    int renewed = 1_000;
+    sendEach(renewed, i -> put(job(i), ""));
+    sendEach(renewed, i -> Leases.expire(job(i), 100_000));
+    disk.seal();
+    sendEach(100, i -> put("short" + i, ""));
+    sendEach(1, i -> Leases.expire("short0", 1_000));
+    sendEach(renewed, i -> Leases.expire(job(i), 200_000));
+    disk.seal();
+    sendEach(100, i -> Leases.expire("short" + i, 2_000));
+
+    disk.replica().tick(50_000);
+
+    assertThat(state.keys()).isEqualTo(renewed);
+    assertThat(database.passedTombstones).isLessThanOrEqualTo(2L * renewed);
+  }
+
+  @Test
+  void moreKeysExpireInOrderThanTheIndexCaches() throws IOException {
+    int keys = DiskExpiryIndex.MAX_CACHED_DEADLINES + 200;
+    sendEach(keys, i -> put(job(i), ""));
+    // A permutation of the deadlines 1,000 to 1,000 + keys - 1.
+    sendEach(keys, i -> Leases.expire(job(i), 1_000 + i * 7L % keys));
+    disk.seal();
+    long start = state.timeMillis();
+
+    for (int expired = 1; expired <= keys; expired++) {
+      disk.replica().tick(start + 999 + expired);
+      assertThat(state.keys()).isEqualTo(keys - expired);
+    }
+  }
+
+  @Test
+  void sessionsWithLargeRepliesAreSealedInSeveralRowsAndExportedUnchanged() throws IOException {
+    client.send(put("a", "x".repeat(50_000)));
+    for (int i = 0; i < 12; i++) {
+      new ClientSession(disk.replica(), "client/" + i)
+          .send(Transactions.all(Transactions.get("a")));
+    }
+
+    disk.seal();
+
+    assertThat(database.rowKinds()).isEqualTo("dmmmmv");
+    assertThat(disk.export()).isEqualTo(disk.replica().snapshot());
+    assertThat(DiskReplica.opened(database).replica().state().sessions()).isEqualTo(13);
+  }
+
+  @Test
+  void aKeyThatWasPrefetchedAndThenWrittenHasItsNewValueDuringAndAfterASeal() throws IOException {
+    client.send(put("a", "old"), put("b", "old"));
+    disk.seal();
+    client.send(append("a", "+"), delete("b"), put("c", "new"));
+
+    DiskState.Seal seal = disk.beginSeal();
+    assertThat(Stream.of("a", "b", "c").map(disk.replica()::value))
+        .containsExactly("old+", "absent", "new");
+    seal.write();
+    seal.finish();
+    assertThat(Stream.of("a", "b", "c").map(disk.replica()::value))
+        .containsExactly("old+", "absent", "new");
+  }
+
+  private void sendEach(int count, IntFunction<Operation> operation) {
+    client.send(IntStream.range(0, count).mapToObj(operation).toArray(Operation[]::new));
   }
 
   private static String job(int number) {

@@ -62,6 +62,12 @@ final class Entries {
     return ByteString.copyFrom(entry).concat(limit).toByteArray();
   }
 
+  /** Returns the entry with a work limit added. */
+  static byte[] withMaxWork(int units, byte[] entry) {
+    ByteString limit = LogEntry.newBuilder().setMaxWork(units).build().toByteString();
+    return ByteString.copyFrom(entry).concat(limit).toByteArray();
+  }
+
   /** Encodes an entry without commands. */
   static byte[] barrier() {
     return entry();

@@ -212,7 +212,7 @@ class KeyExpiryTest {
         rebuilt.changed(null, store.get(due.key()));
         store.delete(due.key(), 1);
       } else {
-        lease.keys().clear();
+        assertThat(index.keysOf(lease)).isEqualTo(rebuilt.keysOf(lease));
         rebuilt.remove(lease);
         store.end(index.lease(due.lease()), 1);
       }

@@ -152,6 +152,11 @@ final class MemoryDatabase implements Database {
     }
 
     @Override
+    public StorageException corrupt(String fault) {
+      return new StorageException(fault, true, null);
+    }
+
+    @Override
     public void retain() {
       checkReadable();
       references++;

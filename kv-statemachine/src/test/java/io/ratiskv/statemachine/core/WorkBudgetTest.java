@@ -112,6 +112,19 @@ class WorkBudgetTest {
         .containsExactly(1L);
   }
 
+  @Test
+  void anEntryCanCarryALowerWorkLimit() {
+    putKeys();
+    Command first = client.batch(all(WALK));
+    byte[] entry = Entries.at(0, first, client.batch(all(WALK)));
+
+    List<Reply> replies = replica.apply(Entries.withMaxWork(100, entry));
+
+    assertThat(replies.get(0)).isInstanceOf(Reply.Applied.class);
+    assertThat(((Reply.Refused) replies.get(1)).code()).isEqualTo(Code.OVERLOADED);
+    assertThat(((Reply.Refused) replies.get(1)).limit()).isEqualTo(100);
+  }
+
   /** Puts as many keys as a selector may examine. */
   private void putKeys() {
     for (int batch = 0; batch < Limits.MAX_SELECTOR_KEYS / 1_000; batch++) {
