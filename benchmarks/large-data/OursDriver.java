@@ -1,0 +1,108 @@
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Transaction;
+import io.ratiskv.recipes.KvLock;
+import io.ratiskv.recipes.KvWorkQueue;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The driver of Ratis KV. Its argument lists the endpoints. It has further commands:
+ *
+ * <pre>
+ * lock THREADS LOCKS   starts acquiring and releasing locks
+ * jobs COUNT           adds jobs to a queue
+ * work THREADS         starts taking and finishing jobs
+ * hold                 acquires a lock with a TTL of 10 s
+ * release              releases it; counts an error if its lease was lost
+ * </pre>
+ */
+public class OursDriver extends Driver {
+  private static final Duration TTL = Duration.ofSeconds(10);
+  private static final int JOBS_PER_TRANSACTION = 1000;
+
+  private final KvClient kv;
+  private KvLock.Held held;
+
+  private OursDriver(List<String> endpoints) {
+    kv = KvClient.builder().endpoints(endpoints).build();
+  }
+
+  public static void main(String[] args) throws Exception {
+    new OursDriver(List.of(args[0].split(","))).serve();
+  }
+
+  @Override
+  CompletableFuture<?> put(byte[] key, byte[] value) {
+    return kv.async().put(key, value);
+  }
+
+  @Override
+  CompletableFuture<Integer> get(byte[] key) {
+    return kv.async().get(key).thenApply(result -> result.found() ? result.value().length : -1);
+  }
+
+  @Override
+  CompletableFuture<?> putAll(long from, long to, int valueBytes) {
+    Transaction all = new Transaction();
+    for (long number = from; number < to; number++) {
+      all.put(key(number), value(valueBytes));
+    }
+    return kv.async().commit(all);
+  }
+
+  @Override
+  void other(String[] words) throws Exception {
+    switch (words[0]) {
+      case "lock" -> lock(number(words, 1), number(words, 2));
+      case "jobs" -> addJobs(number(words, 1));
+      case "work" -> work(number(words, 1));
+      case "hold" -> held = new KvLock(kv, "held", TTL).acquire();
+      case "release" -> {
+        record(System.nanoTime(), held.isHeld() ? null : new IllegalStateException("lease lost"));
+        held.close();
+      }
+      default -> super.other(words);
+    }
+  }
+
+  private void lock(int threads, int locks) {
+    for (int i = 0; i < threads; i++) {
+      KvLock lock = new KvLock(kv, "lock-" + i % locks, TTL);
+      startThread(
+          () -> {
+            long start = System.nanoTime();
+            lock.acquire().close();
+            record(start, null);
+          });
+    }
+  }
+
+  private void addJobs(int count) {
+    KvWorkQueue queue = new KvWorkQueue(kv, "jobs", TTL);
+    for (int added = 0; added < count; added += JOBS_PER_TRANSACTION) {
+      Transaction all = new Transaction();
+      for (int i = added; i < Math.min(count, added + JOBS_PER_TRANSACTION); i++) {
+        queue.add(all, "j".repeat(100));
+      }
+      kv.commit(all);
+    }
+  }
+
+  private void work(int threads) {
+    KvWorkQueue queue = new KvWorkQueue(kv, "jobs", TTL);
+    for (int i = 0; i < threads; i++) {
+      startThread(
+          () -> {
+            long start = System.nanoTime();
+            try (KvWorkQueue.Job job = queue.tryTake(Duration.ofSeconds(1)).orElse(null)) {
+              if (job == null) {
+                return;
+              }
+              expect(job.finish(), "another worker has the job");
+            }
+            record(start, null);
+          });
+    }
+  }
+}

@@ -1,0 +1,178 @@
+#!/usr/bin/env python3
+"""Measures the rocksdb engine under a memory cap. README.md describes the scenarios."""
+
+import argparse
+import shutil
+import signal
+import statistics
+import sys
+import time
+from contextlib import ExitStack
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+import plot  # noqa: E402
+from clusters import HERE, SERVERS, Etcd, Ours  # noqa: E402
+
+GB = 10**9
+KEY_BYTES = 16
+
+
+def say(*cells):
+    print("| " + " | ".join(str(cell) for cell in cells) + " |", flush=True)
+
+
+def text(result):
+    errors = f", {result['errors']} errors" if result["errors"] else ""
+    return f"{result['rate']:,.0f}/s, p99 {result['p99']:.0f} ms{errors}"
+
+
+def cap_bytes():
+    return int(3 * 2**30 * args.scale)
+
+
+def ours(name, port=24000, engine="rocksdb", archive=None):
+    settings = ["--engine", engine, "--max-data", "100GiB", "--disk-cache", f"{256 * args.scale:.0f}MiB"]
+    return Ours(name, args.work, port, cap_bytes(), archive or args.archive, f"{1024 * args.scale:.0f}m",
+                settings if engine == "rocksdb" else [])
+
+
+def in_turns(clusters, load):
+    """Returns the median rate and p99 of each cluster over the rounds, and all its errors."""
+    rounds = [[cluster.measure(load, args.seconds / 4, args.seconds) for cluster in clusters] for _ in range(args.rounds)]
+    return [{"rate": statistics.median(each["rate"] for each in results),
+             "p99": statistics.median(each["p99"] for each in results),
+             "errors": sum(each["errors"] for each in results)} for results in zip(*rounds)]
+
+
+def sizes():
+    with ours("rocksdb") as kv, Etcd(args.work, 24100, cap_bytes(), args.jetcd) as etcd:
+        for cluster in kv, etcd:
+            cluster.start()
+            cluster.await_ready()
+        say("GB", "call", "Ratis KV", "etcd")
+        loaded, series = 0, {}
+        for gigabytes in args.gigabytes:
+            keys = int(gigabytes * args.scale * GB / (KEY_BYTES + 1024))
+            for cluster in kv, etcd:
+                cluster.ask(f"load {loaded} {keys} 1024")
+            for call in "get", "put":
+                load = f"{call} 64 {keys} 1024"
+                if loaded == 0:
+                    kv.measure(load, args.warm / 2, 0)
+                    etcd.measure(load, args.warm / 6, 0)
+                results = in_turns([kv, etcd], load)
+                say(gigabytes * args.scale, call, *map(text, results))
+                for store, result in zip(["Ratis KV", "etcd"], results):
+                    series.setdefault((store, call), []).append((gigabytes * args.scale, result["rate"]))
+            loaded = keys
+        say("", "memory kills", kv.kills(), etcd.kills())
+        (args.work / "data-size.svg").write_text(plot.svg(series))
+
+
+def hot():
+    with ExitStack() as stack:
+        clusters = [stack.enter_context(ours("rocksdb")), stack.enter_context(ours("memory", 24100, "memory"))]
+        if args.baseline:
+            clusters.append(stack.enter_context(ours("baseline", 24200, "memory", args.baseline)))
+        loads = ["put 64 10000 128", "get 64 10000 128", "put 1 10000 128", "lock 64 64", "lock 16 1", "work 16"]
+        for cluster in clusters:
+            cluster.start()
+            cluster.await_ready()
+            cluster.ask("load 0 10000 128")
+            cluster.ask("jobs 100000")
+            for load in loads:
+                cluster.measure(load, args.warm / len(loads), 0)
+        say("load", *(cluster.name for cluster in clusters))
+        for load in loads:
+            say(load, *map(text, in_turns(clusters, load)))
+
+
+def queue():
+    with ours("rocksdb") as kv:
+        kv.start()
+        kv.await_ready()
+        kv.ask(f"jobs {args.jobs}")
+        kv.ask(f"work {args.workers}")
+        say("tenth", "jobs per second")
+        done = 0
+        for tenth in range(1, 11):
+            begin, before = time.time(), done
+            while done < args.jobs * tenth / 10:
+                time.sleep(0.2)
+                done += kv.ask("report")["calls"]
+            say(tenth, f"{(done - before) / (time.time() - begin):,.0f}")
+
+
+def large():
+    keys = int(10 * GB * args.scale / (KEY_BYTES + 100))
+    backup = args.work / "backup"
+    with ours("large") as kv:
+        kv.generate(backup, keys, 100)
+        say(f"restore of {keys:,} keys to three directories, with a heap of 64 MiB", f"{kv.restore(backup):.0f} s")
+        kv.start()
+        say("first start, which imports them", f"{kv.await_ready():.0f} s")
+        writes(kv, keys)
+        restarts(kv, keys)
+        rejoin(kv, keys)
+        say("backup, with a heap of 64 MiB", f"{kv.tool('backup', '--endpoints', kv.endpoints, backup):.0f} s")
+        backup.unlink()
+        say("get", text(kv.measure(f"get 64 {keys} 100", 10, 10)))
+        say("memory kills", kv.kills())
+
+
+def writes(kv, keys):
+    term = kv.metric(0, "ratiskv_term")
+    kv.ask("hold")
+    kv.ask(f"put 64 {keys} 100")
+    for minute in range(1, args.minutes + 1):
+        time.sleep(60)
+        say(f"puts in minute {minute}", text(kv.ask("report")), f"{shutil.disk_usage(args.work).free / GB:.0f} GB free")
+    kv.ask("stop")
+    say("elections", f"{kv.metric(0, 'ratiskv_term') - term:.0f}")
+    say("lost leases", kv.ask("release")["errors"])
+
+
+def restarts(kv, keys):
+    for name, how in ("a clean stop", signal.SIGTERM), ("kill -9", signal.SIGKILL):
+        for which, servers in ("one server", [2]), ("all servers", SERVERS):
+            kv.ask(f"put 64 {keys} 100")
+            time.sleep(15)
+            kv.stop(*servers, how=how)
+            kv.start(*servers)
+            say(f"{which} ready after {name} under load", f"{kv.await_ready(*servers):.1f} s")
+            kv.ask("stop")
+
+
+def rejoin(kv, keys):
+    kv.stop(2, how=signal.SIGKILL)
+    shutil.rmtree(kv.data(2))
+    kv.log(2).unlink()
+    kv.ask(f"put 4096 {keys} 100 2000")
+    begin = time.time()
+    kv.start(2)
+    kv.await_ready(2)
+    while kv.metric(2, "ratiskv_applied_index") < kv.metric(0, "ratiskv_applied_index") - 1000:
+        time.sleep(1)
+    say("rejoin", f"{time.time() - begin:.0f} s", f"{kv.log(2).read_text().count(' importing ')} transfer(s)", text(kv.ask("stop")))
+
+
+parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
+parser.add_argument("scenario", choices=["sizes", "hot", "queue", "large"])
+parser.add_argument("archive", type=Path, help="an unpacked archive of Ratis KV")
+parser.add_argument("--work", type=Path, default=HERE / "target", help="directory for data and logs, on a real disk")
+parser.add_argument("--scale", type=float, default=1, help="factor for the data, the heap, the cache and the memory cap")
+parser.add_argument("--warm", type=float, default=90, help="seconds of warm-up")
+parser.add_argument("--rounds", type=int, default=3, help="measurements of each load, in turns")
+parser.add_argument("--seconds", type=float, default=10, help="length of a measurement")
+parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.25, 1.5, 3, 6], help="sizes: the data sizes")
+parser.add_argument("--jetcd", type=Path, default=HERE.parent / "stores/peers/etcd/target/lib", help="sizes: jetcd's jars")
+parser.add_argument("--baseline", type=Path, help="hot: another archive, whose memory engine is measured too")
+parser.add_argument("--jobs", type=int, default=1_000_000, help="queue: the number of jobs")
+parser.add_argument("--workers", type=int, default=64, help="queue: the number of workers")
+parser.add_argument("--minutes", type=int, default=20, help="large: how long to write")
+
+if __name__ == "__main__":
+    args = parser.parse_args()
+    args.work = args.work.resolve()
+    globals()[args.scenario]()
