@@ -138,6 +138,7 @@
     <protobuf.version>3.25.9</protobuf.version>
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>
     <ratis.version>3.3.0</ratis.version>
+    <rocksdb.version>11.8.1</rocksdb.version>
     <!-- For Spring Boot 3 and 4. -->
     <shedlock-6.version>6.10.0</shedlock-6.version>
     <shedlock-7.version>7.6.0</shedlock-7.version>

@@ -15,6 +15,9 @@ x-settings: &settings
   # All containers in this network can read and change everything.
   KV_INSECURE_PLAIN_TEXT: "true"
   KV_JAVA_OPTS: -Xmx512m
+  # For data larger than memory; see docs/storage.md.
+  # KV_ENGINE: rocksdb
+  # KV_MAX_DATA: 20GiB
 
 services:
   kv-1:

@@ -25,10 +25,11 @@
       <groupId>io.ratiskv</groupId>
       <artifactId>kv-statemachine</artifactId>
     </dependency>
+    <!-- For 64-bit Linux with glibc, including ARM. A third of the size of the jar for all platforms. -->
     <dependency>
       <groupId>org.rocksdb</groupId>
       <artifactId>rocksdbjni</artifactId>
-      <version>11.8.1</version>
+      <version>${rocksdb.version}</version>
       <classifier>linux64</classifier>
     </dependency>
     <dependency>
@@ -45,4 +46,23 @@
       <artifactId>test-support</artifactId>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- The published pom keeps this profile, so it also applies to an application's Maven build. -->
+      <id>all-platforms</id>
+      <activation>
+        <os>
+          <name>!linux</name>
+        </os>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>org.rocksdb</groupId>
+          <artifactId>rocksdbjni</artifactId>
+          <version>${rocksdb.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

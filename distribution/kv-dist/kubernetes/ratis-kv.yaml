@@ -94,7 +94,11 @@ spec:
             # For kubectl exec kv-0 -- kv status.
             - name: KV_ENDPOINTS
               value: kv-0.kv.default.svc.cluster.local:7001,kv-1.kv.default.svc.cluster.local:7001,kv-2.kv.default.svc.cluster.local:7001
-            # The heap holds all data; see "Requirements and sizing" in docs/operations.md.
+            # For data larger than memory; see docs/storage.md.
+            # - {name: KV_ENGINE, value: rocksdb}
+            # - {name: KV_DISK_CACHE, value: 256MiB}
+            # - {name: KV_MAX_DATA, value: 6GiB}
+            # With the memory engine, the heap holds all data; see "Requirements and sizing" in docs/operations.md.
             - {name: KV_JAVA_OPTS, value: -Xms2g -Xmx2g}
           resources:
             requests: {cpu: "1", memory: 3Gi}

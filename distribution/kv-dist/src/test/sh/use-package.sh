@@ -106,14 +106,17 @@ check_processors() {
     || fail "not three threads for six processors: $(jcmd "$server" VM.system_properties | grep eventLoop)"
 }
 
-# Runs a server with the service's configuration, but with this test's ports and data directory.
+# Runs a server with the service's configuration, but with this test's ports and data directory, and on
+# RocksDB, whose native library must load from the package.
 use() {
-  KV_JAVA_OPTS=-XX:ActiveProcessorCount=6 KV_SERVERS=$servers KV_DATA=$root/data "$kv" server --config "$root/etc/ratis-kv/kv.properties" > "$root/server.log" 2>&1 &
+  KV_JAVA_OPTS=-XX:ActiveProcessorCount=6 KV_SERVERS=$servers KV_DATA=$root/data KV_ENGINE=rocksdb "$kv" server --config "$root/etc/ratis-kv/kv.properties" > "$root/server.log" 2>&1 &
   server=$!
   "$kv" put greeting hello --endpoints "$endpoint" --timeout 60s
   "$kv" append greeting ", world" --endpoints "$endpoint" > /dev/null
   [ "$("$kv" get greeting --endpoints "$endpoint")" = "hello, world" ] || fail "another value"
   "$kv" status --endpoints "$endpoint"
+  [ -n "$(find "$root/data" -path '*/db/CURRENT')" ] || fail "no database"
+  grep -q 'set max-data to store more' "$root/server.log" || fail "no note on max-data: $(cat "$root/server.log")"
   check_processors
   # A client must know the settings of all commands, although it has only part of the class path.
   KV_SERVER=x "$kv" get greeting > "$root/misspelt" 2>&1 && fail "a misspelt setting was taken"

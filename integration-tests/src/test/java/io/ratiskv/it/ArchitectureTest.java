@@ -128,6 +128,16 @@ class ArchitectureTest {
           .because("what is hard must be testable without a cluster");
 
   @ArchTest
+  static final ArchRule onlyItsOwnModuleUsesRocksDb =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.ratiskv.rocksdb")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("org.rocksdb..")
+          .because("the memory engine must work without it");
+
+  @ArchTest
   static final ArchRule theClientStandsOnTheProtocolAlone =
       classes()
           .that()

@@ -32,7 +32,8 @@ public interface DatabaseProvider {
                 () ->
                     new IOException(
                         "the rocksdb engine and its data directories need the module"
-                            + " io.ratiskv:kv-rocksdb, which is not on the class path"));
+                            + " io.ratiskv:kv-rocksdb, which is not on the class path. Add it as a"
+                            + " dependency, in the version of the other Ratis KV libraries"));
     provider.loadLibrary();
     return provider;
   }

@@ -23,13 +23,13 @@ public record StorageConfig(Engine engine, long diskCacheBytes) {
     ROCKSDB;
 
     /**
-     * Returns the engine that a setting names.
+     * Returns the engine that a setting names, in any letter case.
      *
      * @throws IllegalArgumentException if there is none
      */
     public static Engine parse(String name) {
       for (Engine each : values()) {
-        if (each.toString().equals(name)) {
+        if (each.toString().equalsIgnoreCase(name)) {
           return each;
         }
       }

@@ -9,6 +9,7 @@ import io.ratiskv.cli.server.ServerLog;
 import io.ratiskv.cli.server.Servers;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.StorageConfig;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,7 +45,8 @@ final class SelfTestCommand implements Callable<Integer> {
     try {
       Path directory = Path.of(System.getProperty("java.io.tmpdir"));
       DevCluster cluster =
-          DevCluster.temporary(directory, SERVERS, ServiceLimits.forEachOf(SERVERS));
+          DevCluster.temporary(
+              directory, SERVERS, ServiceLimits.forEachOf(SERVERS), StorageConfig.DEFAULT);
       String endpoints = String.join(",", cluster.endpoints());
       try {
         Servers servers = LocalServers.start(shell, cluster.servers());

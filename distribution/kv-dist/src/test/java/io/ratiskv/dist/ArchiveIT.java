@@ -9,16 +9,19 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that the unpacked archive works. {@link ManualIT} covers everything else. */
 class ArchiveIT {
   @Test
-  void theUnpackedArchiveStartsAClusterThatStoresAValue(@TempDir Path directory) throws Exception {
+  void theUnpackedArchiveStartsAClusterThatStoresAValueInRocksDb(@TempDir Path directory)
+      throws Exception {
     String script =
         """
         tar -xzf "$1" --strip-components 1
         # A file instead of the cache directory saves the CPU time of a class data archive.
         touch cache
-        KV_JAVA_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' bin/kv dev --port $2 >&2 &
+        KV_JAVA_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' bin/kv dev --port $2 --data data \\
+          --engine rocksdb --max-data 20GiB >&2 &
         export KV_ENDPOINTS=127.0.0.1:$2 KV_TIMEOUT=3m
         bin/kv put greeting hello
         bin/kv append greeting ', world'
+        find data -name CURRENT | grep /db/ >&2
         bin/kv get greeting
         """;
 

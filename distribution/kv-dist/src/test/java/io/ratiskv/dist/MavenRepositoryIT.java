@@ -58,6 +58,19 @@ class MavenRepositoryIT {
   }
 
   @Test
+  void onlyKvRocksDbBringsRocksDbAndItDoesSoOnEveryPlatform() throws IOException {
+    Path group = directory.resolve("zip/io/ratiskv");
+    for (String library : ourDependencies(file(group.resolve("kv-bom"), "\\.pom"))) {
+      Path pom = file(group.resolve(library), "\\.pom");
+      if (library.equals("kv-rocksdb")) {
+        assertThat(pom).content().containsSubsequence("rocksdbjni", "!linux", "rocksdbjni");
+      } else {
+        assertThat(pom).content().doesNotContain("rocksdb");
+      }
+    }
+  }
+
+  @Test
   void aCopyOfThePlainExamplesBuildsAndRunsWithTheZip() throws Exception {
     String script =
         """

@@ -33,6 +33,7 @@ class PackageIT {
         .contains(
             "\"CycloneDX\"",
             "pkg:maven/org.apache.ratis/ratis-server@",
+            "pkg:maven/org.rocksdb/rocksdbjni@",
             "pkg:maven/org.apache.ratis/ratis-thirdparty-misc@")
         .doesNotContain("junit", "spring");
   }

@@ -18,6 +18,7 @@ import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.service.security.TlsFiles;
+import io.ratiskv.statemachine.StorageConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -196,6 +197,7 @@ public final class KvMember implements AutoCloseable {
     private boolean autoRejoin = true;
     private Member.@Nullable Endpoint http;
     private ServiceLimits limits = defaultLimits();
+    private StorageConfig storage = StorageConfig.DEFAULT;
     private KvClientBuilder client = KvClient.builder();
     private Consumer<MemberFailure> listener = failure -> LOG.error("{}", failure, failure.cause());
 
@@ -240,10 +242,35 @@ public final class KvMember implements AutoCloseable {
 
     /**
      * Sets {@code max-data}, the size limit of the store: keys, values, and 100 bytes per key. Use
-     * the same value on all members. Default: a twelfth of the heap, or more if the heap is large.
+     * the same value on all members. Default: a twelfth of the heap, or more if the heap is large,
+     * with either {@link #engine}.
      */
     public Builder maxData(long bytes) {
       limits = limits.withDataBytes(bytes);
+      return this;
+    }
+
+    /**
+     * Sets the storage engine: {@code memory} keeps all data on the heap, and {@code rocksdb} keeps
+     * it on disk, so that {@link #maxData} can exceed the heap. The latter needs the dependency
+     * {@code io.ratiskv:kv-rocksdb}. A member converts its data directory when the engine changes.
+     * Default: memory.
+     *
+     * @throws IllegalArgumentException if there is no such engine
+     */
+    public Builder engine(String name) {
+      StorageConfig.Engine engine = StorageConfig.Engine.parse(name.strip());
+      storage = new StorageConfig(engine, storage.diskCacheBytes());
+      return this;
+    }
+
+    /**
+     * Sets the size of the rocksdb engine's cache, which is outside the heap. Default: 256 MiB.
+     *
+     * @throws IllegalArgumentException if it is below 1 MiB
+     */
+    public Builder diskCache(long bytes) {
+      storage = new StorageConfig(storage.engine(), bytes);
       return this;
     }
 
@@ -288,7 +315,8 @@ public final class KvMember implements AutoCloseable {
      * members.
      *
      * @throws IllegalArgumentException if a setting is invalid
-     * @throws IOException if a port is in use or a certificate is unusable
+     * @throws IOException if a port is in use, a certificate is unusable, or the engine is
+     *     unavailable
      */
     public KvMember start() throws IOException {
       if (LoggerFactory.getILoggerFactory().getClass().getName().startsWith("ch.qos.logback.")) {
@@ -298,6 +326,7 @@ public final class KvMember implements AutoCloseable {
           ServerConfig.builder(cluster, id, members, data.toAbsolutePath().normalize())
               .autoRejoin(autoRejoin)
               .limits(limits)
+              .storage(storage)
               .http(http)
               .security(security());
       ServerConfig config = server.build();
@@ -308,10 +337,12 @@ public final class KvMember implements AutoCloseable {
       }
       KvClient own = client.build();
       LOG.info(
-          "Starting member {} of cluster {} in {}; the store's limit (max-data) is {} MiB",
+          "Starting member {} of cluster {} in {} with the {} engine; the store's limit"
+              + " (max-data) is {} MiB",
           id,
           cluster,
           config.data(),
+          storage.engine(),
           Math.round(limits.dataBytes() * 10.0 / (1 << 20)) / 10.0);
       Membership membership = new Membership(cluster, members, tls);
       JoiningStarter starter = new JoiningStarter(config, server.joins(true).build(), membership);

@@ -268,6 +268,32 @@ class KvMemberTest {
     assertThat(member.client().get("k").valueAsString()).isEqualTo("v");
   }
 
+  @Slow
+  @Test
+  void aMemberKeepsItsDataWhenItsEngineChanges() throws Exception {
+    String members = members("n1");
+    for (String engine : List.of("RocksDB", "memory")) {
+      KvMember.Builder settings = KvMember.builder("n1", members, directory).diskCache(1 << 20);
+      try (KvMember member = start(settings.engine(engine))) {
+        member.client().append("engines", engine + " ");
+        assertThat(member.client().get("engines").valueAsString()).startsWith("RocksDB ");
+      }
+      try (Stream<Path> files = Files.walk(directory)) {
+        assertThat(files.anyMatch(file -> file.endsWith("db"))).isEqualTo(engine.equals("RocksDB"));
+      }
+    }
+  }
+
+  @Test
+  void invalidStorageSettingsAreRejected() {
+    KvMember.Builder settings = KvMember.builder("n1", members("n1"), directory);
+
+    assertThatThrownBy(() -> settings.engine("disk"))
+        .hasMessage("engine must be memory or rocksdb, got 'disk'");
+    assertThatThrownBy(() -> settings.diskCache(1024))
+        .hasMessage("disk-cache must be at least 1MiB, got 1024 bytes");
+  }
+
   @Test
   void invalidSettingsFailImmediatelyAtStart() throws IOException {
     assertThatThrownBy(() -> start("n4", members("n1", "n2")))

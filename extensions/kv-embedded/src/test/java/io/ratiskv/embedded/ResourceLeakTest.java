@@ -19,8 +19,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks for leaks when an application is loaded, closed and reloaded, as in a servlet container.
@@ -49,15 +50,18 @@ class ResourceLeakTest {
     Thread.currentThread().setContextClassLoader(own);
   }
 
-  @Test
-  void closedMembersLeakNoThreadHandlerPropertyOrClassLoader() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"memory", "rocksdb"})
+  void closedMembersLeakNoThreadHandlerPropertyOrClassLoader(String engine) throws Exception {
     Set<Thread> before = new HashSet<>(Thread.getAllStackTraces().keySet());
     Thread.UncaughtExceptionHandler handler = Thread.getDefaultUncaughtExceptionHandler();
     Set<String> properties = properties();
     List<WeakReference<ClassLoader>> loaders = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
-      loaders.add(new WeakReference<>(runAndUnload(i)));
-      assertThat(threadsExcept(before)).isEmpty();
+      loaders.add(new WeakReference<>(runAndUnload(i, engine)));
+      // RocksDB runs ldd once, and the JDK keeps its thread for child processes for a minute.
+      assertThat(threadsExcept(before))
+          .isSubsetOf(engine.equals("rocksdb") ? Set.of("process reaper") : Set.of());
     }
     assertThat(Thread.getDefaultUncaughtExceptionHandler()).isSameAs(handler);
     assertThat(properties()).isEqualTo(properties);
@@ -89,7 +93,7 @@ class ResourceLeakTest {
         .collect(Collectors.toSet());
   }
 
-  private ClassLoader runAndUnload(int number) throws Exception {
+  private ClassLoader runAndUnload(int number, String engine) throws Exception {
     URL[] path =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
             .map(ResourceLeakTest::url)
@@ -99,8 +103,8 @@ class ResourceLeakTest {
       ((Runnable)
               loader
                   .loadClass(Application.class.getName())
-                  .getConstructor(Path.class)
-                  .newInstance(directory.resolve("" + number)))
+                  .getConstructor(Path.class, String.class)
+                  .newInstance(directory.resolve("" + number), engine))
           .run();
       Thread.currentThread().setContextClassLoader(own);
       return loader;
@@ -118,16 +122,20 @@ class ResourceLeakTest {
   /** Runs two members, so that there is both a leader and a follower. */
   public static final class Application implements Runnable {
     private final Path directory;
+    private final String engine;
 
-    public Application(Path directory) {
+    public Application(Path directory, String engine) {
+      this.engine = engine;
       this.directory = directory;
     }
 
     @Override
     public void run() {
       String members = KvMemberTest.members("n1", "n2");
-      try (KvMember first = KvMember.builder("n1", members, directory.resolve("n1")).start();
-          KvMember second = KvMember.builder("n2", members, directory.resolve("n2")).start()) {
+      try (KvMember first =
+              KvMember.builder("n1", members, directory.resolve("n1")).engine(engine).start();
+          KvMember second =
+              KvMember.builder("n2", members, directory.resolve("n2")).engine(engine).start()) {
         assertThat(first.awaitRunning(Duration.ofSeconds(60))).isTrue();
         assertThat(second.awaitRunning(Duration.ofSeconds(60))).isTrue();
         first.client().put("k", "v");

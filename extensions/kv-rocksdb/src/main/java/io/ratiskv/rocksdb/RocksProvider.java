@@ -28,10 +28,15 @@ public final class RocksProvider implements DatabaseProvider {
     String failure = tryLoad();
     if (failure != null) {
       throw new IOException(
-          ("the rocksdb engine cannot load its native library on %s (%s): %s. It needs the"
-                  + " rocksdbjni artifact for this platform, and a java.io.tmpdir that allows"
-                  + " executable files")
-              .formatted(System.getProperty("os.name"), System.getProperty("os.arch"), failure));
+          ("the rocksdb engine cannot load its native library on %s (%s): %s. The"
+                  + " directory java.io.tmpdir (%s) must be writable and allow executable files."
+                  + " Platforms other than 64-bit Linux with glibc also need"
+                  + " org.rocksdb:rocksdbjni without a classifier")
+              .formatted(
+                  System.getProperty("os.name"),
+                  System.getProperty("os.arch"),
+                  failure,
+                  System.getProperty("java.io.tmpdir")));
     }
   }
 

@@ -13,7 +13,9 @@ import org.springframework.context.annotation.Import;
  * lives as long as the application context, so test classes that share a context share it too. The
  * test can inject it as a {@code TestCluster}. An embedded member is not started.
  *
- * <p>Requires the test dependency {@code io.ratiskv:kv-testkit}.
+ * <p>Requires the test dependency {@code io.ratiskv:kv-testkit}. The property {@code
+ * ratiskv.testkit.engine} selects the storage engine: {@code memory} (the default) or {@code
+ * rocksdb}.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

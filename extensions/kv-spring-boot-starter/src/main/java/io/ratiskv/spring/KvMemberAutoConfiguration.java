@@ -34,6 +34,7 @@ class KvMemberAutoConfiguration {
           KvMember.builder(member.id(), member.members(), member.data())
               .insecurePlainText(member.insecurePlainText())
               .autoRejoin(member.autoRejoin())
+              .engine(member.engine())
               .client(builder);
       if (!client.cluster().isEmpty()) {
         settings.cluster(client.cluster());
@@ -43,6 +44,9 @@ class KvMemberAutoConfiguration {
       }
       if (member.maxData() != null) {
         settings.maxData(member.maxData().toBytes());
+      }
+      if (member.diskCache() != null) {
+        settings.diskCache(member.diskCache().toBytes());
       }
       if (member.http() != null) {
         settings.http(member.http());

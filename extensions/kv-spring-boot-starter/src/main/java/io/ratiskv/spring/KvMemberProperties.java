@@ -14,7 +14,10 @@ import org.springframework.util.unit.DataSize;
  * @param members All members, as ID=HOST:PORT, ID=HOST:PORT, ...
  * @param data Data directory.
  * @param maxData Size limit of the store, the same for all members. The default is a twelfth of the
- *     heap.
+ *     heap, with either engine.
+ * @param engine Storage engine: "memory", or "rocksdb", which keeps the data on disk and needs the
+ *     dependency io.ratiskv:kv-rocksdb.
+ * @param diskCache Size of the rocksdb engine's cache, outside the heap. The default is 256MB.
  * @param insecurePlainText Whether members on different machines may communicate without TLS.
  * @param autoRejoin Whether the member rejoins automatically if its data is lost or corrupt.
  * @param http Address for the status page, as HOST:PORT. By default there is none.
@@ -25,6 +28,8 @@ record KvMemberProperties(
     @DefaultValue("") String members,
     @DefaultValue("data") Path data,
     @Nullable DataSize maxData,
+    @DefaultValue("memory") String engine,
+    @Nullable DataSize diskCache,
     boolean insecurePlainText,
     @DefaultValue("true") boolean autoRejoin,
     @Nullable String http) {}

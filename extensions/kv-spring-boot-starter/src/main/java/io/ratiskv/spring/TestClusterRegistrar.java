@@ -31,7 +31,8 @@ final class TestClusterRegistrar implements ImportBeanDefinitionRegistrar {
 
   /** Starts the cluster during configuration parsing, so that conditions see its properties. */
   private void start() {
-    TestCluster cluster = TestCluster.start();
+    TestCluster cluster =
+        TestCluster.start(environment.getProperty("ratiskv.testkit.engine", "memory"));
     beans.registerSingleton(BEAN, cluster);
     // Beans are destroyed in reverse order, so the cluster outlives its clients.
     beans.registerDisposableBean(BEAN, cluster::close);

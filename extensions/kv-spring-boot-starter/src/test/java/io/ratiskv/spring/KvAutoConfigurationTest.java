@@ -9,6 +9,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.embedded.KvMember;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -215,4 +216,38 @@ class KvAutoConfigurationTest {
                     .rootCause()
                     .hasMessageContaining("io.ratiskv:kv-embedded"));
   }
+
+  @Slow
+  @Test
+  void aMemberTakesItsStorageSettingsFromTheConfiguration(@TempDir Path data) {
+    ApplicationContextRunner member =
+        runner
+            .withConfiguration(AutoConfigurations.of(KvMemberAutoConfiguration.class))
+            .withPropertyValues(
+                "ratiskv.timeout=30s",
+                "ratiskv.member.id=n1",
+                "ratiskv.member.members=n1=127.0.0.1:%d/127.0.0.1:%d"
+                    .formatted(FreePorts.next(), FreePorts.next()),
+                "ratiskv.member.data=" + data,
+                "ratiskv.member.engine=rocksdb");
+    member.run(
+        context -> {
+          context.getBean(KvClient.class).put("greeting", "hello");
+          assertThat(data).isDirectoryRecursivelyContaining("glob:**/db/CURRENT");
+        });
+    member
+        .withPropertyValues("ratiskv.member.disk-cache=1KB")
+        .run(context -> assertThat(context).getFailure().hasMessageContaining("disk-cache must"));
+  }
+
+  @Test
+  void theTestClusterTakesItsEngineFromTheConfiguration() {
+    runner
+        .withUserConfiguration(WithTestCluster.class)
+        .withPropertyValues("ratiskv.testkit.engine=disk")
+        .run(context -> assertThat(context).getFailure().hasStackTraceContaining("got 'disk'"));
+  }
+
+  @AutoConfigureKvCluster
+  static class WithTestCluster {}
 }

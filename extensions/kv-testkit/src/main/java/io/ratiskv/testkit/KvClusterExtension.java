@@ -14,6 +14,9 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  *
  * <p>A test method with such a parameter gets its own cluster, which is closed after the test. If a
  * {@code BeforeAll} method or the constructor has one, all tests of the class share the cluster.
+ *
+ * <p>The JUnit configuration parameter {@code ratiskv.testkit.engine} selects the {@linkplain
+ * TestCluster#start(String) storage engine}.
  */
 public final class KvClusterExtension implements ParameterResolver {
   private static final Namespace NAMESPACE = Namespace.create(KvClusterExtension.class);
@@ -28,7 +31,8 @@ public final class KvClusterExtension implements ParameterResolver {
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
     // JUnit closes a store's values, newest first. A lookup also finds the values of parent stores.
     Store store = context.getStore(NAMESPACE);
-    TestCluster cluster = resource(store, TestCluster.class, TestCluster::start);
+    String engine = context.getConfigurationParameter("ratiskv.testkit.engine").orElse("memory");
+    TestCluster cluster = resource(store, TestCluster.class, () -> TestCluster.start(engine));
     return parameter.getParameter().getType() == TestCluster.class
         ? cluster
         : resource(store, KvClient.class, () -> cluster.client().build());

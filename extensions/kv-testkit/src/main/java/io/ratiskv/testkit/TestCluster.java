@@ -10,7 +10,9 @@ import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.statemachine.DatabaseProvider;
 import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.StorageConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -47,6 +49,7 @@ public final class TestCluster implements AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
   private final Path directory;
+  private final StorageConfig storage;
   private final List<Member> members = new ArrayList<>();
   private final Map<String, KvServer> running = new ConcurrentHashMap<>();
   private final KvAdmin admin = KvAdmin.withTimeout(TIMEOUT);
@@ -54,7 +57,8 @@ public final class TestCluster implements AutoCloseable {
   /** The servers that are partitioned from the others. */
   private volatile Set<String> partitioned;
 
-  private TestCluster(Path directory, List<String> partitioned) {
+  private TestCluster(Path directory, StorageConfig storage, List<String> partitioned) {
+    this.storage = storage;
     this.directory = directory;
     this.partitioned = Set.copyOf(partitioned);
     List<Integer> ports = FreePorts.next(2 * IDS.size());
@@ -72,11 +76,34 @@ public final class TestCluster implements AutoCloseable {
     return start(List.of());
   }
 
+  /**
+   * Starts a cluster with a storage engine, and waits until it has a leader.
+   *
+   * @param engine {@code memory}, or {@code rocksdb}, which needs the test dependency {@code
+   *     io.ratiskv:kv-rocksdb}
+   * @throws IllegalArgumentException if there is no such engine
+   * @throws UncheckedIOException if the engine is unavailable
+   */
+  public static TestCluster start(String engine) {
+    long cacheBytes = StorageConfig.DEFAULT.diskCacheBytes();
+    return start(
+        new StorageConfig(StorageConfig.Engine.parse(engine.strip()), cacheBytes), List.of());
+  }
+
   /** Starts a cluster in which the given servers are initially partitioned from the others. */
   static TestCluster start(List<String> partitioned) {
+    return start(StorageConfig.DEFAULT, partitioned);
+  }
+
+  private static TestCluster start(StorageConfig storage, List<String> partitioned) {
     ServerLog.silence();
     try {
-      TestCluster cluster = new TestCluster(Files.createTempDirectory("kv-testkit-"), partitioned);
+      if (storage.isOnDisk()) {
+        // Otherwise the reason would be hidden in the cause of a server's failed start.
+        var unused = DatabaseProvider.find();
+      }
+      TestCluster cluster =
+          new TestCluster(Files.createTempDirectory("kv-testkit-"), storage, partitioned);
       try {
         // Start concurrently, because the servers of a new cluster wait for each other.
         cluster.all(cluster::restart, true, "a server did not start");
@@ -95,6 +122,11 @@ public final class TestCluster implements AutoCloseable {
     List<Runnable> tasks = new ArrayList<>();
     IDS.forEach(id -> tasks.add(() -> action.accept(id)));
     Together.run(tasks, depend, TIMEOUT, message);
+  }
+
+  /** Returns the directory that holds each server's data directory. */
+  Path directory() {
+    return directory;
   }
 
   /** Returns the ids of the servers. */
@@ -194,6 +226,7 @@ public final class TestCluster implements AutoCloseable {
           KvServer.start(
               ServerConfig.builder(NAME, id, members, directory.resolve(id))
                   .limits(ServiceLimits.forEachOf(IDS.size()))
+                  .storage(storage)
                   .build(),
               // Only log a fatal failure: a standalone server would exit, but this JVM runs the
               // test.

@@ -42,7 +42,7 @@ class PublicApiTest {
               + "|service\\.KvServer"
               + "|service\\.config\\.(ServerConfig|Member|ServiceLimits).*"
               + "|service\\.security\\.(SecurityConfig|TlsFiles|ClientLimits)"
-              + "|statemachine\\.(Fatal|SnapshotPolicy).*)");
+              + "|statemachine\\.(Fatal|SnapshotPolicy|StorageConfig).*)");
 
   private static final List<JApiCmpArchive> CURRENT = new ArrayList<>();
 

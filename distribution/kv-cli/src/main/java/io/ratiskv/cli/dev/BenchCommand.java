@@ -5,6 +5,7 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.server.StorageOptions;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
@@ -52,11 +53,13 @@ public final class BenchCommand implements Callable<Integer> {
   private final Shell shell;
   @Mixin private ClientOptions client = new ClientOptions();
   @Mixin private LoadOptions load = new LoadOptions();
+  @Mixin private StorageOptions storage = new StorageOptions();
 
   @Option(
       names = "--start",
       description =
-          "Start servers on this machine, each in a separate process, and stop them afterwards.")
+          "Start servers on this machine, each in a separate process, and stop them afterwards."
+              + " --engine, --disk-cache and --max-data apply only to these servers.")
   private boolean start;
 
   @Option(
@@ -106,7 +109,7 @@ public final class BenchCommand implements Callable<Integer> {
           client.connection().tls());
     }
     shell.note("starting " + Count.of(serverCount, "server"));
-    try (BenchServers servers = new BenchServers(shell, data, serverCount, slowFollower)) {
+    try (BenchServers servers = new BenchServers(shell, data, serverCount, slowFollower, storage)) {
       List<String> endpoints = servers.endpoints();
       KvClientBuilder own = KvClient.builder().endpoints(endpoints).timeout(TIMEOUT);
       int code = measure(workload, own, endpoints, servers.processes(), null);

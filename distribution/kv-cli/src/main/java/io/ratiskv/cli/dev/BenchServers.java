@@ -3,6 +3,7 @@ package io.ratiskv.cli.dev;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.server.StorageOptions;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.DurableFiles;
 import java.io.IOException;
@@ -43,13 +44,16 @@ final class BenchServers implements AutoCloseable {
    * @param slowFollower whether to slow down one follower
    * @throws CommandException if the servers cannot be started
    */
-  BenchServers(Shell shell, Path parent, int count, boolean slowFollower) {
+  BenchServers(Shell shell, Path parent, int count, boolean slowFollower, StorageOptions storage) {
     this.shell = shell;
     try {
-      cluster = DevCluster.temporary(parent, count, ServiceLimits.DEFAULT);
+      cluster =
+          DevCluster.temporary(
+              parent, count, storage.limits(ServiceLimits.DEFAULT), storage.config());
     } catch (IOException e) {
       throw new CommandException(ExitCode.NOT_STARTED, "cannot create the data directory: " + e, e);
     }
+    storage.noteDefaultLimit(shell, cluster.servers().get(0));
     servers = new ChildServers(shell, cluster);
     // Clean up even after Ctrl-C.
     Runtime.getRuntime().addShutdownHook(new Thread(this::close, "kv-stop"));

@@ -43,17 +43,12 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
   }
 
   /** Returns servers on free ports, with a new temporary directory in {@code parent}. */
-  public static DevCluster temporary(Path parent, int count, ServiceLimits limits)
-      throws IOException {
+  public static DevCluster temporary(
+      Path parent, int count, ServiceLimits limits, StorageConfig storage) throws IOException {
     Files.createDirectories(parent);
     Path data = Files.createTempDirectory(parent.toAbsolutePath().normalize(), "kv-");
     List<Integer> ports = FreePorts.next(PORTS * count);
-    return of(
-        data,
-        count,
-        limits,
-        StorageConfig.DEFAULT,
-        (server, kind) -> ports.get(PORTS * server + kind));
+    return of(data, count, limits, storage, (server, kind) -> ports.get(PORTS * server + kind));
   }
 
   /**

@@ -30,6 +30,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  kv dev",
+      "  kv dev --engine rocksdb --max-data 20GiB",
       "  kv dev --processes                  then kill a server: nothing is lost"
     })
 public final class DevCommand implements Callable<Integer> {
@@ -72,14 +73,15 @@ public final class DevCommand implements Callable<Integer> {
     Path directory = data == null ? Path.of(port == PORT ? "kv-data" : "kv-data-" + port) : data;
     DevCluster cluster = cluster(directory.toAbsolutePath().normalize());
     ServerLog.useInfoLevel();
+    storage.noteDefaultLimit(shell, cluster.servers().get(0));
     shell.note("Starting three servers ... (a busy machine may need a minute)");
     return Foreground.run(shell, start(cluster, startNanos));
   }
 
   private DevCluster cluster(Path directory) {
     try {
-      return DevCluster.at(
-          directory, port, ServiceLimits.forEachOf(processes ? 1 : 3), storage.config());
+      ServiceLimits limits = storage.limits(ServiceLimits.forEachOf(processes ? 1 : 3));
+      return DevCluster.at(directory, port, limits, storage.config());
     } catch (IllegalArgumentException e) {
       throw new CommandException(ExitCode.USAGE, "--port: " + e.getMessage(), e);
     }

@@ -89,16 +89,6 @@ public final class ServerOptions {
   long snapshotEntries;
 
   @Option(
-      names = "--max-data",
-      paramLabel = "SIZE",
-      converter = SizeConverter.class,
-      description =
-          "Maximum data size, such as 4GiB, counting keys, values and 100 bytes per key. The"
-              + " leader rejects writes that would exceed its limit, so use the same value on all"
-              + " servers. Default: derived from the heap size (-Xmx).")
-  @Nullable Long maxData;
-
-  @Option(
       names = "--election-timeout",
       paramLabel = "DURATION",
       defaultValue = "1s",
@@ -194,10 +184,7 @@ public final class ServerOptions {
           .joins(joins)
           .autoRejoin(autoRejoin)
           .snapshots(new SnapshotPolicy(snapshotLogBytes, snapshotEntries))
-          .limits(
-              maxData == null
-                  ? ServiceLimits.DEFAULT
-                  : ServiceLimits.DEFAULT.withDataBytes(maxData))
+          .limits(storage.limits(ServiceLimits.DEFAULT))
           .storage(storage.config())
           .http(endpoint(http))
           .security(security.config())

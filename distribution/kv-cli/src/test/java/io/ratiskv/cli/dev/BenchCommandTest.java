@@ -1,9 +1,18 @@
 package io.ratiskv.cli.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.cli.Run;
 import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -22,6 +31,9 @@ class BenchCommandTest {
         "--connections 0 | --connections must be between 1 and 10000, got 0",
         "--start --server-count 0 | --server-count must be between 1 and 9, got 0",
         "--start --server-count 1 --slow-follower | --slow-follower requires at least two servers",
+        "--start --engine disk | engine must be memory or rocksdb, got 'disk'",
+        "--start --disk-cache 1KiB | disk-cache must be at least 1MiB, got 1024 bytes",
+        "--start --max-data 0 | max-data must be at least 1, got 0",
         "--time 0s | '0s' is not a positive duration",
         "--endpoints nowhere | --endpoints"
       })
@@ -30,5 +42,24 @@ class BenchCommandTest {
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains(message);
     assertThat(run.out()).isEmpty();
+  }
+
+  @Test
+  void startedServersUseTheChosenEngine(@TempDir Path data) throws Exception {
+    String bench = "bench --start --server-count 1 --engine rocksdb --time 1s --warm 1s --data";
+    String[] words =
+        Stream.concat(Stream.of(bench.split(" ")), Stream.of(data.toString()))
+            .toArray(String[]::new);
+    CompletableFuture<Run> run = CompletableFuture.supplyAsync(() -> Run.kv(words));
+
+    await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> hasDatabase(data));
+    assertThat(run.get().exitCode()).as(run.get().err()).isZero();
+    assertThat(run.get().err()).contains("set max-data to store more");
+  }
+
+  private static boolean hasDatabase(Path data) throws IOException {
+    try (Stream<Path> files = Files.walk(data)) {
+      return files.anyMatch(file -> file.endsWith("db/CURRENT"));
+    }
   }
 }
