@@ -13,6 +13,7 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 enum OptionGroup {
   SERVER("Server settings", true, "ServerOptions"),
+  STORAGE("Storage settings", true, "StorageOptions"),
   SECURITY("Server security settings", true, "SecurityOptions"),
   CONNECTION("Connection settings", true, "ConnectionOptions"),
   CLIENT("Client settings", true, "ClientOptions"),
