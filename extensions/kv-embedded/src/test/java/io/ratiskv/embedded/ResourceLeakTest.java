@@ -44,6 +44,13 @@ class ResourceLeakTest {
     System.setProperty(NO_NATIVE, "true");
   }
 
+  /** If an application starts the JDK's process reaper, it retains its loader for a minute. */
+  @BeforeEach
+  void startProcessReaper() throws Exception {
+    Path java = Path.of(System.getProperty("java.home"), "bin", "java");
+    assertThat(new ProcessBuilder(java.toString(), "-version").start().waitFor()).isZero();
+  }
+
   @AfterEach
   void close() {
     System.clearProperty(NO_NATIVE);
