@@ -87,13 +87,12 @@ public record DatabaseDirectory(Path group, LongSteps steps) {
     return open(Mode.READ_ONLY, SEQUENTIAL_CACHE_BYTES, corruption -> {});
   }
 
-  Opened open(Mode mode, long cacheBytes, Consumer<StorageException> onCorruption)
-      throws IOException {
+  Opened open(Mode mode, long cacheBytes, Consumer<StorageException> onFailure) throws IOException {
     if (Files.exists(marker())) {
       throw damaged(new String(Files.readAllBytes(marker()), UTF_8).strip());
     }
     try {
-      Database database = DatabaseProvider.find().open(path(), mode, cacheBytes, onCorruption);
+      Database database = DatabaseProvider.find().open(path(), mode, cacheBytes, onFailure);
       try {
         return new Opened(database, new DiskState(database));
       } catch (IOException | RuntimeException e) {

@@ -48,10 +48,9 @@ public interface DatabaseProvider {
   /**
    * Opens a database.
    *
-   * @param onCorruption receives each corruption that is found after the database was opened,
-   *     before it is thrown. Called on any thread
+   * @param onFailure receives each corruption and I/O error after the database was opened, before
+   *     it is thrown. Called on any thread
    * @throws StorageException if the database cannot be opened
    */
-  Database open(
-      Path directory, Mode mode, long cacheBytes, Consumer<StorageException> onCorruption);
+  Database open(Path directory, Mode mode, long cacheBytes, Consumer<StorageException> onFailure);
 }

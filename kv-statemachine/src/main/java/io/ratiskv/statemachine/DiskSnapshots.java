@@ -66,7 +66,10 @@ final class DiskSnapshots implements SnapshotStorage {
 
   private volatile @Nullable SnapshotInfo latest;
 
-  /** Set once a seal has failed. No further seal may start. */
+  /** The thread that writes seals, which reports its own failures. */
+  private volatile @Nullable Thread sealing;
+
+  /** Set once a seal or a read has failed. No further seal may start. */
   private volatile boolean hasFailed;
 
   /** The last seal; never completed exceptionally. */
@@ -119,6 +122,10 @@ final class DiskSnapshots implements SnapshotStorage {
       List<SnapshotFile> found = SnapshotFile.list(files.snapshotDirectory());
       if (found.isEmpty() || !found.get(0).isAfter(loaded.term(), loaded.index())) {
         directory().checkLogContinues(loaded.index(), logStart);
+        if (logStart.isPresent()) {
+          // The first seal would otherwise count only the entries after the database.
+          log = new SealedLog(logStart.getAsLong() - 1, files.logBytes());
+        }
         files.deleteAll();
         return loaded;
       }
@@ -139,8 +146,9 @@ final class DiskSnapshots implements SnapshotStorage {
   /** Deletes the old database before the import, so that the disk need not hold both. */
   @Override
   public SnapshotReader.Loaded install() throws IOException {
-    awaitSeal();
+    // Ratis has already dropped the log that the file replaces.
     SnapshotFile installed = files.forceInstalled();
+    awaitSeal();
     closeDatabase();
     directory().delete();
     SnapshotReader.Loaded loaded = importFile(installed);
@@ -160,7 +168,7 @@ final class DiskSnapshots implements SnapshotStorage {
   }
 
   private SnapshotReader.Loaded open() throws IOException {
-    Opened now = directory().open(DatabaseProvider.Mode.READ_WRITE, cacheBytes, this::corrupt);
+    Opened now = directory().open(DatabaseProvider.Mode.READ_WRITE, cacheBytes, this::failed);
     SnapshotReader.Loaded loaded = now.state().loaded();
     opened = now;
     log = new SealedLog(loaded.index());
@@ -171,6 +179,16 @@ final class DiskSnapshots implements SnapshotStorage {
   /** Describes the database to Ratis. It lists no files, because only exports leave the server. */
   private static SnapshotInfo info(TermIndex last) {
     return new FileListSnapshotInfo(List.of(), last);
+  }
+
+  /** Halts the server after an error of its database, so that the other replicas take over. */
+  private void failed(StorageException cause) {
+    if (cause.isCorruption()) {
+      corrupt(cause);
+    } else if (opened != null && !Thread.currentThread().equals(sealing)) {
+      hasFailed = true;
+      fatal.halt(Fatal.Reason.LOG_FAILED, "cannot read the database: " + cause.getMessage(), cause);
+    }
   }
 
   /** Halts the server, and prevents it from starting with this database again. */
@@ -239,6 +257,7 @@ final class DiskSnapshots implements SnapshotStorage {
   private void write(
       DiskState.Seal seal, TermIndex applied, long logBytes, CompletableFuture<Long> request) {
     long beginNanos = System.nanoTime();
+    sealing = Thread.currentThread();
     try {
       seal.write();
       applying.lock();

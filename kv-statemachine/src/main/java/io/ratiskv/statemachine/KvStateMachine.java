@@ -424,13 +424,16 @@ public final class KvStateMachine extends BaseStateMachine {
     return snapshots.afterEntries(retention);
   }
 
-  /** Returns the lowest commit index of all members, as far as this server knows. */
+  /**
+   * Returns the lowest commit index of the members that the log can serve, as far as this server
+   * knows.
+   */
   private long slowestCommitIndex() {
     try {
-      return getServer().join().getDivision(getGroupId()).getCommitInfos().stream()
-          .mapToLong(CommitInfoProto::getCommitIndex)
-          .min()
-          .orElse(0);
+      RaftServer.Division server = getServer().join().getDivision(getGroupId());
+      return SealedLog.slowestUsable(
+          server.getCommitInfos().stream().mapToLong(CommitInfoProto::getCommitIndex),
+          server.getRaftLog().getStartIndex());
     } catch (IOException e) {
       // The server is closing.
       return 0;

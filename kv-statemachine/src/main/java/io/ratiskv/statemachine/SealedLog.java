@@ -2,6 +2,7 @@ package io.ratiskv.statemachine;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.stream.LongStream;
 
 /**
  * The part of the log that a disk engine's database already contains. It is retained for members
@@ -18,14 +19,32 @@ final class SealedLog {
   /** The seals after which the log is retained, oldest first. Never empty. */
   private final Deque<Seal> seals = new ArrayDeque<>();
 
-  /** Starts with the index at which the database was loaded. */
+  /** The size of the log that existed at the start, until the first seal counts it. */
+  private long inheritedBytes;
+
+  /** Starts without a log, at the index at which the database was loaded. */
   SealedLog(long index) {
+    this(index, 0);
+  }
+
+  /** Starts with a log of {@code bytes} that begins after {@code index}. */
+  SealedLog(long index, long bytes) {
     seals.add(new Seal(index, 0));
+    inheritedBytes = bytes;
+  }
+
+  /**
+   * Returns the lowest commit index of the members that can still catch up from a log; 0 if there
+   * is none. The others need a snapshot anyway.
+   */
+  static long slowestUsable(LongStream commitIndices, long logStart) {
+    return commitIndices.filter(index -> index >= logStart - 1).min().orElse(0);
   }
 
   /** Records a finished seal, with the size of the entries since the previous one. */
   void add(long index, long bytes) {
-    seals.add(new Seal(index, seals.getLast().totalBytes() + bytes));
+    seals.add(new Seal(index, seals.getLast().totalBytes() + inheritedBytes + bytes));
+    inheritedBytes = 0;
   }
 
   /**

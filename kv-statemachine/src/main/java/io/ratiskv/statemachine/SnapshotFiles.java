@@ -348,6 +348,14 @@ final class SnapshotFiles implements SnapshotStorage {
         .min();
   }
 
+  /** Returns the size of the log's segments in bytes. */
+  long logBytes() throws IOException {
+    return list(directory().getCurrentDir().toPath()).stream()
+        .filter(path -> SEGMENT.matcher(path.getFileName().toString()).matches())
+        .mapToLong(path -> path.toFile().length())
+        .sum();
+  }
+
   private static List<Path> list(Path parent) throws IOException {
     if (!Files.isDirectory(parent)) {
       return List.of();

@@ -2,6 +2,7 @@ package io.ratiskv.statemachine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class SealedLogTest {
@@ -26,5 +27,25 @@ class SealedLogTest {
     assertThat(log.purgeable(0, 5_000, 50)).isNegative();
     assertThat(log.purgeable(0, 3_500, 50)).isEqualTo(20);
     assertThat(log.purgeable(0, 3_500, 10)).isEqualTo(40);
+  }
+
+  @Test
+  void theLogFromBeforeARestartCountsTowardsBothLimits() {
+    SealedLog manyBytes = new SealedLog(0, 900);
+    manyBytes.add(1_010, 200);
+    SealedLog manyEntries = new SealedLog(0, 0);
+    manyEntries.add(1_010, 200);
+
+    assertThat(manyBytes.purgeable(5, 1_100, 2_000)).isEqualTo(4);
+    assertThat(manyEntries.purgeable(0, 1_000, 500)).isEqualTo(1_010);
+    SealedLog tooLarge = new SealedLog(0, 900);
+    tooLarge.add(1_010, 200);
+    assertThat(tooLarge.purgeable(0, 1_000, 2_000)).isEqualTo(1_010);
+  }
+
+  @Test
+  void aMemberThatNeedsASnapshotAnywayRetainsNoLog() {
+    assertThat(SealedLog.slowestUsable(LongStream.of(98, 500, 400), 100)).isEqualTo(400);
+    assertThat(SealedLog.slowestUsable(LongStream.of(99, 500, 400), 100)).isEqualTo(99);
   }
 }

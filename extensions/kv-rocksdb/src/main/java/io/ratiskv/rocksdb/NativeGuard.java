@@ -18,7 +18,7 @@ import org.rocksdb.Status;
 final class NativeGuard {
   private final ReadWriteLock lock = new ReentrantReadWriteLock();
   private final Path directory;
-  private final Consumer<StorageException> onCorruption;
+  private final Consumer<StorageException> onFailure;
 
   /** How to free each native object that must not outlive the database. */
   private final Map<Object, Runnable> dependents = new ConcurrentHashMap<>();
@@ -34,9 +34,9 @@ final class NativeGuard {
     void run() throws RocksDBException;
   }
 
-  NativeGuard(Path directory, Consumer<StorageException> onCorruption) {
+  NativeGuard(Path directory, Consumer<StorageException> onFailure) {
     this.directory = directory;
-    this.onCorruption = onCorruption;
+    this.onFailure = onFailure;
   }
 
   /**
@@ -63,9 +63,7 @@ final class NativeGuard {
   /** Converts a failure of the open database, and reports it. Must not be called inside a call. */
   StorageException report(RocksDBException e) {
     StorageException failure = convert(e);
-    if (failure.isCorruption()) {
-      onCorruption.accept(failure);
-    }
+    onFailure.accept(failure);
     return failure;
   }
 

@@ -27,11 +27,10 @@ final class RocksDatabase implements Database {
   private final boolean isReadOnly;
   private final AtomicInteger loaders = new AtomicInteger();
 
-  RocksDatabase(
-      Path directory, Mode mode, long cacheBytes, Consumer<StorageException> onCorruption) {
+  RocksDatabase(Path directory, Mode mode, long cacheBytes, Consumer<StorageException> onFailure) {
     this.directory = directory;
     this.isReadOnly = mode == Mode.READ_ONLY;
-    this.guard = new NativeGuard(directory, onCorruption);
+    this.guard = new NativeGuard(directory, onFailure);
     if (mode != Mode.CREATE && Files.notExists(directory.resolve("CURRENT"))) {
       throw new StorageException(
           "the file " + directory.resolve("CURRENT") + " is missing", true, null);

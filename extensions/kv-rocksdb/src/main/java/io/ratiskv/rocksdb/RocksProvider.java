@@ -72,7 +72,7 @@ public final class RocksProvider implements DatabaseProvider {
 
   @Override
   public Database open(
-      Path directory, Mode mode, long cacheBytes, Consumer<StorageException> onCorruption) {
-    return new RocksDatabase(directory, mode, cacheBytes, onCorruption);
+      Path directory, Mode mode, long cacheBytes, Consumer<StorageException> onFailure) {
+    return new RocksDatabase(directory, mode, cacheBytes, onFailure);
   }
 }

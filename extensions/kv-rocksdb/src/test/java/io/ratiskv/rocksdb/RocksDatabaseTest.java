@@ -23,6 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
 
 class RocksDatabaseTest {
   private final List<StorageException> corruptions = new ArrayList<>();
@@ -210,5 +212,21 @@ class RocksDatabaseTest {
       assertThat(database.counters())
           .isEqualTo(new Database.Counters(before.cacheHits() + 2, before.cacheMisses() + 1, 0));
     }
+  }
+
+  @Test
+  void anIoErrorIsReportedLikeACorruptionButIsNotOne() {
+    NativeGuard guard = new NativeGuard(directory, corruptions::add);
+    Status failed = new Status(Status.Code.IOError, Status.SubCode.None, "bad sector");
+
+    assertThatThrownBy(
+            () ->
+                guard.run(
+                    () -> {
+                      throw new RocksDBException(failed);
+                    }))
+        .isInstanceOf(StorageException.class);
+
+    assertThat(corruptions).extracting(StorageException::isCorruption).containsExactly(false);
   }
 }

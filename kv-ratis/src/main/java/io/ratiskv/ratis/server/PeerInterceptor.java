@@ -220,10 +220,19 @@ final class PeerInterceptor implements ServerInterceptor {
     @SuppressWarnings("unchecked") // A heartbeat has the type of the request.
     boolean awaitCapacity(Q message, Consumer<Q> ratis) {
       RaftServer.Division division = followerDivision;
-      if (division == null || !(message instanceof AppendEntriesRequestProto append)) {
-        return true;
-      }
       try {
+        if (message instanceof InstallSnapshotRequestProto install
+            && install.getSnapshotChunk().getRequestIndex() == 0
+            && !SnapshotReceipt.awaitPrevious(
+                division(install.getServerRequest().getRaftGroupId()))) {
+          close(
+              Status.UNAVAILABLE.withDescription("the previous snapshot is still being loaded"),
+              new Metadata());
+          return false;
+        }
+        if (division == null || !(message instanceof AppendEntriesRequestProto append)) {
+          return true;
+        }
         return backpressure.await(append, division, this::isOpen, beat -> inject((Q) beat, ratis));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();

@@ -6,6 +6,7 @@ import io.ratiskv.statemachine.SnapshotFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +18,25 @@ import org.slf4j.LoggerFactory;
 final class SnapshotReceipt implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceipt.class);
 
+  private static final long CHECK_MILLIS = 10;
+
   private LongSteps.@Nullable Step step;
+
+  /**
+   * Waits up to half an election timeout for an install in progress, and returns whether there is
+   * none. Ratis would fail a transfer during an install only at its last chunk. The wait paces the
+   * leader's attempts, between which it sends heartbeats.
+   */
+  static boolean awaitPrevious(RaftServer.@Nullable Division server) throws InterruptedException {
+    if (server == null || !(server.getStateMachine() instanceof KvStateMachine machine)) {
+      return true;
+    }
+    long endNanos = System.nanoTime() + Timeouts.of(server).election().toNanos() / 2;
+    while (machine.isInstalling() && System.nanoTime() - endNanos < 0) {
+      machine.backlog().awaitProgress(CHECK_MILLIS);
+    }
+    return !machine.isInstalling();
+  }
 
   /**
    * Counts a chunk that Ratis has handled.

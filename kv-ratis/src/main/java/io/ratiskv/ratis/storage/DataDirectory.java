@@ -292,9 +292,11 @@ public final class DataDirectory implements AutoCloseable {
     long heapBytes = Runtime.getRuntime().maxMemory();
     if (!storage.isOnDisk()) {
       raft.checkHeap(heapBytes);
+    }
+    raft.prepare(self, members, storage.isOnDisk());
+    if (!storage.isOnDisk()) {
       raft.database().convertToFile(raft.snapshots(), heapBytes);
     }
-    raft.prepare(self, members);
     // The format is raised before a database is created, and lowered after it was deleted.
     update(incarnation.withDatabase(storage.isOnDisk()));
   }

@@ -161,12 +161,16 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
    *
    * @param self this server, as it is configured now
    * @param members the configured members
+   * @param imports whether the engine imports the newest snapshot file, which verifies it
    * @throws DataDirectoryException if the data is corrupt, missing or from another epoch
    */
-  void prepare(Peer self, List<Peer> members) throws IOException {
+  void prepare(Peer self, List<Peer> members, boolean imports) throws IOException {
     RaftLog log = RaftLog.repair(log());
     check(log.lastTerm());
-    checkNewestSnapshot(log);
+    // Without an older file to fall back to, a failed import rejects the directory too.
+    if (!imports || SnapshotFile.list(snapshots()).size() > 1) {
+      checkNewestSnapshot(log);
+    }
     if (log.entries() == 0 && owner.status() == Incarnation.Status.INITIAL) {
       NewCluster.updateEndpoints(this, members);
     }

@@ -156,6 +156,15 @@ class BackpressureTest {
             });
   }
 
+  @Test
+  void aSnapshotIsRejectedAtItsFirstChunkWhileThePreviousOneIsLoaded() throws Exception {
+    machine.pause();
+
+    installSnapshot(9);
+
+    assertThat(result()).asString().contains("the previous snapshot is still being loaded");
+  }
+
   private void installSnapshot(long index) throws Exception {
     ByteString.Output file = ByteString.newOutput();
     KvState.empty().view(1, index).writeTo(file);

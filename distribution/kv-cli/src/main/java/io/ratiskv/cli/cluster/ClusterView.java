@@ -198,7 +198,7 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
       return List.of();
     }
     Map<String, List<ServerStatus>> comparable =
-        withData()
+        statuses.stream()
             .collect(
                 Collectors.groupingBy(
                     status -> status.cluster() + " at index " + status.data().digestIndex(),

@@ -282,22 +282,23 @@ class StatusTest {
 
   @Test
   void aServerThatWaitsForItsFirstSnapshotIsNotReportedAsAnotherCluster() {
-    StatusResponse leader = response("n1", ServerStatus.Role.LEADER, "n1", 15, 1);
-    ServerStatus other = response("n2", ServerStatus.Role.FOLLOWER, "n1", 15, 2).status();
-    ServerStatus joining =
+    ServerStatus plain = response("n1", ServerStatus.Role.LEADER, "n1", 15, 1).status();
+    ServerStatus leader =
         new ServerStatus(
-            other.cluster(),
-            0,
-            other.featureLevel(),
-            "n2",
-            other.uptime(),
-            false,
-            "is being added",
-            other.raft(),
-            other.data(),
-            other.sessions());
+            plain.cluster(),
+            7,
+            plain.featureLevel(),
+            "n1",
+            plain.uptime(),
+            true,
+            "leads",
+            plain.raft(),
+            plain.data(),
+            plain.sessions());
+    StatusResponse joining = response("n2", ServerStatus.Role.FOLLOWER, "n1", 0, 0);
+    assertThat(joining.status().epoch()).isZero();
 
-    ClusterView view = ClusterView.of(List.of(leader, new StatusResponse("n2:7001", joining, "")));
+    ClusterView view = ClusterView.of(List.of(new StatusResponse("n1:7001", leader, ""), joining));
 
     assertThat(view.isSplit()).isFalse();
     assertThat(view.lines()).noneMatch(line -> line.contains("DIFFER"));
