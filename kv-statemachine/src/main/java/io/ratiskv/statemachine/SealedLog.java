@@ -55,9 +55,12 @@ final class SealedLog {
   long purgeable(long neededIndex, long maxBytes, long maxEntries) {
     Seal last = seals.getLast();
     long purgeable = Math.min(last.index(), neededIndex - 1);
-    while (seals.getFirst().index() < purgeable) {
-      seals.removeFirst();
+    // The last seal before the retained entries stays, so that all of them count.
+    Seal start = seals.removeFirst();
+    while (!seals.isEmpty() && seals.getFirst().index() <= purgeable) {
+      start = seals.removeFirst();
     }
+    seals.addFirst(start);
     while (last.totalBytes() - seals.getFirst().totalBytes() > maxBytes
         || last.index() - seals.getFirst().index() > maxEntries) {
       seals.removeFirst();

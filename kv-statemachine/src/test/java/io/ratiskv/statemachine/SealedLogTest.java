@@ -37,10 +37,10 @@ class SealedLogTest {
     manyEntries.add(1_010, 200);
 
     assertThat(manyBytes.purgeable(5, 1_100, 2_000)).isEqualTo(4);
-    assertThat(manyEntries.purgeable(0, 1_000, 500)).isEqualTo(1_010);
+    assertThat(manyEntries.purgeable(5, 1_000, 500)).isEqualTo(1_010);
     SealedLog tooLarge = new SealedLog(0, 900);
     tooLarge.add(1_010, 200);
-    assertThat(tooLarge.purgeable(0, 1_000, 2_000)).isEqualTo(1_010);
+    assertThat(tooLarge.purgeable(5, 1_000, 2_000)).isEqualTo(1_010);
   }
 
   @Test
