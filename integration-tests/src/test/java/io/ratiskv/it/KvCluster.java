@@ -65,6 +65,7 @@ public final class KvCluster
   private @Nullable MiniServers servers;
   private Duration electionTimeout = ServerConfig.DEFAULT_ELECTION_TIMEOUT;
   private List<Duration> electionTimeouts = List.of();
+  private Engines engines = Engines.MEMORY;
   private boolean ratisReads;
   private boolean shared;
   private boolean keepsData;
@@ -97,6 +98,12 @@ public final class KvCluster
   /** Shortens the election timeout and the timeouts derived from it. */
   KvCluster withElectionTimeout(Duration timeout) {
     electionTimeout = timeout;
+    return this;
+  }
+
+  /** Replaces the memory engine. Servers on RocksDB ignore the cluster's snapshot policy. */
+  public KvCluster withEngines(Engines chosen) {
+    engines = chosen;
     return this;
   }
 
@@ -162,7 +169,7 @@ public final class KvCluster
       RaftServerConfigKeys.Read.setOption(
           properties, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
     }
-    servers = MiniServers.start(size, snapshots, properties, links);
+    servers = MiniServers.start(size, snapshots, engines, properties, links);
     leader();
   }
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The leader fails while clients write. */
 @Slow
 class LeaderDeathIT {
-  @RegisterExtension final KvCluster cluster = KvCluster.of(3);
+  @RegisterExtension final KvCluster cluster = KvCluster.of(3).withEngines(Engines.MIXED);
 
   @Test
   void clientsFailOverWhenTheLeaderDiesAndNoWriteIsLostOrDuplicated() throws IOException {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests keys that expire after a TTL or with their client's lease. */
 @Slow
 class LeasesIT {
-  @RegisterExtension static final KvCluster cluster = KvCluster.of(3);
+  @RegisterExtension static final KvCluster cluster = KvCluster.of(3).withEngines(Engines.MIXED);
 
   /** Records the deleted keys that a watch reports, grouped by notification. */
   private static final class Deletions implements WatchListener {

@@ -7,14 +7,17 @@ import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.service.KvService;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.statemachine.DatabaseDirectory;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.StorageConfig.Engine;
 import io.ratiskv.statemachine.core.KvState;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +45,8 @@ final class MiniServers {
   private static final Logger LOG = LoggerFactory.getLogger(MiniServers.class);
 
   private final MiniRaft raft;
+  private final SnapshotPolicy snapshots;
+  private final Engines engines;
   private final Links links;
   private final Map<String, Node> nodes = new TreeMap<>();
   private final List<String> fatals = new CopyOnWriteArrayList<>();
@@ -51,35 +56,56 @@ final class MiniServers {
     final String endpoint;
     @Nullable KvService service;
     volatile boolean up;
+    int starts;
 
     Node(RaftPeer peer) {
       endpoint = peer.getClientAddress();
     }
   }
 
-  private MiniServers(MiniRaft raft, SnapshotPolicy snapshots, Links links) {
+  private MiniServers(MiniRaft raft, SnapshotPolicy snapshots, Engines engines, Links links) {
     this.raft = raft;
     this.links = links;
-    raft.setStateMachineRegistry(group -> new KvStateMachine(snapshots, this::fatal));
+    this.snapshots = snapshots;
+    this.engines = engines;
   }
 
   static MiniServers start(
-      int size, SnapshotPolicy snapshots, RaftProperties properties, Links links)
+      int size, SnapshotPolicy snapshots, Engines engines, RaftProperties properties, Links links)
       throws IOException {
     // Ratis records a failed bind for the whole JVM, and the cluster's shutdown would report it
     // even
     // if an earlier test caused it on purpose.
     ExitUtils.clear();
     MiniRaft raft = MiniRaft.of(size, properties);
-    MiniServers servers = new MiniServers(raft, snapshots, links);
-    raft.start();
+    MiniServers servers = new MiniServers(raft, snapshots, engines, links);
     for (RaftPeer peer : raft.getGroup().getPeers()) {
       servers.nodes.put(peer.getId().toString(), new Node(peer));
     }
     for (String id : servers.ids()) {
+      servers.chooseEngine(id);
+      raft.putNewServer(RaftPeerId.valueOf(id), raft.getGroup(), true);
+    }
+    raft.start();
+    for (String id : servers.ids()) {
       servers.attach(id);
     }
     return servers;
+  }
+
+  /** Sets the engine of the Raft server that is created next. */
+  private void chooseEngine(String id) throws IOException {
+    Engine engine = engines.of(ids().indexOf(id), node(id).starts++);
+    Path group = folder(id).toPath().resolve(raft.getGroupId().getUuid().toString());
+    if (engine == Engine.MEMORY) {
+      // A complete server does this before it starts Ratis.
+      new DatabaseDirectory(group).convertToFile(group.resolve("sm"), Long.MAX_VALUE);
+    }
+    SnapshotPolicy policy = Engines.snapshots(engine, snapshots);
+    raft.setStateMachineRegistry(
+        unused ->
+            new KvStateMachine(
+                policy, Engines.storage(engine), this::fatal, entry -> {}, () -> {}));
   }
 
   private void attach(String id) throws IOException {
@@ -173,6 +199,7 @@ final class MiniServers {
   /** Restarts a server, killing it first if it is running. */
   void restart(String id, boolean wiped) throws IOException {
     kill(id);
+    chooseEngine(id);
     raft.restartServer(RaftPeerId.valueOf(id), wiped);
     attach(id);
   }

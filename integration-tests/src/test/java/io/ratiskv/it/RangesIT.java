@@ -26,7 +26,7 @@ class RangesIT {
   private static final KeyRange SCANNED = KeyRange.prefix("scanned/");
   private static final int PAIRS = 100;
 
-  @RegisterExtension final KvCluster cluster = KvCluster.of(3);
+  @RegisterExtension final KvCluster cluster = KvCluster.of(3).withEngines(Engines.MIXED);
 
   @Test
   void deletedKeysStayDeletedAfterARestartFromTheLogAndFromASnapshot() throws IOException {

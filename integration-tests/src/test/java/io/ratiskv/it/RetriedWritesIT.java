@@ -30,7 +30,8 @@ class RetriedWritesIT {
   /** Frequent snapshots and small segments get the log purged quickly. */
   @RegisterExtension
   static final KvCluster cluster =
-      KvCluster.of(3, new SnapshotPolicy(32 << 10, SnapshotPolicy.NEVER), 8 << 10);
+      KvCluster.of(3, new SnapshotPolicy(32 << 10, SnapshotPolicy.NEVER), 8 << 10)
+          .withEngines(Engines.MIXED);
 
   private final String key;
   private final String counter;

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class SnapshotInstallIT {
   @RegisterExtension
   final KvCluster cluster =
-      KvCluster.of(3, new SnapshotPolicy(32 << 10, SnapshotPolicy.NEVER), 8 << 10);
+      KvCluster.of(3, new SnapshotPolicy(32 << 10, SnapshotPolicy.NEVER), 8 << 10)
+          .withEngines(Engines.MIXED);
 
   @Test
   void aFollowerThatWasDownGetsASnapshotWhenItsEntriesWerePurged() throws IOException {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class WatchesIT {
   private static final int INCREMENTS = 200;
 
-  @RegisterExtension final KvCluster cluster = KvCluster.of(3);
+  @RegisterExtension final KvCluster cluster = KvCluster.of(3).withEngines(Engines.MIXED);
 
   /** Records what a watch reports. */
   private static final class Heard implements WatchListener {

@@ -4,6 +4,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.LabNetwork;
 import io.ratiskv.client.Outcome;
+import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.chaos.Coverage.Event;
 import io.ratiskv.it.check.History;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Puts a cluster under load and injects random faults, one at a time. Then it heals all faults,
- * writes through each server, reads all keys, checks the history and compares the digests.
+ * writes through each server, reads all keys, checks the history and compares the digests and the
+ * backups.
  *
  * <p>The seed determines the faults, their order and duration, and the clients' calls, but not
  * thread interleaving.
@@ -138,6 +140,7 @@ final class ChaosRun {
       judgement.readAll(load.keys().used());
       cluster.awaitWhole();
       awaitExpiry(cluster);
+      Engines.awaitEqualBackups(cluster.ids().stream().map(cluster::endpoint).toList());
       cluster.report(coverage);
       judgement.judgeHistory();
       required.stream()

@@ -6,6 +6,7 @@ import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.LabNetwork;
 import io.ratiskv.client.ServerStatus;
+import io.ratiskv.it.Engines;
 import io.ratiskv.it.KvCluster;
 import io.ratiskv.it.chaos.Coverage.Event;
 import io.ratiskv.statemachine.SnapshotPolicy;
@@ -19,7 +20,9 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Servers in this JVM, with frequent snapshots and small segments so that logs get purged. */
+/**
+ * Servers in this JVM with mixed engines. Frequent snapshots and small segments get logs purged.
+ */
 final class JvmCluster implements ChaosCluster {
   private static final SnapshotPolicy SNAPSHOTS = new SnapshotPolicy(256 << 10, -1);
   private static final long SEGMENT_BYTES = 16 << 10;
@@ -43,6 +46,7 @@ final class JvmCluster implements ChaosCluster {
   static ChaosCluster start(int servers) throws IOException {
     KvCluster cluster =
         KvCluster.of(servers, SNAPSHOTS, SEGMENT_BYTES)
+            .withEngines(Engines.MIXED)
             .withElectionTimeouts(ELECTION_MIN, ELECTION_MAX);
     cluster.start();
     return new JvmCluster(cluster);

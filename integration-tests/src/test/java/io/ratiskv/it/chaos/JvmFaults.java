@@ -202,12 +202,12 @@ final class JvmFaults {
   }
 
   /**
-   * Returns whether the server's latest snapshot is a new one from the leader, and if so records
-   * that in the target.
+   * Returns whether the server has loaded a new snapshot from the leader, and if so records that in
+   * the target.
    */
   private boolean hasInstalled(String id, long before) {
     long sent = cluster.links().sentSnapshot(id);
-    if (sent <= before || sent != snapshotIndex(id)) {
+    if (sent <= before || sent > snapshotIndex(id) || cluster.stateMachine(id).isLoading()) {
       return false;
     }
     target.restored(id);

@@ -1,6 +1,7 @@
 package io.ratiskv.it.chaos;
 
 import io.ratiskv.client.ServerStatus;
+import io.ratiskv.it.Engines;
 import io.ratiskv.it.chaos.Coverage.Event;
 import io.ratiskv.it.process.KvProcesses;
 import io.ratiskv.it.process.ServerProcess;
@@ -11,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/** Three servers, each in a separate process with a local data directory. */
+/** Three servers with mixed engines, each in a separate process with a local data directory. */
 final class ProcessCluster implements ChaosCluster {
   private final Path folder;
   private final ProcessSetting setting;
@@ -29,7 +30,7 @@ final class ProcessCluster implements ChaosCluster {
     Path folder = Files.createTempDirectory(root, "processes-");
     KvProcesses processes = null;
     try {
-      processes = KvProcesses.start(folder, setting::place);
+      processes = KvProcesses.start(folder, setting::place, Engines.MIXED);
       processes.leader();
       return new ProcessCluster(folder, setting, processes);
     } catch (IOException | RuntimeException | AssertionError e) {

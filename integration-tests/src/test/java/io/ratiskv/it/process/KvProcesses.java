@@ -6,9 +6,11 @@ import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.ServerStatus;
+import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.statemachine.StorageConfig.Engine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,17 +29,19 @@ import java.util.stream.Collectors;
  * or inject disk, network and clock faults. {@link io.ratiskv.it.KvCluster} runs a cluster inside
  * this JVM instead.
  *
- * <p>Snapshots are frequent: one after every 256 KiB of log.
+ * <p>Snapshots are frequent: one after every 256 KiB of log, or as {@link Engines} describes.
  */
 public final class KvProcesses implements AutoCloseable {
   public static final String CLUSTER = "processes";
   public static final List<String> IDS = List.of("n1", "n2", "n3");
 
   private static final String SNAPSHOT_BYTES = String.valueOf(256 << 10);
+  private static final String SEAL_BYTES = String.valueOf(Engines.SEAL_BYTES);
 
   private final Path folder;
   private final Map<String, ServerProcess> servers = new TreeMap<>();
   private String classPath = KvProgram.classPath();
+  private Engines engines = Engines.MEMORY;
   private int featureLevel = FeatureLevel.NEWEST;
   private final Thread shutdownHook = new Thread(this::killAll, "processes-end");
 
@@ -72,7 +76,14 @@ public final class KvProcesses implements AutoCloseable {
    */
   public static KvProcesses start(Path folder, BiFunction<String, Path, Placement> places)
       throws IOException {
+    return start(folder, places, Engines.MEMORY);
+  }
+
+  /** Starts three servers like {@link #start(Path, BiFunction)}, on the given engines. */
+  public static KvProcesses start(
+      Path folder, BiFunction<String, Path, Placement> places, Engines engines) throws IOException {
     KvProcesses processes = new KvProcesses(folder, places);
+    processes.runOn(engines);
     processes.startAll();
     return processes;
   }
@@ -93,6 +104,11 @@ public final class KvProcesses implements AutoCloseable {
   /** Sets the class path for servers started from now on. */
   void runFrom(String otherClassPath) {
     classPath = otherClassPath;
+  }
+
+  /** Sets the engines of servers started from now on. */
+  void runOn(Engines chosen) {
+    engines = chosen;
   }
 
   /** Sets the highest feature level that servers started from now on support. */
@@ -120,7 +136,12 @@ public final class KvProcesses implements AutoCloseable {
     List<String> command = new ArrayList<>();
     command.addAll(List.of("server", "--id", server.id(), "--cluster", CLUSTER));
     command.addAll(List.of("--servers", members(), "--data", data.toString()));
-    command.addAll(List.of("--snapshot-log-bytes", SNAPSHOT_BYTES, "--until-stdin-ends"));
+    command.add("--until-stdin-ends");
+    if (engines.of(IDS.indexOf(server.id()), server.starts()) == Engine.ROCKSDB) {
+      command.addAll(List.of("--engine", "rocksdb", "--snapshot-log-bytes", SEAL_BYTES));
+    } else {
+      command.addAll(List.of("--snapshot-log-bytes", SNAPSHOT_BYTES));
+    }
     command.addAll(server.placement().arguments());
     return command;
   }
