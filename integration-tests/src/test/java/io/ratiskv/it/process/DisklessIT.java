@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.it.AppendLoad;
+import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
@@ -25,7 +26,8 @@ class DisklessIT {
 
   @Test
   void aRollingRestartUnderLoadLosesNothing() throws IOException {
-    try (KvProcesses servers = KvProcesses.start(folder, (id, data) -> diskless(data))) {
+    try (KvProcesses servers =
+        KvProcesses.start(folder, (id, data) -> diskless(data), Engines.MIXED)) {
       // Wait for a leader first, because startup is slow on a busy machine.
       ServerProcess unused = servers.leader();
       restartEach(servers);

@@ -9,12 +9,14 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.it.AppendLoad;
+import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.statemachine.StorageConfig.Engine;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -76,18 +78,24 @@ class ReleaseIT {
   @ParameterizedTest
   @EnumSource
   void aServerStartsFromTheDataDirectoryOfEachRelease(Release release) throws IOException {
-    release.copyData(folder.resolve("data"));
+    startFromData(release, "data", Engine.MEMORY, Engine.MEMORY);
+    startFromData(release, "converted", Engine.ROCKSDB);
+  }
+
+  /** Starts a server from a copy of the release's data, once on each of the given engines. */
+  private void startFromData(Release release, String copy, Engine... engines) throws IOException {
+    release.copyData(folder.resolve(copy));
     List<Integer> ports = FreePorts.next(2);
     Member self = Member.parse("n1=127.0.0.1:" + ports.get(0) + "/127.0.0.1:" + ports.get(1));
-    ServerConfig config =
-        ServerConfig.builder(Release.CLUSTER, "n1", List.of(self), folder.resolve("data")).build();
-    for (String round : List.of("first", "second")) {
-      KvServer server = start(config);
+    ServerConfig.Builder config =
+        ServerConfig.builder(Release.CLUSTER, "n1", List.of(self), folder.resolve(copy));
+    for (int round = 0; round < engines.length; round++) {
+      KvServer server = start(Engines.configure(config, engines[round]).build());
       try (KvClient kv = KvClient.builder().endpoints(self.client().toString()).build()) {
         kv.put("~" + round, "write");
         assertThat(scan(self.client().toString()))
             .startsWith(withoutTtls(release.contents()).toArray(String[]::new));
-        assertThat(kv.get("~first").found()).isTrue();
+        assertThat(kv.get("~0").found()).isTrue();
       } finally {
         server.close();
       }
@@ -131,7 +139,9 @@ class ReleaseIT {
       servers.members()
     };
     assertThat(KvProgram.run(restore)).matches(done -> done.exitCode() == 0);
+    servers.runOn(Engines.MIXED);
     servers.startAll();
+
     assertThat(scan(servers.leader().endpoint()))
         .containsAll(
             withoutTtls(release.contents()).stream()
@@ -190,6 +200,7 @@ class ReleaseIT {
 
       servers.runFrom(KvProgram.classPath());
       servers.runAt(FeatureLevel.NEWEST);
+      servers.runOn(Engines.MIXED);
       // Upgrade the leader first, so that both a new and an old server get to be the leader.
       List<ServerProcess> order = new ArrayList<>(servers.allBut(first));
       order.add(0, first);

@@ -3,8 +3,10 @@ package io.ratiskv.it.process;
 import io.ratiskv.it.Eventually;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -45,7 +47,8 @@ public final class SmallDisks implements AutoCloseable {
     return placement.on(mount(id, megabytes).resolve("data"));
   }
 
-  Path mount(String id, int megabytes) throws IOException {
+  /** Mounts a new file system of the given size, and returns its mount point. */
+  public Path mount(String id, int megabytes) throws IOException {
     Path folder = Files.createTempDirectory(Leftovers.name(id));
     mounts.put(id, folder);
     String options = "size=" + megabytes + "m,mode=0700";
@@ -75,6 +78,13 @@ public final class SmallDisks implements AutoCloseable {
   /** Frees the space that {@link #fill} took. */
   public void free(String id) throws IOException {
     Files.deleteIfExists(filler(id));
+  }
+
+  /** Frees some of the space that {@link #fill} took. */
+  public void free(String id, long bytes) throws IOException {
+    try (FileChannel filler = FileChannel.open(filler(id), StandardOpenOption.WRITE)) {
+      filler.truncate(Math.max(0, filler.size() - bytes));
+    }
   }
 
   /** Returns the mount point of the server's disk. */

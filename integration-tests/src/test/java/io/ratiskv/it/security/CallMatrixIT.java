@@ -15,6 +15,7 @@ import io.ratiskv.client.Mirror;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Tls;
 import io.ratiskv.client.WrongClusterException;
+import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.Release;
 import io.ratiskv.it.security.CallKind.Caller;
@@ -70,6 +71,15 @@ class CallMatrixIT {
     State(@Nullable Release leader, Needs... serves) {
       this.leader = leader;
       this.serves = List.of(serves);
+    }
+
+    /** Each engine has one state in which it serves every call. */
+    Engines engines() {
+      return switch (this) {
+        case SERVING, FOLLOWING_0_3_0 -> Engines.ROCKSDB;
+        case JOINING, PARTITIONED -> Engines.MIXED;
+        default -> Engines.MEMORY;
+      };
     }
 
     int featureLevel() {
@@ -135,7 +145,9 @@ class CallMatrixIT {
   @EnumSource
   void everyCallObeysEveryRuleOnEveryRoute(State tested) throws Exception {
     state = tested;
-    cluster = new MatrixCluster(directory, state == State.JOINING || state == State.JOINING_0_2_0);
+    cluster =
+        new MatrixCluster(
+            directory, state == State.JOINING || state == State.JOINING_0_2_0, state.engines());
     if (state.leader == null) {
       cluster.bootstrap();
     } else {

@@ -8,6 +8,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.client.Tls;
+import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.network.TcpProxy;
 import io.ratiskv.it.process.Release;
@@ -77,6 +78,7 @@ final class MatrixCluster implements AutoCloseable {
       Executors.newCachedThreadPool(DaemonThreads.named("matrix"));
   private final List<String> members = new ArrayList<>();
   private final KvAdmin admin;
+  private final Engines engines;
   private final int fillerBytes;
   private int generation;
 
@@ -85,7 +87,8 @@ final class MatrixCluster implements AutoCloseable {
    *
    * @param isForJoin whether {@link #beginJoin} will be called, which needs more data
    */
-  MatrixCluster(Path directory, boolean isForJoin) throws IOException {
+  MatrixCluster(Path directory, boolean isForJoin, Engines engines) throws IOException {
+    this.engines = engines;
     this.fillerBytes = FILLER_BYTES + (isForJoin ? FIRST_CHUNK_BYTES + 200_000 : 0);
     this.directory = directory;
     files = new TlsFolder(directory);
@@ -203,9 +206,11 @@ final class MatrixCluster implements AutoCloseable {
 
   private ServerConfig.Builder config(String id, List<String> ids) throws IOException {
     List<Member> all = ids.stream().map(addresses::get).toList();
-    return ServerConfig.builder(NAME, id, all, directory.resolve(id + "-" + generation))
-        .security(files.server(id, rules))
-        .limits(ServiceLimits.DEFAULT.withDataBytes(fillerBytes + ROOM_BYTES));
+    ServerConfig.Builder config =
+        ServerConfig.builder(NAME, id, all, directory.resolve(id + "-" + generation))
+            .security(files.server(id, rules))
+            .limits(ServiceLimits.DEFAULT.withDataBytes(fillerBytes + ROOM_BYTES));
+    return Engines.configure(config, engines.of(List.copyOf(addresses.keySet()).indexOf(id), 0));
   }
 
   private KvServer start(ServerConfig config) throws IOException {
