@@ -1,9 +1,12 @@
 package io.ratiskv.rocksdb;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.ratiskv.statemachine.DatabaseProvider.Mode;
 import io.ratiskv.statemachine.core.Base;
 import io.ratiskv.statemachine.core.Database;
 import io.ratiskv.statemachine.core.StorageException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,9 +34,8 @@ final class RocksDatabase implements Database {
     this.directory = directory;
     this.isReadOnly = mode == Mode.READ_ONLY;
     this.guard = new NativeGuard(directory, onCorruption);
-    if (mode != Mode.CREATE && Files.notExists(directory.resolve("CURRENT"))) {
-      throw new StorageException(
-          "the file " + directory.resolve("CURRENT") + " is missing", true, null);
+    if (mode != Mode.CREATE) {
+      requireManifest(directory);
     }
     this.settings = new RocksSettings(cacheBytes, mode == Mode.CREATE);
     try {
@@ -44,6 +46,28 @@ final class RocksDatabase implements Database {
     } catch (RocksDBException e) {
       settings.close();
       throw guard.convert(e);
+    }
+  }
+
+  /** Reports missing metadata as a corruption. To RocksDB, it is an ordinary I/O error. */
+  private static void requireManifest(Path directory) {
+    Path current = directory.resolve("CURRENT");
+    requireFile(current);
+    String manifest;
+    try {
+      manifest = Files.readString(current, ISO_8859_1).strip();
+    } catch (IOException e) {
+      throw new StorageException("cannot read " + current + ": " + e, false, e);
+    }
+    // RocksDB itself reports any other content as a corruption.
+    if (manifest.matches("MANIFEST-\\d+")) {
+      requireFile(directory.resolve(manifest));
+    }
+  }
+
+  private static void requireFile(Path file) {
+    if (Files.notExists(file)) {
+      throw new StorageException("the file " + file + " is missing", true, null);
     }
   }
 
