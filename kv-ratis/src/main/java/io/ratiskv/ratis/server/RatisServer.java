@@ -13,6 +13,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -123,6 +124,9 @@ public final class RatisServer implements Closeable {
       }
       if (e instanceof ExitUtils.ExitException && e.getCause() instanceof IOException taken) {
         throw new IOException("can't listen on the peer port: " + taken.getMessage(), taken);
+      }
+      if (e instanceof CompletionException && e.getCause() instanceof IOException failure) {
+        throw failure;
       }
       throw e;
     }
