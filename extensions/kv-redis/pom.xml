@@ -48,6 +48,11 @@
     </dependency>
     <dependency>
       <groupId>io.ratiskv</groupId>
+      <artifactId>kv-rocksdb</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
       <artifactId>kv-testkit</artifactId>
       <scope>test</scope>
     </dependency>

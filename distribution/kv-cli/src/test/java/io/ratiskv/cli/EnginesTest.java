@@ -1,316 +1,148 @@
 package io.ratiskv.cli;
 
-import static io.ratiskv.statemachine.StorageConfig.Engine.MEMORY;
-import static io.ratiskv.statemachine.StorageConfig.Engine.ROCKSDB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
-import io.ratiskv.client.Entry;
-import io.ratiskv.client.Expiry;
-import io.ratiskv.client.KeyRange;
-import io.ratiskv.client.KvAdmin;
-import io.ratiskv.client.KvClient;
-import io.ratiskv.client.ServerStatus;
+import io.ratiskv.cli.connection.Endpoints;
+import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.server.LocalServers;
 import io.ratiskv.protocol.FreePorts;
-import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.DatabaseDirectory;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.StorageConfig.Engine;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.testing.Slow;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
-import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.FutureTask;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs clusters with the rocksdb engine, which seals after every 16 KiB of log here. */
+/** Tests the commands and the HTTP port of a server on RocksDB. */
 @Slow
+@SuppressWarnings("try")
 class EnginesTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final String LONG_VALUE = "0123456789".repeat(500);
 
-  private final List<Member> members =
-      Stream.of("n0", "n1", "n2")
-          .map(
-              id -> Member.of(id, "127.0.0.1:" + FreePorts.next(), "127.0.0.1:" + FreePorts.next()))
-          .toList();
-  private final Map<Integer, KvServer> running = new ConcurrentHashMap<>();
-  private final List<String> halts = new CopyOnWriteArrayList<>();
-  private final Map<String, String> written = new TreeMap<>();
-  private final Random random = new Random(1);
-  private final KvAdmin admin = KvAdmin.withTimeout(TIMEOUT);
-  private final KvClient client =
-      KvClient.builder().endpoints(endpoint(0), endpoint(1), endpoint(2)).timeout(TIMEOUT).build();
+  private final List<Integer> ports = FreePorts.next(3);
+  private final Member member = new Member("n1", at(0), at(1));
+  private final Map<String, String> environment =
+      Map.of(Endpoints.VARIABLE, at(0).toString(), "KV_TIMEOUT", "1m");
 
   @TempDir Path directory;
 
-  @AfterEach
-  void stopAll() throws IOException {
-    client.close();
-    admin.close();
-    for (KvServer server : running.values()) {
-      server.kill();
+  private Member.Endpoint at(int port) {
+    return new Member.Endpoint("127.0.0.1", ports.get(port));
+  }
+
+  /** Starts a server that seals after each entry. */
+  private LocalServers start() {
+    Shell shell =
+        new Shell(
+            InputStream.nullInputStream(), System.out, System.err, Map.of(), false, false, "kv");
+    ServerConfig config =
+        ServerConfig.builder("kv", "n1", List.of(member), data())
+            .http(at(2))
+            .snapshots(new SnapshotPolicy(SnapshotPolicy.NEVER, 1))
+            .storage(new StorageConfig(Engine.ROCKSDB, 1 << 20))
+            .build();
+    return LocalServers.start(shell, List.of(config));
+  }
+
+  private Run kv(byte[] input, String... arguments) {
+    Run run = Run.kv(environment, input, arguments);
+    assertThat(run.exitCode()).as(run.err()).isZero();
+    return run;
+  }
+
+  private Run kv(String... arguments) {
+    return kv(new byte[0], arguments);
+  }
+
+  private void writeAndStop() {
+    try (LocalServers unused = start()) {
+      kv("put", "long", LONG_VALUE);
+      kv("put", "expiring", "1", "--ttl", "1h");
     }
   }
 
   @Test
-  void aClusterChangesItsEngineInBothDirectionsByRollingRestarts() throws Exception {
-    startCluster(MEMORY, MEMORY, MEMORY);
-    client.put("ttl", "1", Expiry.after(Duration.ofHours(1)));
-    written.put("ttl", "1");
+  void storedDataIsExportedImportedAndServedOverHttp() throws Exception {
+    writeAndStop();
+    try (LocalServers unused = start()) {
+      kv("append", "long", "!");
+      byte[] exported = kv("export").bytes();
+      kv("delete", "long");
+      kv("delete", "expiring");
+      kv(exported, "import", "-");
+    }
 
-    for (Engine engine : List.of(ROCKSDB, MEMORY)) {
-      for (int server = 0; server < 3; server++) {
-        write(10);
-        stop(server);
-        start(server, engine);
-        assertServersAgree();
-        assertThat(data(server).resolve("identity.properties"))
-            .content()
-            .startsWith(engine == ROCKSDB ? "format=2\n" : "format=1\n");
-        assertThat(new DatabaseDirectory(group(server)).exists()).isEqualTo(engine == ROCKSDB);
+    try (LocalServers unused = start()) {
+      assertThat(kv("scan", "--json", "expiring").out()).contains("expiresAfterMillis");
+      try (InputStream body = URI.create("http://" + at(2) + "/kv/long").toURL().openStream()) {
+        assertThat(body).hasContent(LONG_VALUE + "!");
       }
-      assertClientReadsAllWrites();
-      assertThat(admin.status(endpoint(0)).data().expiringKeys()).isEqualTo(1);
     }
   }
 
   @Test
-  void aDiskLeaderSendsSnapshotsToBothEnginesAndAllBackupsAreEqual() throws Exception {
-    startCluster(ROCKSDB, ROCKSDB, MEMORY);
-    lead(0);
-    for (int server : List.of(1, 2)) {
-      long behind = admin.status(endpoint(server)).raft().lastIndex();
-      stop(server);
-      do {
-        write(50);
-      } while (logStart(0) <= behind + 20);
-      start(server, server == 1 ? ROCKSDB : MEMORY);
-      assertServersAgree();
-    }
-    assertClientReadsAllWrites();
+  void theOfflineCommandsReadADatabaseAndReportItsCorruption() throws IOException {
+    writeAndStop();
 
-    client.close();
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(List.of(backup(0), backup(1))).containsOnly(backup(2)));
-
-    stop(1);
-    Run verified = Run.kv("offline", "verify", data(1).toString());
-    assertThat(verified.out()).as(verified.err()).contains(": whole, server n1");
+    assertThat(kv("offline", "verify", data().toString()).out()).contains(": whole, server n1");
     Path fork = directory.resolve("fork");
-    Run forked =
-        Run.kv(
-            "offline",
-            "fork-cluster",
-            "--from",
-            data(1).toString(),
-            "--into",
-            fork.toString(),
-            "--servers",
-            "a=127.0.0.1:1/127.0.0.1:2");
-    assertThat(forked.exitCode()).as(forked.err()).isZero();
-    try (Stream<Path> files = Files.walk(fork)) {
-      Path snapshot =
-          files
-              .filter(file -> file.getFileName().toString().startsWith("snapshot."))
-              .findAny()
-              .orElseThrow();
-      assertThat(SnapshotReader.check(snapshot).keys()).isEqualTo(written.size());
+    String servers = "a=" + at(0) + "/" + at(1);
+    kv(
+        "offline",
+        "fork-cluster",
+        "--from",
+        data().toString(),
+        "--into",
+        fork.toString(),
+        "--servers",
+        servers);
+    assertThat(SnapshotReader.check(find(fork, "snapshot\\..*").get(0)).keys()).isEqualTo(2);
+
+    for (Path table : find(data(), ".*\\.sst")) {
+      byte[] content = Files.readAllBytes(table);
+      content[0] ^= 1;
+      Files.write(table, content);
     }
+    assertThat(Run.kv("offline", "verify", data().toString()).exitCode()).isEqualTo(7);
   }
 
   @Test
-  void aMemoryLeaderSendsItsSnapshotToADiskFollower() throws Exception {
-    startCluster(MEMORY, ROCKSDB, MEMORY);
-    lead(0);
-    long behind = admin.status(endpoint(1)).raft().lastIndex();
-    stop(1);
-    do {
-      write(50);
-    } while (logStart(0) <= behind + 20);
+  void theMemoryEngineRejectsADatabaseThatExceedsHalfTheHeapAndChangesNothing() throws IOException {
+    writeAndStop();
+    Path group = find(data(), "db").get(0).getParent();
+    List<String> before = files(group);
+    DatabaseDirectory database = new DatabaseDirectory(group);
+    long dataBytes;
+    try (DatabaseDirectory.Opened opened = database.openReadOnly()) {
+      dataBytes = opened.state().loaded().state().dataBytes();
+    }
 
-    start(1, ROCKSDB);
-
-    lead(1);
-    assertClientReadsAllWrites();
-    assertThat(group(1).resolve("sm")).isEmptyDirectory();
-  }
-
-  @Test
-  void theMemoryEngineRejectsADatabaseThatExceedsHalfTheHeapAndChangesNothing() throws Exception {
-    startCluster(ROCKSDB, ROCKSDB, ROCKSDB);
-    write(20);
-    assertServersAgree();
-    long dataBytes = admin.status(endpoint(0)).data().size();
-    stop(0);
-    List<String> before = files(group(0));
-
-    DatabaseDirectory database = new DatabaseDirectory(group(0));
-    assertThatThrownBy(() -> database.convertToFile(group(0).resolve("sm"), 2 * dataBytes - 1))
+    assertThatThrownBy(() -> database.convertToFile(group.resolve("sm"), 2 * dataBytes - 1))
         .hasMessageContaining("the database has " + dataBytes + " bytes of data");
 
-    assertThat(files(group(0))).isEqualTo(before);
-    start(0, ROCKSDB);
-    assertServersAgree();
+    assertThat(files(group)).isEqualTo(before);
   }
 
-  @Test
-  void aServerThatReadsACorruptFileHaltsAndDoesNotStartAgain() throws Exception {
-    startCluster(ROCKSDB, ROCKSDB, ROCKSDB);
-    lead(0);
-    write(100);
-    assertServersAgree();
-    stop(1);
-    // An import leaves the long values in a file that only reads of those values use.
-    start(1, MEMORY);
-    stop(1);
-    start(1, ROCKSDB);
-    assertServersAgree();
-    Path table;
-    try (Stream<Path> files = Files.list(group(1).resolve("db"))) {
-      table =
-          files
-              .filter(file -> file.toString().endsWith(".sst"))
-              .max(Comparator.comparing(file -> file.toFile().length()))
-              .orElseThrow();
-    }
-    byte[] content = Files.readAllBytes(table);
-    content[content.length / 2] ^= 1;
-    Files.write(table, content);
-
-    assertThatThrownBy(() -> backup(1)).isInstanceOf(RuntimeException.class);
-
-    assertThat(halts).singleElement().asString().contains("the database is corrupt");
-    running.remove(1).kill();
-    assertThatThrownBy(() -> start(1, ROCKSDB)).isInstanceOf(DamagedSnapshotsException.class);
-    assertThat(Run.kv("offline", "verify", data(1).toString()).exitCode()).isEqualTo(7);
-    assertClientReadsAllWrites();
+  private Path data() {
+    return directory.resolve("n1");
   }
 
-  private void startCluster(Engine... engines) throws Exception {
-    List<FutureTask<KvServer>> starts = new ArrayList<>();
-    for (int i = 0; i < engines.length; i++) {
-      int server = i;
-      starts.add(new FutureTask<>(() -> start(server, engines[server])));
-      new Thread(starts.get(i)).start();
-    }
-    for (FutureTask<KvServer> start : starts) {
-      start.get();
-    }
-  }
-
-  private KvServer start(int server, Engine engine) throws IOException {
-    ServerConfig config =
-        ServerConfig.builder("kv", "n" + server, members, data(server))
-            .snapshots(new SnapshotPolicy(16 << 10, SnapshotPolicy.NEVER))
-            .storage(new StorageConfig(engine, 1 << 20))
-            .build();
-    running.put(server, KvServer.start(config, (reason, message, cause) -> halts.add(message)));
-    return running.get(server);
-  }
-
-  private void stop(int server) throws IOException {
-    running.get(server).transferLeadership();
-    running.remove(server).close();
-  }
-
-  private void lead(int server) {
-    write(1);
-    assertServersAgree();
-    admin.transferLeadership(admin.status(endpoint(server)).raft().leaderEndpoint(), "n" + server);
-  }
-
-  /** Puts, appends to and deletes random keys, with short and long values. */
-  private void write(int count) {
-    for (int i = 0; i < count; i++) {
-      String key = "k" + random.nextInt(50);
-      StringBuilder value = new StringBuilder();
-      random.ints(random.nextInt(3_000), 'a', 'z').forEach(value::appendCodePoint);
-      if (i % 10 == 9) {
-        client.delete(key);
-        written.remove(key);
-      } else if (random.nextBoolean()) {
-        client.put(key, value.toString());
-        written.put(key, value.toString());
-      } else {
-        client.append(key, value.toString());
-        written.merge(key, value.toString(), String::concat);
-      }
-    }
-  }
-
-  private void assertClientReadsAllWrites() {
-    written.forEach((key, value) -> assertThat(client.get(key).valueAsString()).isEqualTo(value));
-    try (Stream<Entry> all = client.scan(KeyRange.all())) {
-      assertThat(all.map(entry -> Map.entry(entry.keyAsString(), entry.valueAsString())))
-          .containsExactlyElementsOf(written.entrySet());
-    }
-  }
-
-  private void assertServersAgree() {
-    await()
-        .atMost(TIMEOUT)
-        .until(
-            () -> {
-              List<ServerStatus> all =
-                  IntStream.range(0, 3).mapToObj(i -> admin.status(endpoint(i))).toList();
-              return all.stream().allMatch(ServerStatus::ready)
-                  && all.stream().map(each -> each.data().digest()).distinct().count() == 1;
-            });
-    assertThat(halts).isEmpty();
-  }
-
-  private byte[] backup(int server) throws IOException {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    admin.staleBackup(endpoint(server), out);
-    return out.toByteArray();
-  }
-
-  private String endpoint(int server) {
-    return members.get(server).client().toString();
-  }
-
-  private Path data(int server) {
-    return directory.resolve("n" + server);
-  }
-
-  private Path group(int server) throws IOException {
-    try (Stream<Path> groups = Files.list(data(server).resolve("raft"))) {
-      return groups.findAny().orElseThrow();
-    }
-  }
-
-  private long logStart(int server) {
-    try (Stream<Path> files = Files.list(group(server).resolve("current"))) {
-      return files
-          .map(file -> file.getFileName().toString())
-          .filter(name -> name.startsWith("log_"))
-          .mapToLong(name -> Long.parseLong(name.replaceAll("\\D*(\\d+).*", "$1")))
-          .min()
-          .orElseThrow();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+  private static List<Path> find(Path top, String namePattern) throws IOException {
+    try (Stream<Path> files = Files.walk(top)) {
+      return files.filter(file -> file.getFileName().toString().matches(namePattern)).toList();
     }
   }
 

@@ -16,6 +16,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvFuture;
 import io.ratiskv.client.Lease;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.service.config.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,9 +50,13 @@ abstract class RecipeContract {
 
   abstract int featureLevel();
 
+  ServerConfig.Builder configure(ServerConfig.Builder config) {
+    return config.featureLevel(featureLevel());
+  }
+
   @BeforeAll
   void startServer(@TempDir Path directory) throws IOException {
-    server = new OneServer(directory, config -> config.featureLevel(featureLevel()));
+    server = new OneServer(directory, this::configure);
     kv = server.client().build();
     kv.delete("opens the session");
   }

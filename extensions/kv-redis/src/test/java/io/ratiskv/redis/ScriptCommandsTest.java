@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.Lease;
 import io.ratiskv.testing.Slow;
-import io.ratiskv.testkit.TestCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -311,11 +310,10 @@ class ScriptCommandsTest extends RedisPort {
   }
 
   @Test
-  void aTransactionWhoseRepliesExceedTheLimitChangesNothing(TestCluster cluster)
-      throws IOException {
+  void aTransactionWhoseRepliesExceedTheLimitChangesNothing() throws IOException {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     String megabyte = "local s = 'x' for i = 1, 20 do s = s .. s end ";
-    try (RedisServer small = new RedisServer(cluster.client(), anyPort, 4 << 20);
+    try (RedisServer small = new RedisServer(client(), anyPort, 4 << 20);
         Jedis redis = connect(small)) {
       for (String result : List.of("return s", "return {{s}}", "return {ok = s}", "error(s)")) {
         Transaction multi = redis.multi();

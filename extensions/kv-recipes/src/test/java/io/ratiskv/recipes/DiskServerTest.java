@@ -1,0 +1,23 @@
+package io.ratiskv.recipes;
+
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.StorageConfig;
+import io.ratiskv.testing.Slow;
+
+/** Tests the recipes on RocksDB, with a seal every few entries. */
+@Slow
+class DiskServerTest extends RecipeContract {
+  @Override
+  int featureLevel() {
+    return FeatureLevel.NEWEST;
+  }
+
+  @Override
+  ServerConfig.Builder configure(ServerConfig.Builder config) {
+    return super.configure(config)
+        .storage(new StorageConfig(StorageConfig.Engine.ROCKSDB, 1 << 20))
+        .snapshots(new SnapshotPolicy(SnapshotPolicy.NEVER, 3));
+  }
+}
