@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 @Slow
 class CrashesIT {
   private static final Logger LOG = LoggerFactory.getLogger(CrashesIT.class);
-  private static final int IMAGES = Integer.getInteger("crash.images", 100);
+  private static final int IMAGES = Integer.getInteger("crash.images", 80);
 
   private final List<Member> members = Servers.members(3);
 

@@ -77,7 +77,15 @@ class OlderReleasesIT {
       Eventually.until("the release responds", () -> responds(servers, endpoint));
       var member = new ClusterMembers.Member("n1", endpoint, members.get(1).raft().toString());
       servers.admin.addMember(servers.endpoint(0), member);
-      Engines.awaitEqualBackups(List.of(servers.endpoint(0), endpoint));
+      // A follower of release 0.1.0 serves no backups.
+      if (release != Release.V0_1_0) {
+        Engines.awaitEqualBackups(List.of(servers.endpoint(0), endpoint));
+      }
+      Eventually.eventually(
+          "equal digests",
+          () ->
+              assertThat(servers.admin.status(endpoint).data().digest())
+                  .isEqualTo(servers.status(0).data().digest()));
     } finally {
       process.destroyForcibly().waitFor();
     }

@@ -1,5 +1,6 @@
 package io.ratiskv.it.engine;
 
+import io.ratiskv.statemachine.DurableFiles;
 import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
@@ -58,7 +59,7 @@ final class ReplayedDisk {
         if (file.getValue().isPresent()) {
           Files.write(path, file.getValue().get().array());
         } else {
-          Files.createDirectory(path);
+          DurableFiles.createDirectory(path);
         }
       }
     }
