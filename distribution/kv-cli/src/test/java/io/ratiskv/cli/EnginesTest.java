@@ -1,5 +1,15 @@
 package io.ratiskv.cli;
 
+import io.ratiskv.service.KvServer;
+import java.time.Duration;
+import io.ratiskv.client.ServerStatus;
+import io.ratiskv.client.KvAdmin;
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.DiskState;
+import io.ratiskv.statemachine.core.Database;
+import io.ratiskv.statemachine.DatabaseProvider;
+import io.ratiskv.statemachine.DurableFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -48,13 +58,15 @@ class EnginesTest {
     Shell shell =
         new Shell(
             InputStream.nullInputStream(), System.out, System.err, Map.of(), false, false, "kv");
-    ServerConfig config =
-        ServerConfig.builder("kv", "n1", List.of(member), data())
+    return LocalServers.start(shell, List.of(config()));
+  }
+
+  private ServerConfig config() {
+    return ServerConfig.builder("kv", "n1", List.of(member), data())
             .http(at(2))
             .snapshots(new SnapshotPolicy(SnapshotPolicy.NEVER, 1))
             .storage(new StorageConfig(Engine.ROCKSDB, 1 << 20))
             .build();
-    return LocalServers.start(shell, List.of(config));
   }
 
   private Run kv(byte[] input, String... arguments) {
@@ -134,6 +146,29 @@ class EnginesTest {
         .hasMessageContaining("the database has " + dataBytes + " bytes of data");
 
     assertThat(files(group)).isEqualTo(before);
+  }
+
+  @Test
+  void aServerRejectsTheDatabaseOfAnotherEpoch() throws IOException {
+    try (LocalServers unused = start();
+        KvAdmin admin = KvAdmin.withTimeout(Duration.ofMinutes(1))) {
+      kv("put", "k", "v");
+      ServerStatus.Storage storage = admin.status(at(0).toString()).storage();
+      assertThat(storage.engine()).isEqualTo("rocksdb");
+      assertThat(storage.diskBytes()).isPositive();
+    }
+    Path foreign = directory.resolve("foreign");
+    DurableFiles.write(foreign, KvState.empty(7, FeatureLevel.NEWEST).view(1, 1_000)::writeTo);
+    Path files = find(data(), "db").get(0);
+    DurableFiles.deleteTree(files);
+    try (Database database =
+            DatabaseProvider.find().open(files, DatabaseProvider.Mode.CREATE, 1 << 20, e -> {});
+        InputStream in = Files.newInputStream(foreign)) {
+      assertThat(DiskState.importSnapshot("foreign", in, database).epoch()).isEqualTo(7);
+    }
+
+    assertThatThrownBy(() -> KvServer.start(config(), (reason, message, cause) -> {}))
+        .hasMessageContaining("one of epoch 7");
   }
 
   private Path data() {

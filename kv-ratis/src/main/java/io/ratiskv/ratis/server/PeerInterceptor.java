@@ -57,6 +57,7 @@ import org.slf4j.LoggerFactory;
  *       SegmentedRaftLogWorker.syncWithSnapshot}), never replies to them, and holds back all later
  *       replies on the stream. The leader could then no longer count this server toward a commit.
  *   <li>The files of an incomplete snapshot transfer are deleted when its stream ends.
+ *   <li>A server that installs a snapshot accepts no leadership: see {@link Candidacy}.
  *   <li>Votes pass through {@link VoteCall}.
  * </ul>
  */
@@ -98,6 +99,7 @@ final class PeerInterceptor implements ServerInterceptor {
       public void onMessage(Q message) {
         if (checked.accepts(message) && checked.awaitCapacity(message, super::onMessage)) {
           super.onMessage(message);
+          checked.handled(message);
         }
       }
 
@@ -150,6 +152,8 @@ final class PeerInterceptor implements ServerInterceptor {
     /** Where Ratis stores the snapshot that arrives on this stream; null if none does. */
     private volatile @Nullable Path transfer;
 
+    private final SnapshotReceipt receipt = new SnapshotReceipt();
+
     /** The call ids of the append requests that have no reply yet. Guarded by this. */
     private final ArrayDeque<Long> pendingCallIds = new ArrayDeque<>();
 
@@ -169,6 +173,9 @@ final class PeerInterceptor implements ServerInterceptor {
             new Metadata());
       } else if (!gate.allows(from)) {
         close(Status.UNAVAILABLE.withDescription("cut off"), new Metadata());
+      } else if (message instanceof StartLeaderElectionRequestProto
+          && Candidacy.isSuspended(division(request.getRaftGroupId()))) {
+        close(Status.FAILED_PRECONDITION.withDescription(Candidacy.REASON), new Metadata());
       } else if (!closed && message instanceof AppendEntriesRequestProto append) {
         followerDivision =
             followerDivision == null ? followerOf(request.getRaftGroupId()) : followerDivision;
@@ -196,6 +203,17 @@ final class PeerInterceptor implements ServerInterceptor {
         }
       }
       return !closed;
+    }
+
+    /** Called after Ratis has handled a request. */
+    void handled(Q message) {
+      Path directory = transfer;
+      if (directory != null && message instanceof InstallSnapshotRequestProto install) {
+        RaftServer.Division division = division(install.getServerRequest().getRaftGroupId());
+        if (division != null && division.getStateMachine() instanceof KvStateMachine machine) {
+          receipt.received(install.getSnapshotChunk(), directory, machine);
+        }
+      }
     }
 
     /** Blocks while this server has no capacity for a request. Returns false if the call closed. */
@@ -322,6 +340,7 @@ final class PeerInterceptor implements ServerInterceptor {
 
     void ended() {
       appending.remove(this);
+      receipt.close();
       deleteTransfer();
       RaftServer.Division division = followerDivision;
       if (division != null) {
@@ -341,7 +360,7 @@ final class PeerInterceptor implements ServerInterceptor {
   }
 
   /**
-   * Installs the workarounds that need private fields of Ratis.
+   * Installs the workarounds that need a running division, or its private fields.
    *
    * @throws IllegalStateException if the log is not open yet, or a field is not accessible
    */
@@ -349,6 +368,7 @@ final class PeerInterceptor implements ServerInterceptor {
     ((PendingTruncations) division.getStateMachine().data()).attach(division.getRaftLog());
     if (division.getStateMachine() instanceof KvStateMachine machine) {
       machine.backlog().attach(division);
+      Candidacy.register(division);
     }
   }
 
