@@ -14,6 +14,7 @@ import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.MalformedException;
 import io.ratiskv.statemachine.core.OperationDecoder;
+import io.ratiskv.statemachine.core.StorageException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -252,6 +253,10 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
         if (!ended) {
           task.run();
         }
+      } catch (StorageException e) {
+        // An install or a shutdown closes the database. The engine itself reports a corruption.
+        LOG.warn("Closing one of the {}: {}", calls.name, e.getMessage());
+        end(Refusals.of(Code.UNAVAILABLE, "the server could not read its data"));
       } catch (RuntimeException e) {
         LOG.error("Closing one of the {} after an internal error", calls.name, e);
         fail(Status.INTERNAL.withDescription(INTERNAL_ERROR));
