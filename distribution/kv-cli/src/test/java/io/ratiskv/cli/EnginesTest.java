@@ -1,28 +1,27 @@
 package io.ratiskv.cli;
 
-import io.ratiskv.service.KvServer;
-import java.time.Duration;
-import io.ratiskv.client.ServerStatus;
-import io.ratiskv.client.KvAdmin;
-import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.DiskState;
-import io.ratiskv.statemachine.core.Database;
-import io.ratiskv.statemachine.DatabaseProvider;
-import io.ratiskv.statemachine.DurableFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.cli.connection.Endpoints;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.server.LocalServers;
+import io.ratiskv.client.KvAdmin;
+import io.ratiskv.client.ServerStatus;
+import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.DatabaseDirectory;
+import io.ratiskv.statemachine.DatabaseProvider;
+import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.StorageConfig.Engine;
+import io.ratiskv.statemachine.core.Database;
+import io.ratiskv.statemachine.core.DiskState;
+import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
@@ -30,6 +29,7 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -63,10 +63,10 @@ class EnginesTest {
 
   private ServerConfig config() {
     return ServerConfig.builder("kv", "n1", List.of(member), data())
-            .http(at(2))
-            .snapshots(new SnapshotPolicy(SnapshotPolicy.NEVER, 1))
-            .storage(new StorageConfig(Engine.ROCKSDB, 1 << 20))
-            .build();
+        .http(at(2))
+        .snapshots(new SnapshotPolicy(SnapshotPolicy.NEVER, 1))
+        .storage(new StorageConfig(Engine.ROCKSDB, 1 << 20))
+        .build();
   }
 
   private Run kv(byte[] input, String... arguments) {

@@ -1,8 +1,8 @@
 package io.ratiskv.it.engine;
 
-import io.ratiskv.statemachine.DurableFiles;
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.statemachine.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
