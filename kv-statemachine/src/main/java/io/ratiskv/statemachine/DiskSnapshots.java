@@ -149,6 +149,11 @@ final class DiskSnapshots implements SnapshotStorage {
   }
 
   @Override
+  public void forceReceived() throws IOException {
+    files.forceReceived();
+  }
+
+  @Override
   public KvState createEmpty() throws IOException {
     directory().createEmpty();
     return open().state();

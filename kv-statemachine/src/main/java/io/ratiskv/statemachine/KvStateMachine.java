@@ -257,6 +257,12 @@ public final class KvStateMachine extends BaseStateMachine {
    */
   @Override
   public void pause() {
+    try {
+      files.forceReceived();
+    } catch (IOException e) {
+      // Nothing has been replaced yet, and the leader sends the snapshot again.
+      throw new UncheckedIOException(e);
+    }
     getLifeCycle().transition(LifeCycle.State.PAUSING);
     getLifeCycle().transition(LifeCycle.State.PAUSED);
   }

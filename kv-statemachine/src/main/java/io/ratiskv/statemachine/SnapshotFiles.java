@@ -199,13 +199,32 @@ final class SnapshotFiles implements SnapshotStorage {
           snapshotDirectory().toString(), null, "the directory has no snapshot");
     }
     SnapshotFile installed = files.get(0);
-    // Windows can only flush a file that is open for writing.
-    try (FileChannel channel = FileChannel.open(installed.file(), StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
+    force(installed);
     DurableFiles.forceDirectory(snapshotDirectory());
     DurableFiles.forceParent(snapshotDirectory());
     return installed;
+  }
+
+  @Override
+  public void forceReceived() throws IOException {
+    for (Path transfer : list(temporary())) {
+      try {
+        if (Files.isDirectory(transfer)) {
+          for (SnapshotFile received : SnapshotFile.list(transfer)) {
+            force(received);
+          }
+        }
+      } catch (NoSuchFileException e) {
+        // An abandoned transfer is being deleted.
+      }
+    }
+  }
+
+  private static void force(SnapshotFile snapshot) throws IOException {
+    // Windows can only flush a file that is open for writing.
+    try (FileChannel channel = FileChannel.open(snapshot.file(), StandardOpenOption.WRITE)) {
+      channel.force(true);
+    }
   }
 
   /** Deletes all files in the snapshot directory, once a database has replaced them. */

@@ -87,4 +87,10 @@ interface SnapshotStorage extends StateMachineStorage, AutoCloseable {
 
   @Override
   void close();
+
+  /**
+   * Forces a snapshot that has just arrived to disk. Ratis is about to replace the old snapshots
+   * and the log with it, without an fsync.
+   */
+  void forceReceived() throws IOException;
 }

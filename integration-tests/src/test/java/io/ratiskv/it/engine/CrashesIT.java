@@ -17,10 +17,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -62,6 +64,7 @@ class CrashesIT {
         .as("images with a database, which earlier releases must refuse")
         .filteredOn(image -> has(image, "db/"))
         .allMatch(image -> identity(image).startsWith("format=2\n"));
+    assertSnapshotsAppearComplete(images.keySet());
 
     long seed = TestSeed.next();
     LOG.warn("{} images, -Dseed={}", images.size(), seed);
@@ -132,6 +135,24 @@ class CrashesIT {
     }
     assertThat(disk.after(Crash.KILL)).as("the trace has every change").isEqualTo(Image.read(data));
     return images;
+  }
+
+  /** Checks all images, because only a few would show this, and the sample may miss them. */
+  private static void assertSnapshotsAppearComplete(Set<Image> images) {
+    Map<Path, Integer> lengths = new HashMap<>();
+    for (Image image : images) {
+      image
+          .files()
+          .forEach(
+              (path, content) -> {
+                if (path.toString().matches(".*/sm/snapshot\\.[0-9_]+")) {
+                  int length = content.orElseThrow().limit();
+                  assertThat(length)
+                      .as("%s", path)
+                      .isEqualTo(lengths.merge(path, length, (a, b) -> a));
+                }
+              });
+    }
   }
 
   private static boolean has(Image image, String name) {
