@@ -1,5 +1,4 @@
 import java.io.BufferedReader;
-import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -20,7 +19,6 @@ import org.HdrHistogram.Recorder;
  * JSON: the calls that completed since the previous command.
  *
  * <pre>
- * load FROM TO BYTES              writes the keys with these numbers
  * put CALLERS KEYS BYTES [RATE]   starts overwriting random keys
  * get CALLERS KEYS BYTES          starts reading random keys
  * report                          only answers
@@ -28,8 +26,6 @@ import org.HdrHistogram.Recorder;
  * </pre>
  */
 abstract class Driver {
-  private static final int KEYS_PER_LOAD = 128;
-
   private final Recorder micros = new Recorder(3);
   private final LongAdder errors = new LongAdder();
   private final Phaser callers = new Phaser(1);
@@ -40,8 +36,6 @@ abstract class Driver {
 
   /** Completes with the length of the value, or -1 if the key is missing. */
   abstract CompletableFuture<Integer> get(byte[] key);
-
-  abstract CompletableFuture<?> putAll(long from, long to, int valueBytes);
 
   /** Runs a command that only this store has. */
   void other(String[] words) throws Exception {
@@ -69,7 +63,6 @@ abstract class Driver {
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       String[] words = line.split(" ");
       switch (words[0]) {
-        case "load" -> load(number(words, 1), number(words, 2), number(words, 3));
         case "put", "get" -> start(words);
         case "report" -> {}
         case "stop" -> stop();
@@ -82,29 +75,6 @@ abstract class Driver {
 
   static int number(String[] words, int position) {
     return Integer.parseInt(words[position]);
-  }
-
-  private void load(long from, long to, int valueBytes) throws InterruptedException {
-    Semaphore inFlight = new Semaphore(8);
-    for (long first = from; first < to; first += KEYS_PER_LOAD) {
-      inFlight.acquire();
-      load(first, Math.min(to, first + KEYS_PER_LOAD), valueBytes, inFlight);
-    }
-    inFlight.acquire(8);
-  }
-
-  private void load(long from, long to, int valueBytes, Semaphore inFlight) {
-    long start = System.nanoTime();
-    putAll(from, to, valueBytes)
-        .whenComplete(
-            (result, error) -> {
-              record(start, error);
-              if (error == null) {
-                inFlight.release();
-              } else {
-                later(() -> load(from, to, valueBytes, inFlight));
-              }
-            });
   }
 
   private void start(String[] words) {
@@ -209,7 +179,7 @@ abstract class Driver {
     isStopping = false;
   }
 
-  private void report() throws IOException {
+  private void report() {
     Histogram done = micros.getIntervalHistogram();
     long now = System.nanoTime();
     System.out.printf(

@@ -1,10 +1,7 @@
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
-import io.etcd.jetcd.op.Op;
-import io.etcd.jetcd.options.PutOption;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.LongStream;
 
 /** The driver of etcd. Its argument lists the endpoints, which it uses in turn. */
 public class EtcdDriver extends Driver {
@@ -28,19 +25,5 @@ public class EtcdDriver extends Driver {
   CompletableFuture<Integer> get(byte[] key) {
     return kv.get(ByteSequence.from(key))
         .thenApply(got -> got.getKvs().isEmpty() ? -1 : got.getKvs().get(0).getValue().size());
-  }
-
-  @Override
-  CompletableFuture<?> putAll(long from, long to, int valueBytes) {
-    Op[] puts =
-        LongStream.range(from, to)
-            .mapToObj(
-                number ->
-                    Op.put(
-                        ByteSequence.from(key(number)),
-                        ByteSequence.from(value(valueBytes)),
-                        PutOption.DEFAULT))
-            .toArray(Op[]::new);
-    return kv.txn().Then(puts).commit();
   }
 }

@@ -43,15 +43,6 @@ public class OursDriver extends Driver {
   }
 
   @Override
-  CompletableFuture<?> putAll(long from, long to, int valueBytes) {
-    Transaction all = new Transaction();
-    for (long number = from; number < to; number++) {
-      all.put(key(number), value(valueBytes));
-    }
-    return kv.async().commit(all);
-  }
-
-  @Override
   void other(String[] words) throws Exception {
     switch (words[0]) {
       case "lock" -> lock(number(words, 1), number(words, 2));

@@ -9,6 +9,8 @@ import time
 import urllib.request
 from pathlib import Path
 
+import etcd_backup
+
 HERE = Path(__file__).resolve().parent
 SERVERS = range(3)
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -86,6 +88,11 @@ class Cluster:
                 return response.read().decode()
         except OSError:
             return None
+
+    def start_with(self, keys, value_bytes):
+        self.preload(keys, value_bytes)
+        self.start()
+        self.await_ready()
 
     def await_ready(self, *servers):
         """Returns the seconds until the servers are ready."""
@@ -166,12 +173,11 @@ class Ours(Cluster):
         subprocess.run([self.kv, *arguments], check=True, stdout=subprocess.DEVNULL, env={**os.environ, "KV_JAVA_OPTS": "-Xmx64m"})
         return time.time() - begin
 
-    def generate(self, backup, keys, value_bytes):
+    def preload(self, keys, value_bytes):
+        """Restores a generated backup. Returns the seconds that the restore took."""
+        backup = self.dir / "backup"
         java = self.compile("GeneratedBackup.java")
         subprocess.run([*java, "io.ratiskv.statemachine.core.GeneratedBackup", backup, str(keys), str(value_bytes)], check=True)
-
-    def restore(self, backup):
-        """Creates the data directories from a backup, and deletes it to save disk space."""
         seconds = self.tool("restore", backup, "--into", self.dir / "data", "--servers", self.members)
         backup.unlink()
         return seconds
@@ -193,3 +199,8 @@ class Etcd(Cluster):
 
     def is_ready(self, i):
         return self.fetch(self.address(i, 0), "/health") is not None
+
+    def preload(self, keys, value_bytes):
+        for i in SERVERS:
+            (self.data(i) / "member/snap").mkdir(parents=True)
+        etcd_backup.write([self.data(i) / "member/snap/db" for i in SERVERS], keys, value_bytes)

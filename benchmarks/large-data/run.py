@@ -46,28 +46,28 @@ def in_turns(clusters, load):
 
 
 def sizes():
-    with ours("rocksdb") as kv, Etcd(args.work, 24100, cap_bytes(), args.jetcd) as etcd:
-        for cluster in kv, etcd:
-            cluster.start()
-            cluster.await_ready()
-        say("GB", "call", "Ratis KV", "etcd")
-        loaded, series = 0, {}
-        for gigabytes in args.gigabytes:
-            keys = int(gigabytes * args.scale * GB / (KEY_BYTES + 1024))
-            for cluster in kv, etcd:
-                cluster.ask(f"load {loaded} {keys} 1024")
-            for call in "get", "put":
-                load = f"{call} 64 {keys} 1024"
-                if loaded == 0:
-                    kv.measure(load, args.warm / 2, 0)
-                    etcd.measure(load, args.warm / 6, 0)
-                results = in_turns([kv, etcd], load)
-                say(gigabytes * args.scale, call, *map(text, results))
+    say("GB", "call", "Ratis KV", "etcd")
+    series = {}
+    for gigabytes in (args.scale * each for each in args.gigabytes):
+        keys = int(gigabytes * GB / (KEY_BYTES + 1024))
+        with ours("rocksdb") as kv, Etcd(args.work, 24100, cap_bytes(), args.jetcd) as etcd:
+            kv.start_with(keys, 1024)
+            etcd.start_with(keys, 1024)
+            for call, results in compare(kv, etcd, keys):
+                say(gigabytes, call, *map(text, results))
                 for store, result in zip(["Ratis KV", "etcd"], results):
-                    series.setdefault((store, call), []).append((gigabytes * args.scale, result["rate"]))
-            loaded = keys
-        say("", "memory kills", kv.kills(), etcd.kills())
-        (args.work / "data-size.svg").write_text(plot.svg(series))
+                    series.setdefault((store, call), []).append((gigabytes, result["rate"]))
+            say(gigabytes, "memory kills", kv.kills(), etcd.kills())
+    (args.work / "data-size.svg").write_text(plot.svg(series))
+
+
+def compare(kv, etcd, keys):
+    for call in "put", "get":
+        load = f"{call} 64 {keys} 1024"
+        kv.measure(load, args.warm * (2 / 3 if call == "put" else 1 / 3), 0)
+        # Only etcd's client has a JIT compiler to warm up.
+        etcd.measure(load, args.warm / 4, 0)
+        yield call, in_turns([kv, etcd], load)
 
 
 def hot():
@@ -77,9 +77,7 @@ def hot():
             clusters.append(stack.enter_context(ours("baseline", 24200, "memory", args.baseline)))
         loads = ["put 64 10000 128", "get 64 10000 128", "put 1 10000 128", "lock 64 64", "lock 16 1", "work 16"]
         for cluster in clusters:
-            cluster.start()
-            cluster.await_ready()
-            cluster.ask("load 0 10000 128")
+            cluster.start_with(10000, 128)
             cluster.ask("jobs 100000")
             for load in loads:
                 cluster.measure(load, args.warm / len(loads), 0)
@@ -108,8 +106,7 @@ def large():
     keys = int(10 * GB * args.scale / (KEY_BYTES + 100))
     backup = args.work / "backup"
     with ours("large") as kv:
-        kv.generate(backup, keys, 100)
-        say(f"restore of {keys:,} keys to three directories, with a heap of 64 MiB", f"{kv.restore(backup):.0f} s")
+        say(f"restore of {keys:,} keys to three directories, with a heap of 64 MiB", f"{kv.preload(keys, 100):.0f} s")
         kv.start()
         say("first start, which imports them", f"{kv.await_ready():.0f} s")
         writes(kv, keys)
@@ -165,7 +162,7 @@ parser.add_argument("--scale", type=float, default=1, help="factor for the data,
 parser.add_argument("--warm", type=float, default=90, help="seconds of warm-up")
 parser.add_argument("--rounds", type=int, default=3, help="measurements of each load, in turns")
 parser.add_argument("--seconds", type=float, default=10, help="length of a measurement")
-parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.25, 1.5, 3, 6], help="sizes: the data sizes")
+parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.25, 2, 6], help="sizes: the data sizes")
 parser.add_argument("--jetcd", type=Path, default=HERE.parent / "stores/peers/etcd/target/lib", help="sizes: jetcd's jars")
 parser.add_argument("--baseline", type=Path, help="hot: another archive, whose memory engine is measured too")
 parser.add_argument("--jobs", type=int, default=1_000_000, help="queue: the number of jobs")
