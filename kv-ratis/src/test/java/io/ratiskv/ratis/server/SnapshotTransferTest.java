@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -98,6 +99,24 @@ class SnapshotTransferTest {
                 .map(each -> each.getSnapshotChunk().getFileChunks(0).getData().toStringUtf8())
                 .distinct())
         .hasSize(SnapshotCall.WINDOW + 2);
+  }
+
+  @Test
+  void onlyTheFirstAndTheLastChunkMakeTheFollowerWriteItsConfiguration() {
+    List<InstallSnapshotRequestProto> original = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      InstallSnapshotRequestProto.Builder request = chunk(i).toBuilder();
+      request.setLastRaftConfigurationLogEntryProto(LogEntryProto.newBuilder().setIndex(7));
+      request.getSnapshotChunkBuilder().setDone(i == 3);
+      original.add(request.build());
+    }
+    List<Boolean> hasConfiguration = new ArrayList<>();
+
+    for (InstallSnapshotRequestProto request : new SnapshotChunks().of(original)) {
+      hasConfiguration.add(request.hasLastRaftConfigurationLogEntryProto());
+    }
+
+    assertThat(hasConfiguration).containsExactly(true, false, false, true);
   }
 
   private static InstallSnapshotRequestProto chunk(int index) {
