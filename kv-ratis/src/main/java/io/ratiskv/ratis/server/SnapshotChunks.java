@@ -14,6 +14,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * the requests share a few buffers. A buffer is reused only after the follower has acknowledged its
  * chunk, or the transfer has failed.
  *
+ * <p>Ratis also puts the configuration into every request, and the follower writes and syncs {@code
+ * raft-meta.conf} for each one. Here only the first and the last request have it.
+ *
  * <p>Used only by the thread of the log appender.
  */
 final class SnapshotChunks {
@@ -42,6 +45,9 @@ final class SnapshotChunks {
     }
     data.copyTo(buffers[slot], 0);
     chunk.setData(UnsafeByteOperations.unsafeWrap(buffers[slot], 0, data.size()));
+    if (request.getSnapshotChunk().getRequestIndex() > 0 && !request.getSnapshotChunk().getDone()) {
+      copy.clearLastRaftConfigurationLogEntryProto();
+    }
     return copy.build();
   }
 }
