@@ -140,7 +140,7 @@ class DataLimitTest {
     Committer committer = raft.committer();
     committer.start(raft);
     committer.dataLimit().update(true);
-    KvState grown = stateWithOneKey();
+    KvState grown = stateWithOneKey("v");
     raft.install(grown);
     committer.dataLimit().update(true);
     assertThat(committer.offer(client.open(2))).isNull();
@@ -154,13 +154,26 @@ class DataLimitTest {
     committer.close(Duration.ofSeconds(1));
   }
 
-  private KvState stateWithOneKey() {
+  @Test
+  void theLockReserveOfANearlyFullDiskBeginsAfterTheDataOfEarlierEntries() {
+    DataLimit large = new DataLimit(1L << 30, raft);
+    large.update(true);
+    // Entries that were in flight or being replayed add more than the reserve.
+    KvState grown = stateWithOneKey("v".repeat(200_000));
+    raft.install(grown);
+
+    large.update(true);
+
+    assertThat(large.bytes()).isEqualTo(grown.dataBytes()).isGreaterThan(200_000);
+  }
+
+  private KvState stateWithOneKey(String value) {
     KvState state = KvState.empty();
     LogEntry entry =
         LogEntry.newBuilder()
             .setFeatureLevel(FeatureLevel.BASIC)
             .addCommands(((Request.Write) client.open(1)).command())
-            .addCommands(((Request.Write) client.put(1, 1, "k", "v")).command())
+            .addCommands(((Request.Write) client.put(1, 1, "k", value)).command())
             .build();
     state.apply(1, 1, entry.toByteArray(), EntryListener.NONE);
     return state;
