@@ -71,8 +71,12 @@ public final class DataLimit {
     }
     // A limit of 0 would mean none.
     long data = Math.max(1, raft.state().dataBytes());
-    // A leader never raises the limit, or the lock reserve beyond it would have no bound.
-    boolean isEnforced = raft.isLeader() && raft.lifecycle() == Lifecycle.SERVING;
+    // A leader does not raise the limit, or the lock reserve beyond it would have no bound. Only
+    // entries from before the limit can exceed that reserve, and would leave no room for locks.
+    boolean isEnforced =
+        raft.isLeader()
+            && raft.lifecycle() == Lifecycle.SERVING
+            && data - diskLimit <= Limits.reserveBytes(diskLimit);
     diskLimit = !isDiskLow ? Long.MAX_VALUE : isEnforced ? Math.min(diskLimit, data) : data;
   }
 
