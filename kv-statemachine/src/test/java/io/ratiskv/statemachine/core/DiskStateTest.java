@@ -131,6 +131,27 @@ class DiskStateTest {
   }
 
   @Test
+  void theRepliesOfClosedSessionsDoNotStayInTheDatabase() throws IOException {
+    client.send(put("a", "x".repeat(50_000)));
+    Operation read = Transactions.all(Transactions.get("a"));
+    long[] sessions = new long[12];
+    for (int i = 0; i < sessions.length; i++) {
+      sessions[i] = disk.replica().openSession("client/" + i, "nonce");
+      disk.replica().applyOne(Entries.batch("client/" + i, sessions[i], 1, 1, read));
+    }
+    disk.seal();
+    assertThat(database.liveRows()).isEqualTo("dmmmmv".length());
+
+    for (int i = 0; i < sessions.length; i++) {
+      disk.replica().applyOne(Entries.close("client/" + i, sessions[i]));
+    }
+    disk.seal();
+
+    assertThat(database.liveRows()).isEqualTo("dmmv".length());
+    assertThat(disk.export()).isEqualTo(disk.replica().snapshot());
+  }
+
+  @Test
   void aKeyThatWasPrefetchedAndThenWrittenHasItsNewValueDuringAndAfterASeal() throws IOException {
     client.send(put("a", "old"), put("b", "old"));
     disk.seal();
