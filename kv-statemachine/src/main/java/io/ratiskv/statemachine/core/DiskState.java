@@ -30,6 +30,9 @@ public final class DiskState {
 
   private boolean isSealing;
 
+  /** The number of {@linkplain MetaRow frame} parts in the database. Written by each seal. */
+  private volatile int frameParts;
+
   /**
    * Loads the sessions and the leases from a database.
    *
@@ -40,6 +43,7 @@ public final class DiskState {
     this.base = database.base();
     this.layers = new Layers(base);
     MetaRow meta = MetaRow.read(base);
+    this.frameParts = meta.parts();
     SnapshotView view = meta.view(base, LayerView.NO_CHANGES);
     SnapshotSummary summary = view.summary();
     this.store = new Store(summary.version(), layers, new DiskExpiryIndex(layers));
@@ -124,7 +128,8 @@ public final class DiskState {
             for (RadixWalk all = new RadixWalk(changes, KeyRange.ALL, false); all.next(); ) {
               ((RowChange) all.value()).addTo(batch, all.key());
             }
-            MetaRow.addTo(batch, view, sizes);
+            int oldParts = frameParts;
+            frameParts = MetaRow.addTo(batch, view, sizes, oldParts);
           });
       written = database.base();
     }

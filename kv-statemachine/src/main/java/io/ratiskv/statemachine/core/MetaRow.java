@@ -24,10 +24,13 @@ record MetaRow(Store.ExpiringSizes sizes, int parts) {
   private static final int PART_BYTES = 256 << 10;
 
   /**
-   * Adds the row and the frame to a batch. The surplus parts of a longer, earlier frame remain, and
-   * are never read.
+   * Adds the row and the frame to a batch, and returns the number of its parts.
+   *
+   * @param oldParts the number of parts in the database. The surplus ones are deleted, because
+   *     their session replies may contain values
    */
-  static void addTo(Database.Batch batch, SnapshotView view, Store.ExpiringSizes sizes) {
+  static int addTo(
+      Database.Batch batch, SnapshotView view, Store.ExpiringSizes sizes, int oldParts) {
     Parts parts = new Parts(batch);
     try (OutputStream frame = new BufferedOutputStream(parts, PART_BYTES)) {
       new SnapshotWriter(frame).write(view, noEntries -> {});
@@ -37,6 +40,10 @@ record MetaRow(Store.ExpiringSizes sizes, int parts) {
     ByteBuffer row = ByteBuffer.allocate(2 * Integer.BYTES + 3 * Long.BYTES).putInt(LAYOUT_VERSION);
     row.putLong(sizes.index()).putLong(sizes.expiring()).putLong(sizes.leased());
     batch.put(Rows.META.array(), row.putInt(parts.count).array());
+    for (int surplus = parts.count; surplus < oldParts; surplus++) {
+      batch.delete(Rows.framePart(surplus));
+    }
+    return parts.count;
   }
 
   /** Stores each write as one part. */

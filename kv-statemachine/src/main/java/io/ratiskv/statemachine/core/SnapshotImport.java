@@ -31,7 +31,7 @@ final class SnapshotImport {
       data.finish();
       longValues.finish();
       copy.writeIndexRows();
-      into.write(batch -> MetaRow.addTo(batch, frame, copy.sizes));
+      into.write(batch -> MetaRow.addTo(batch, frame, copy.sizes, 0));
       return frame.summary();
     }
   }
