@@ -65,6 +65,10 @@ final class ScanPages implements AutoCloseable {
     return Math.min(replaced, views * initialBytes) + (current == state ? 0 : state.heapBytes());
   }
 
+  boolean isOnDisk() {
+    return state.isOnDisk();
+  }
+
   /** Returns the remaining TTL: 0 without an expiry, and 1 ms if expired but not yet deleted. */
   static long ttlMillis(long expiryMillis, long nowMillis) {
     return expiryMillis == Long.MAX_VALUE ? 0 : Math.max(1, expiryMillis - nowMillis);

@@ -272,7 +272,8 @@ final class Watch extends RangeCalls.Call<WatchReply> {
       end(
           Refusals.of(
               Code.UNAVAILABLE, "the client stopped reading the initial state for too long"));
-    } else if (pages != null && watches.retainsTooMuch(pages)) {
+    } else if (pages != null && pages.isOnDisk() && watches.retainsTooMuch(pages)) {
+      // With a disk engine, even the view of a small range retains all recent changes.
       end(
           Refusals.of(
               Code.UNAVAILABLE,

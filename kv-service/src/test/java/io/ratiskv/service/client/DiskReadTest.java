@@ -14,21 +14,13 @@ import io.ratiskv.protocol.v1.Operations;
 import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.ReadResult;
 import io.ratiskv.protocol.v1.ServerMessage;
-import io.ratiskv.statemachine.core.Base;
-import io.ratiskv.statemachine.core.Database;
 import io.ratiskv.statemachine.core.DiskState;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.StorageException;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.HashSet;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
@@ -39,20 +31,16 @@ class DiskReadTest {
   private final FakeCall<ServerMessage> call = new FakeCall<>();
   private final ClientStream stream =
       new ClientStream(call, "", 10, new HashSet<>(), new RequestMetrics(new PrometheusRegistry()));
-  private final Set<String> readingThreads = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger references = new AtomicInteger();
+  private final PointDatabase database = new PointDatabase();
+  private final Set<String> readingThreads = database.readingThreads;
+  private final AtomicInteger references = database.references;
   private final DiskState disk;
   private final KvState state;
-  private volatile boolean isBroken;
   private long index;
 
   /** Leaves the keys a and b on disk. */
   DiskReadTest() throws IOException {
-    ByteArrayOutputStream empty = new ByteArrayOutputStream();
-    KvState.empty(0, FeatureLevel.NEWEST).view(1, 0).writeTo(empty);
-    Database database = new PointDatabase();
-    DiskState.importSnapshot("empty", new ByteArrayInputStream(empty.toByteArray()), database);
-    disk = new DiskState(database);
+    disk = database.emptyState();
     state = disk.loaded().state();
     apply(
         Command.newBuilder()
@@ -108,7 +96,7 @@ class DiskReadTest {
 
   @Test
   void aFailedReadClosesTheStreamInsteadOfReportingAMissingKey() {
-    isBroken = true;
+    database.isBroken = true;
     read("b");
 
     await().until(() -> call.failure() != null && references.get() == 0);
@@ -149,101 +137,5 @@ class DiskReadTest {
     DiskState.Seal seal = disk.seal(1, index);
     seal.write();
     seal.finish();
-  }
-
-  /** A database for puts and gets only, whose cursors find nothing. It is its own only base. */
-  private final class PointDatabase
-      implements Database, Database.Batch, Database.Loader, Base, Base.Cursor {
-    private final Map<ByteString, byte[]> rows = new ConcurrentHashMap<>();
-
-    @Override
-    public byte[] get(byte[] row) {
-      readingThreads.add(Thread.currentThread().getName());
-      if (isBroken) {
-        throw new StorageException("broken", true, null);
-      }
-      return rows.get(ByteString.copyFrom(row));
-    }
-
-    @Override
-    public void put(byte[] row, byte[] value) {
-      rows.put(ByteString.copyFrom(row), value);
-    }
-
-    @Override
-    public StorageException corrupt(String fault) {
-      return new StorageException(fault, true, null);
-    }
-
-    @Override
-    public void retain() {
-      references.incrementAndGet();
-    }
-
-    @Override
-    public void release() {
-      references.decrementAndGet();
-    }
-
-    @Override
-    public void write(Consumer<Database.Batch> changes) {
-      changes.accept(this);
-    }
-
-    @Override
-    public Base base() {
-      return this;
-    }
-
-    @Override
-    public Database.Loader loader() {
-      return this;
-    }
-
-    @Override
-    public Base.Cursor cursor(byte[] from, byte[] end, boolean descending) {
-      return this;
-    }
-
-    @Override
-    public boolean next() {
-      return false;
-    }
-
-    @Override
-    public long tombstones() {
-      return 0;
-    }
-
-    @Override
-    public void finish() {}
-
-    @Override
-    public void close() {}
-
-    @Override
-    public void add(byte[] row, byte[] value) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void append(byte[] row, byte[] tail) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void delete(byte[] row) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public byte[] row() {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public byte[] value() {
-      throw new UnsupportedOperationException();
-    }
   }
 }

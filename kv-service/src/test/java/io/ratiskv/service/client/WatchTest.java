@@ -328,7 +328,12 @@ class WatchTest {
   }
 
   @Test
-  void aWatchThatRetainsTooManyOldValuesWhileItSendsTheStateIsClosed() throws Exception {
+  void aWatchOfADiskEngineThatRetainsTooMuchWhileItSendsTheStateIsClosed() throws Exception {
+    raft.install(new PointDatabase().emptyState().loaded().state());
+    committer.offer(client.open(1));
+    raft.apply(raft.next());
+    sequence = 0;
+    write(put("b/1", "2"));
     FakeCall<WatchReply> call = new FakeCall<>();
     call.setReady(false);
     begin(range(), call);
