@@ -46,12 +46,12 @@ final class ReplicationCalls implements ClientInterceptor {
   @Override
   public <Q, A> ClientCall<Q, A> interceptCall(
       MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-    if (method.equals(RaftServerProtocolServiceGrpc.getRequestVoteMethod())) {
-      return Candidacy.guard(next.newCall(method, options));
-    }
     PeerLink link = LINK.get();
     if (link == null) {
-      return next.newCall(method, options);
+      ClientCall<Q, A> call = next.newCall(method, options);
+      return method.equals(RaftServerProtocolServiceGrpc.getRequestVoteMethod())
+          ? Candidacy.guard(call)
+          : call;
     }
     // An appender sends no heartbeat while it waits for a stream to become ready. It bounds the
     // bytes in flight itself, so it never has to wait.
