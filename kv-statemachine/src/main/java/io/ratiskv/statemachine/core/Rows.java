@@ -22,8 +22,11 @@ final class Rows {
   /** The row that describes everything but the keys and values; see {@link MetaRow}. */
   static final Bytes META = Bytes.wrap(new byte[] {'m'});
 
-  /** A longer value has a separate row, so that it is read only if its bytes are needed. */
-  static final int MAX_INLINE_BYTES = 1 << 10;
+  /**
+   * A longer value has a separate row, so that it is read only if its bytes are needed. Every write
+   * reads its key's data row, and small data rows stay cached.
+   */
+  static final int MAX_INLINE_BYTES = 256;
 
   // The first byte of a data row's value.
   private static final byte PERMANENT = 0;

@@ -91,7 +91,7 @@ public class Value extends RadixTree.Branch {
     this(0, keyEnd, Bytes.NONE, null);
   }
 
-  /** Creates a value of more than 1 KiB, all of whose bytes are stored. */
+  /** Creates a long value, all of whose bytes are stored. */
   static Value stored(
       long version, int length, @Nullable Expiry expiry, Supplier<ByteString> reader) {
     Chunks chunks = new Chunks(NO_CHUNKS, 0, length, false, new Stored(length, reader));
@@ -159,7 +159,7 @@ public class Value extends RadixTree.Branch {
     Chunks old = chunks();
     byte[] from = tail.array();
     int length = old.length + from.length;
-    if (length <= MAX_COPIED_BYTES) {
+    if (chunks == null && length <= MAX_COPIED_BYTES) {
       byte[] copy = Arrays.copyOf(last, length);
       System.arraycopy(from, 0, copy, old.length, from.length);
       return create(newVersion, shared, copy, null, expiry());

@@ -240,7 +240,7 @@ class EngineModelTest {
     }
 
     private String value() {
-      int length = List.of(0, 1, 30, 600, 1_024, 1_025, 2_000).get(random.nextInt(7));
+      int length = List.of(0, 1, 30, 256, 257, 600, 1_025, 2_000).get(random.nextInt(8));
       return new String(word(random, "xyz", length), UTF_8);
     }
 
