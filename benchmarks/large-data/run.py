@@ -64,9 +64,8 @@ def sizes():
 def compare(kv, etcd, keys):
     for call in "put", "get":
         load = f"{call} 64 {keys} 1024"
-        kv.measure(load, args.warm * (2 / 3 if call == "put" else 1 / 3), 0)
-        # Only etcd's client has a JIT compiler to warm up.
-        etcd.measure(load, args.warm / 4, 0)
+        for cluster in kv, etcd:
+            cluster.measure(load, args.warm * (3 / 4 if call == "put" else 1 / 4), 0)
         yield call, in_turns([kv, etcd], load)
 
 
