@@ -126,6 +126,14 @@ class KvServerTest {
     start(false);
   }
 
+  @Test
+  void aServerWhoseLogIsClosedStillReportsItsStatus() throws IOException {
+    KvServer server = KvServer.start(config(false), KvServerTest::fail);
+    server.close();
+
+    assertThat(server.status().now().getReady()).isFalse();
+  }
+
   private static void fail(Fatal.Reason reason, String message, Throwable cause) {
     throw new AssertionError(message, cause);
   }

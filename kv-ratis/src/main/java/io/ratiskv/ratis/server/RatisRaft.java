@@ -344,9 +344,16 @@ public final class RatisRaft implements Raft {
     return (KvStateMachine) division.getStateMachine();
   }
 
-  /** Returns the index of the last log entry, whether or not it is committed. */
+  /**
+   * Returns the index of the last log entry, whether or not it is committed. Once Ratis has closed
+   * the log, as it does when the server is removed, returns that of the last entry on disk.
+   */
   public long lastIndex() {
-    return division.getRaftLog().getNextIndex() - 1;
+    try {
+      return division.getRaftLog().getNextIndex() - 1;
+    } catch (IllegalStateException closed) {
+      return division.getRaftLog().getFlushIndex();
+    }
   }
 
   @Override

@@ -65,7 +65,8 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
 
   /** Omits joining servers, which have no epoch until they have loaded their first snapshot. */
   private Stream<ServerStatus> withData() {
-    return statuses.stream().filter(status -> status.epoch() != 0);
+    return statuses.stream()
+        .filter(status -> status.epoch() != 0 || status.raft().role() == ServerStatus.Role.LEADER);
   }
 
   /** Returns a server from the majority that agrees on a leader; empty if no majority agrees. */
