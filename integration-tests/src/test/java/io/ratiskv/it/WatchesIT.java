@@ -75,6 +75,7 @@ class WatchesIT {
       kv.put("config/size", "7");
       Eventually.until(
           "the first values", () -> mirror.get("config/size").valueAsString().equals("7"));
+      cluster.awaitEqualDigests();
       for (String id : cluster.ids()) {
         cluster.snapshot(id);
       }
