@@ -150,7 +150,7 @@ def rejoin(kv, keys):
     kv.await_ready(2)
     while kv.metric(2, "ratiskv_applied_index") < kv.metric(0, "ratiskv_applied_index") - 1000:
         time.sleep(1)
-    say("rejoin", f"{time.time() - begin:.0f} s", f"{kv.log(2).read_text().count(' importing ')} transfer(s)", text(kv.ask("stop")))
+    say("rejoin", f"{time.time() - begin:.0f} s", f"{kv.log(2).read_text().count('imported the snapshot')} snapshot(s)", text(kv.ask("stop")))
 
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
