@@ -1,6 +1,10 @@
 package io.ratiskv.statemachine;
 
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
 /** Creates the server's background threads: named daemons that do not keep the JVM alive. */
 public final class DaemonThreads {
@@ -12,5 +16,17 @@ public final class DaemonThreads {
       thread.setDaemon(true);
       return thread;
     };
+  }
+
+  /**
+   * Returns a pool of at most {@code threads} threads, which end after a second without work. Its
+   * queue is unbounded, so the caller must limit its tasks.
+   */
+  public static Executor pool(String name, int threads) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            threads, threads, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named(name));
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
   }
 }

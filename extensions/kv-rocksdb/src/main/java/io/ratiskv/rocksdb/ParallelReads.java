@@ -2,10 +2,7 @@ package io.ratiskv.rocksdb;
 
 import io.ratiskv.statemachine.DaemonThreads;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +21,7 @@ final class ParallelReads {
   private static final int MIN_READS_PER_THREAD = 4;
 
   /** Shared by the databases of a process; idle threads end. */
-  private static final Executor READERS = newReaders();
+  private static final Executor READERS = DaemonThreads.pool("kv-prefetch", THREADS);
 
   private final int count;
   private final IntConsumer read;
@@ -35,19 +32,6 @@ final class ParallelReads {
   private ParallelReads(int count, IntConsumer read) {
     this.count = count;
     this.read = read;
-  }
-
-  private static Executor newReaders() {
-    ThreadPoolExecutor readers =
-        new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            1,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            DaemonThreads.named("kv-prefetch"));
-    readers.allowCoreThreadTimeOut(true);
-    return readers;
   }
 
   /**

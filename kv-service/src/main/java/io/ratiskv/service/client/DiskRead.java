@@ -10,9 +10,6 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Lookup;
 import io.ratiskv.statemachine.core.Value;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The response to a read from a disk engine. Its pages are built one at a time on the reader
@@ -26,7 +23,7 @@ final class DiskRead {
    * Shared by the servers of a process; idle threads end. The queue has at most one task for each
    * pending read, and each stream limits those.
    */
-  private static final Executor READERS = newReaders();
+  private static final Executor READERS = DaemonThreads.pool("kv-reads", THREADS);
 
   private final ClientRead request;
   private final ClientStream stream;
@@ -43,19 +40,6 @@ final class DiskRead {
     this.version = state.version();
     this.clusterMillis = request.clusterMillis().getAsLong();
     this.lookup = state.lookUp(request.read().getKeysList().stream().map(Bytes::copyOf).toList());
-  }
-
-  private static Executor newReaders() {
-    ThreadPoolExecutor readers =
-        new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            1,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            DaemonThreads.named("kv-reads"));
-    readers.allowCoreThreadTimeOut(true);
-    return readers;
   }
 
   /** Responds with the values in a state, which must not change during this call. Never blocks. */
