@@ -54,6 +54,9 @@ public interface Raft {
   /** Reads the state if this log index is applied; see {@link KvStateMachine#readAt}. */
   boolean readAt(long index, Consumer<KvState> reader);
 
+  /** Runs a task unless an entry is being applied; see {@link KvStateMachine#tryBetweenEntries}. */
+  boolean tryBetweenEntries(Runnable task);
+
   /** Returns the number of voting members. */
   int size();
 

@@ -17,6 +17,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
@@ -42,6 +43,9 @@ final class DiskSnapshots implements SnapshotStorage {
 
   /** The heap usage of the unsealed changes at which a seal is due. */
   private static final long MAX_TREE_BYTES = Math.min(64L << 20, HEAP_BYTES / 16);
+
+  /** Entries that read from disk are slow to replay, so their size is no bound for a restart. */
+  private static final long MAX_REPLAY_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   /** Ratis keeps about 290 bytes on the heap for each entry in the log. */
   private static final long MAX_RETAINED_ENTRIES = HEAP_BYTES / 4 / 290;
@@ -230,6 +234,11 @@ final class DiskSnapshots implements SnapshotStorage {
       sealWaitNanos.addAndGet(System.nanoTime() - startNanos);
     }
     return !isBeingWritten() && (unsealedBytes >= MAX_TREE_BYTES || isDue.getAsBoolean());
+  }
+
+  @Override
+  public long maxReplayNanos() {
+    return MAX_REPLAY_NANOS;
   }
 
   /** Waits for the seal in progress, if any. The caller must not hold the apply lock. */

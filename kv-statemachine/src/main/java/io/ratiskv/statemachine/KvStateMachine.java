@@ -188,6 +188,22 @@ public final class KvStateMachine extends BaseStateMachine {
     }
   }
 
+  /**
+   * Runs a task while no entry is applied, unless that would mean waiting; then returns false. The
+   * task's calls of {@link #readAt} therefore never wait. The rules of that method apply.
+   */
+  public boolean tryBetweenEntries(Runnable task) {
+    if (!applying.tryLock()) {
+      return false;
+    }
+    try {
+      task.run();
+      return true;
+    } finally {
+      applying.unlock();
+    }
+  }
+
   public SnapshotCounts snapshotCounts() {
     return files.counts();
   }
@@ -349,7 +365,7 @@ public final class KvStateMachine extends BaseStateMachine {
               ? message.listener()
               : EntryListener.NONE;
       state.apply(entry.getTerm(), entry.getIndex(), bytes, listener);
-      snapshots.count(bytes.length);
+      snapshots.count(bytes.length, System.nanoTime() - appliedNanos);
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
     } catch (RuntimeException | Error e) {
       hasFailed = true;

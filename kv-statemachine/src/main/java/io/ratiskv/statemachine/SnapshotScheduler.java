@@ -31,6 +31,9 @@ final class SnapshotScheduler {
 
   private long bytesSince;
 
+  /** The time that applying those entries took. */
+  private long nanosSince;
+
   /** The highest snapshot index known to Ratis. A lower index must never be reported. */
   private long reported = RaftLog.INVALID_LOG_INDEX;
 
@@ -55,15 +58,21 @@ final class SnapshotScheduler {
 
   /** Records that a snapshot was loaded. The caller must hold the apply lock. */
   void loaded(long index) {
-    entriesSince = 0;
-    bytesSince = 0;
+    resetCounts();
     reported = index;
   }
 
-  /** Counts an applied entry. The caller must hold the apply lock. */
-  void count(int entryBytes) {
+  private void resetCounts() {
+    entriesSince = 0;
+    bytesSince = 0;
+    nanosSince = 0;
+  }
+
+  /** Counts an applied entry, and the time it took. The caller must hold the apply lock. */
+  void count(int entryBytes, long nanos) {
     entriesSince++;
     bytesSince += entryBytes;
+    nanosSince += nanos;
   }
 
   /** Requests a snapshot; see {@link KvStateMachine#requestSnapshot}. Thread-safe. */
@@ -113,7 +122,8 @@ final class SnapshotScheduler {
   }
 
   private boolean isDue() {
-    return policy.isDue(bytesSince, entriesSince, storage.latestBytes());
+    return policy.isDue(bytesSince, entriesSince, storage.latestBytes())
+        || nanosSince >= storage.maxReplayNanos();
   }
 
   private void begin() {
@@ -125,8 +135,7 @@ final class SnapshotScheduler {
           applied.get(),
           bytesSince,
           requested == null ? new CompletableFuture<>() : requested);
-      entriesSince = 0;
-      bytesSince = 0;
+      resetCounts();
     } finally {
       applying.unlock();
     }

@@ -50,6 +50,11 @@ interface SnapshotStorage extends StateMachineStorage, AutoCloseable {
     return false;
   }
 
+  /** Returns how much time spent in apply makes a snapshot due, because a restart repeats it. */
+  default long maxReplayNanos() {
+    return Long.MAX_VALUE;
+  }
+
   /** Waits until {@link #isDueAtClose} can be called. The caller must not hold the apply lock. */
   default void prepareClose() {}
 

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.OpenSession;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
@@ -62,6 +65,23 @@ class ReadAtTest {
     assertThat(read.get(10, TimeUnit.SECONDS)).isTrue();
     applying.join(10_000);
     assertThat(machine.state().sessions()).isEqualTo(2);
+  }
+
+  @Test
+  void aTaskThatMustNotWaitRunsOnlyWhileTheStateIsFree() {
+    apply(1);
+    Supplier<Boolean> attempt = () -> machine.tryBetweenEntries(ReadAtTest::fail);
+    List<Boolean> results = new ArrayList<>();
+
+    boolean hasRun =
+        machine.tryBetweenEntries(
+            () -> {
+              results.add(machine.readAt(1, state -> {}));
+              results.add(CompletableFuture.supplyAsync(attempt).join());
+            });
+
+    assertThat(hasRun).isTrue();
+    assertThat(results).containsExactly(true, false);
   }
 
   private static void fail() {

@@ -381,6 +381,11 @@ public final class RatisRaft implements Raft {
     return machine().readAt(index, reader);
   }
 
+  @Override
+  public boolean tryBetweenEntries(Runnable task) {
+    return machine().tryBetweenEntries(task);
+  }
+
   /**
    * Calls the division directly, because {@code RaftServer} would hand each request to another
    * thread and wait for it. Replies arrive through the {@code EntryMessage}; Ratis's future matters

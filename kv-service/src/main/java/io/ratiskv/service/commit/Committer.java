@@ -234,7 +234,10 @@ public final class Committer {
               queue.checkFailed(check);
             } else if (raft.state().isOnDisk()) {
               // This may be an event loop, which must not wait for an apply that reads the disk.
-              Background.THREADS.execute(() -> serveReadsAt(index, check));
+              Runnable serve = () -> serveReadsAt(index, check);
+              if (!raft.tryBetweenEntries(serve)) {
+                Background.THREADS.execute(serve);
+              }
             } else {
               serveReadsAt(index, check);
             }

@@ -135,6 +135,12 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     return true;
   }
 
+  @Override
+  public boolean tryBetweenEntries(Runnable task) {
+    task.run();
+    return true;
+  }
+
   /** Makes leadership checks wait for the test to complete them; by default they fail. */
   public void holdLeadershipChecks() {
     holdsChecks = true;

@@ -17,7 +17,7 @@ final class Layers implements Values {
   private final Gaps gaps = new Gaps();
   private RadixTree active = new RadixTree();
   private RadixNode sealed = LayerView.NO_CHANGES;
-  private Base base;
+  private CachedBase base;
 
   /** The last row looked up in the lower layers, with its value. Most writes read a key first. */
   private Bytes lastRow = Bytes.EMPTY;
@@ -34,7 +34,7 @@ final class Layers implements Values {
   private volatile long evictedBytes;
 
   Layers(Base base) {
-    this.base = base;
+    this.base = new CachedBase(base);
   }
 
   private LayerView current() {
@@ -48,7 +48,7 @@ final class Layers implements Values {
   }
 
   Lookup lookUp(List<Bytes> keys) {
-    return new Lookup(current(), keys);
+    return new Lookup(current(), base, keys);
   }
 
   private @Nullable RowChange changeOf(Bytes row) {
@@ -160,7 +160,7 @@ final class Layers implements Values {
 
   @Override
   public FrozenValues freeze() {
-    return new LayerView(active.freeze(), sealed, base);
+    return new LayerView(active.freeze(), sealed, base.uncached());
   }
 
   /** Freezes the active tree and returns it. The previous seal must have finished. */
@@ -176,7 +176,8 @@ final class Layers implements Values {
   /** Finishes a seal, given the base that contains the sealed tree. */
   @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
   void finishSeal(Base next) {
-    base = next;
+    base.retire();
+    base = new CachedBase(next);
     sealed = LayerView.NO_CHANGES;
     evictedBytes = evictedBytes + sealedBytes;
     sealedBytes = 0;

@@ -12,14 +12,14 @@ public final class Lookup implements AutoCloseable {
   private final Base base;
   private final @Nullable Value[] values;
 
-  /** The rows that the trees do not have; null at the other positions. */
+  /** The rows that neither the trees nor the cache have; null at the other positions. */
   private final @Nullable Bytes[] missed;
 
   private boolean needsDisk;
   private boolean isClosed;
 
-  Lookup(LayerView view, List<Bytes> keys) {
-    base = view.base();
+  Lookup(LayerView view, CachedBase base, List<Bytes> keys) {
+    this.base = base;
     values = new Value[keys.size()];
     missed = new Bytes[keys.size()];
     for (int i = 0; i < values.length; i++) {
@@ -30,7 +30,10 @@ public final class Lookup implements AutoCloseable {
       } else if (RadixTree.get(view.sealed(), row) instanceof RowChange change) {
         value = view.fromSealed(row, change);
       } else {
-        missed[i] = row;
+        CachedBase.Span cached = base.spanAt(row);
+        byte[] encoded = cached == null ? null : cached.valueOf(row);
+        value = encoded == null ? null : Rows.decode(row, encoded, base);
+        missed[i] = cached == null ? row : null;
       }
       values[i] = value;
       needsDisk |= missed[i] != null || (value != null && value.storedLength() > 0);

@@ -13,6 +13,7 @@ import io.ratiskv.protocol.v1.Selector;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -164,6 +165,32 @@ class DiskStateTest {
     seal.finish();
     assertThat(Stream.of("a", "b", "c").map(disk.replica()::value))
         .containsExactly("old+", "absent", "new");
+  }
+
+  @Test
+  void aKeyThatWasReadNeedsNoDiskUntilTheNextSealAndIsNeverStale() throws IOException {
+    List<Bytes> keys = List.of(Bytes.utf8("a"), Bytes.utf8("b"));
+    client.send(put("a", "old"));
+    disk.seal();
+    try (Lookup cold = state.lookUp(keys)) {
+      assertThat(cold.needsDisk()).isTrue();
+      assertThat(cold.take(0).toByteArray()).asString().isEqualTo("old");
+      assertThat(cold.take(1)).isNull();
+    }
+    try (Lookup hot = state.lookUp(keys)) {
+      assertThat(hot.needsDisk()).isFalse();
+      assertThat(hot.take(0).toByteArray()).asString().isEqualTo("old");
+      assertThat(hot.take(1)).isNull();
+    }
+
+    try (Lookup slow = state.lookUp(List.of(Bytes.utf8("c")))) {
+      client.send(delete("a"), put("b", "new"), put("c", "new"));
+      disk.seal();
+      assertThat(slow.take(0)).isNull();
+    }
+
+    assertThat(Stream.of("a", "b", "c").map(disk.replica()::value))
+        .containsExactly("absent", "new", "new");
   }
 
   private void sendEach(int count, IntFunction<Operation> operation) {
