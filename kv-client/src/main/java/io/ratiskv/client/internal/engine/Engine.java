@@ -42,8 +42,8 @@ public final class Engine implements Connection.Owner {
   private static final long SLEEP_NANOS = TimeUnit.HOURS.toNanos(1);
 
   /**
-   * The tick interval, in sweep intervals, while ticks only check for an unresponsive server or a
-   * blocked callback pool.
+   * The tick interval, in sweep intervals, while ticks only check for an unresponsive server, a
+   * probe's result or a blocked callback pool.
    */
   private static final int QUIET_SWEEPS = 5;
 
@@ -301,8 +301,9 @@ public final class Engine implements Connection.Owner {
 
   /**
    * Returns when the next tick is needed. Each tick wakes a thread, which costs about as much as a
-   * call, so ticks are frequent only during a search for the leader, near a deadline, and while
-   * callbacks could block each other. An idle client has none.
+   * call, so ticks are frequent only near a deadline and while callbacks could block each other. An
+   * idle client has none. A search for the leader needs no more than a call does: all clients of a
+   * process search at once, and their ticks would starve the network thread that connects them.
    *
    * @param hasSeveralResults whether this step has settled more than one call
    */
@@ -315,7 +316,7 @@ public final class Engine implements Connection.Owner {
     boolean isActive = now - activeNanos < IDLE_NANOS;
     long sweep = tuning.sweepNanos();
     long wait = SLEEP_NANOS;
-    if (hasSeveralResults || (isActive && (connection == null || !connection.isReady()))) {
+    if (hasSeveralResults) {
       wait = sweep;
     } else if (isActive || !streams.isEmpty()) {
       wait = Math.max(sweep, Math.min(QUIET_SWEEPS * sweep, calls.deadlineNanos() - now));
