@@ -103,6 +103,21 @@ class NetworkThreadsTest {
     }
   }
 
+  /** There are more of them than the network thread connects in one turn. */
+  @Test
+  void clientsThatConnectTogetherAllCompleteTheirCalls() {
+    List<KvClient> clients = new ArrayList<>();
+    try {
+      for (int i = 0; i < 40; i++) {
+        clients.add(client());
+      }
+      var reads = clients.stream().map(client -> client.async().get("k")).toList();
+      assertThat(reads).allSatisfy(read -> assertThat(Harness.result(read).found()).isFalse());
+    } finally {
+      clients.forEach(KvClient::close);
+    }
+  }
+
   /** gRPC logs an error if its threads stop before it has closed the connection. */
   @Test
   void aCloseDuringAConnectionAttemptLogsNothing() throws Exception {

@@ -136,11 +136,11 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   }
 
   /**
-   * Returns how long the server has been silent; 0 while the client is slow to consume its
-   * messages.
+   * Returns how long the server has been silent; 0 while the client has yet to contact it, or is
+   * slow to consume its messages.
    */
   long silentNanos(long now) {
-    return unconsumed.get() > 0 ? 0 : now - receivedNanos;
+    return stream.isQueued() || unconsumed.get() > 0 ? 0 : now - receivedNanos;
   }
 
   /** Sends a request whose only purpose is to check that the server responds. */

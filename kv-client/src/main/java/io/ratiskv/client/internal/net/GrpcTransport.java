@@ -53,6 +53,8 @@ public final class GrpcTransport implements Transport {
    */
   private final EventLoop sessionLoop;
 
+  private final ConnectQueue connects;
+
   /** The connections that accept new calls. Guarded by this object, as is the next field. */
   private final List<Link> links = new ArrayList<>();
 
@@ -64,12 +66,13 @@ public final class GrpcTransport implements Transport {
     this.channels = channels;
     NetworkThreads.join();
     this.sessionLoop = NetworkThreads.next();
+    this.connects = NetworkThreads.connects(sessionLoop);
   }
 
   @Override
   public Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener) {
     Link own = new Link(endpoint, 1, sessionLoop);
-    return new GrpcStream<>(own, 0, KvGrpc.getConnectMethod(), INBOUND_WINDOW, listener);
+    return new GrpcStream<>(own, 0, KvGrpc.getConnectMethod(), INBOUND_WINDOW, listener).enqueue();
   }
 
   @Override
@@ -77,13 +80,14 @@ public final class GrpcTransport implements Transport {
       Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener) {
     Link link = join(endpoint, alone ? 1 : sharedLimit(endpoint));
     int window = alone ? SCAN_WINDOW : Integer.MAX_VALUE;
-    return new GrpcStream<>(link, epoch, KvGrpc.getScanMethod(), window, listener);
+    return new GrpcStream<>(link, epoch, KvGrpc.getScanMethod(), window, listener).startNow();
   }
 
   @Override
   public Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener) {
     Link link = join(endpoint, sharedLimit(endpoint));
-    return new GrpcStream<>(link, epoch, KvGrpc.getWatchMethod(), Integer.MAX_VALUE, listener);
+    return new GrpcStream<>(link, epoch, KvGrpc.getWatchMethod(), Integer.MAX_VALUE, listener)
+        .startNow();
   }
 
   /** Returns the maximum calls per shared connection, reserving one for a {@link RelayCheck}. */
@@ -257,14 +261,24 @@ public final class GrpcTransport implements Transport {
 
   private final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M> {
     private final Link link;
+    private final long epoch;
     private final MethodDescriptor<M, A> method;
+    private final int window;
     private final Listener<A> listener;
+
+    /** This stream's element of the {@link ConnectQueue}, which compares by identity. */
+    private final Runnable attempt;
+
+    private volatile boolean isQueued;
 
     /**
      * Null until the call has started, or if it failed to start. Used only by the network thread,
      * as are the fields below.
      */
     private @Nullable ClientCall<M, A> call;
+
+    /** What to do with the call once it has left the queue; in practice, sending the Hello. */
+    private final List<Consumer<ClientCall<M, A>>> deferred = new ArrayList<>();
 
     private boolean hasEnded;
 
@@ -274,25 +288,50 @@ public final class GrpcTransport implements Transport {
     GrpcStream(
         Link link, long epoch, MethodDescriptor<M, A> method, int window, Listener<A> listener) {
       this.link = link;
+      this.epoch = epoch;
       this.method = method;
+      this.window = window;
       this.listener = listener;
-      execute(
-          () -> {
-            receivedBefore = link.received;
-            ClientCall<M, A> started =
-                link.channel()
-                    .newCall(
-                        method,
-                        CallOptions.DEFAULT.withStreamTracerFactory(
-                            new Download(this::progressed)));
-            Metadata headers = link.endpoint.headers();
-            if (epoch != 0) {
-              headers.put(Headers.EPOCH, Long.toUnsignedString(epoch));
-            }
-            started.start(this, headers);
-            started.request(window);
-            call = started;
-          });
+      this.attempt = () -> run(this::start);
+    }
+
+    /** Starts a session stream when the {@link ConnectQueue} allows it. */
+    Stream<M> enqueue() {
+      isQueued = true;
+      execute(() -> connects.add(attempt));
+      return this;
+    }
+
+    Stream<M> startNow() {
+      execute(this::start);
+      return this;
+    }
+
+    private void start() {
+      if (isQueued) {
+        listener.onProgress();
+        isQueued = false;
+      }
+      receivedBefore = link.received;
+      ClientCall<M, A> started =
+          link.channel()
+              .newCall(
+                  method,
+                  CallOptions.DEFAULT.withStreamTracerFactory(new Download(this::progressed)));
+      Metadata headers = link.endpoint.headers();
+      if (epoch != 0) {
+        headers.put(Headers.EPOCH, Long.toUnsignedString(epoch));
+      }
+      started.start(this, headers);
+      started.request(window);
+      call = started;
+      deferred.forEach(action -> action.accept(started));
+      deferred.clear();
+    }
+
+    @Override
+    public boolean isQueued() {
+      return isQueued;
     }
 
     @Override
@@ -308,9 +347,13 @@ public final class GrpcTransport implements Transport {
 
     @Override
     public void cancel() {
-      act(
-          which -> {
-            which.cancel("cancelled by the client", null);
+      execute(
+          () -> {
+            if (isQueued) {
+              connects.remove(attempt);
+            } else if (call != null) {
+              call.cancel("cancelled by the client", null);
+            }
             end(link.received != receivedBefore);
           });
     }
@@ -347,6 +390,8 @@ public final class GrpcTransport implements Transport {
           () -> {
             if (call != null) {
               action.accept(call);
+            } else if (!hasEnded) {
+              deferred.add(action);
             }
           });
     }

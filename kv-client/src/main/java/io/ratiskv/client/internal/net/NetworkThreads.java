@@ -2,7 +2,9 @@ package io.ratiskv.client.internal.net;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -53,9 +55,12 @@ public final class NetworkThreads {
   private static Resources resources = new Resources();
 
   private record Resources(
-      List<EventLoop> loops, List<ManagedChannel> channels, List<Thread> threads) {
+      List<EventLoop> loops,
+      Map<EventLoop, ConnectQueue> connects,
+      List<ManagedChannel> channels,
+      List<Thread> threads) {
     Resources() {
-      this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+      this(new ArrayList<>(), new HashMap<>(), new ArrayList<>(), new ArrayList<>());
     }
   }
 
@@ -78,6 +83,19 @@ public final class NetworkThreads {
       loops.add(newLoop());
     }
     return loops.get(opened++ % loops.size());
+  }
+
+  /** Returns the queue for the connection attempts on an event loop from {@link #next}. */
+  static synchronized ConnectQueue connects(EventLoop loop) {
+    return resources.connects.computeIfAbsent(loop, NetworkThreads::newConnectQueue);
+  }
+
+  private static ConnectQueue newConnectQueue(EventLoop loop) {
+    return new ConnectQueue(
+        task -> {
+          // A task without a delay could run before the loop polls its connections again.
+          var unused = loop.schedule(task, 1, TimeUnit.MILLISECONDS);
+        });
   }
 
   /**

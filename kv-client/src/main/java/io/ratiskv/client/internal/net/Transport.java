@@ -45,6 +45,14 @@ public interface Transport extends AutoCloseable {
      */
     void send(Supplier<M> message);
 
+    /**
+     * Returns whether the stream still waits in this process for its turn to connect. It calls
+     * {@link Listener#onProgress} just before that wait ends. Thread-safe.
+     */
+    default boolean isQueued() {
+      return false;
+    }
+
     /** Cancels the stream; allowed at any time. The listener must ignore any later calls. */
     void cancel();
 
@@ -67,7 +75,10 @@ public interface Transport extends AutoCloseable {
      */
     void onMessage(M message, Runnable consumed);
 
-    /** Reports that more bytes of a slowly arriving message were received. */
+    /**
+     * Reports that more bytes of a slowly arriving message were received, or that a queued stream
+     * starts to connect.
+     */
     default void onProgress() {}
 
     /**
