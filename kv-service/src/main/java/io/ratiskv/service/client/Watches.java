@@ -37,6 +37,9 @@ public final class Watches extends RangeCalls<Watch> {
   /** The polling interval while changes keep arriving, which saves the apply thread a wake-up. */
   private static final long POLL_MILLIS = 1;
 
+  /** Fewer changes at a time suggest that a client waits for each, so polling would delay it. */
+  private static final int POLL_CHANGES = 16;
+
   final Duration progress;
   final AtomicLong changes = new AtomicLong();
   final AtomicLong restarts = new AtomicLong();
@@ -128,7 +131,7 @@ public final class Watches extends RangeCalls<Watch> {
     position = slice.end();
     version = slice.version();
     changesByWatch.forEach((watch, found) -> watch.run(() -> watch.changed(found, slice)));
-    if (slice.changes().isEmpty()) {
+    if (slice.changes().size() < POLL_CHANGES) {
       from.await(position, () -> thread.execute(this::dispatch));
     } else if (!isPollScheduled) {
       isPollScheduled = true;
