@@ -2,7 +2,9 @@ package io.ratiskv.statemachine.core;
 
 import static java.util.Objects.requireNonNull;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -21,13 +23,17 @@ final class CachedBase implements Base {
   /** The heap that a span takes besides the bytes of its rows and its value. */
   private static final int SPAN_OVERHEAD_BYTES = 200;
 
+  /** Starting a cursor costs about as much as this many steps, and a queue advances row by row. */
+  private static final int READ_AHEAD_ROWS = 16;
+
   /**
    * A range of the base that contains at most one row, at its very end.
    *
    * @param end exclusive
+   * @param tombstones how many deleted rows a cursor passed in this range
    */
   @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-  record Span(Bytes end, @Nullable Bytes row, byte @Nullable [] value) {
+  record Span(Bytes end, @Nullable Bytes row, byte @Nullable [] value, long tombstones) {
     /** Returns the value of a row in this span; null if there is no such row. */
     byte @Nullable [] valueOf(Bytes wanted) {
       return wanted.equals(row) ? value : null;
@@ -86,7 +92,7 @@ final class CachedBase implements Base {
       return span.valueOf(wanted);
     }
     byte[] value = base.get(row);
-    add(wanted, new Span(wanted.successor(), value == null ? null : wanted, value));
+    add(wanted, new Span(wanted.successor(), value == null ? null : wanted, value, 0));
     return value;
   }
 
@@ -132,15 +138,18 @@ final class CachedBase implements Base {
     base.release();
   }
 
-  /** Follows the cached spans as far as they reach, and from there reads and caches the base. */
+  /** Follows the cached spans, and reads a few rows at a time where there are none. */
   private final class CachedCursor implements Cursor {
     private final Bytes end;
+
+    /** The spans from {@link #position} on that were read ahead. */
+    private final Deque<Span> ahead = new ArrayDeque<>();
 
     /** The lowest row that the cursor has not passed. */
     private Bytes position;
 
-    private @Nullable Cursor opened;
     private @Nullable Span current;
+    private long tombstones;
 
     CachedCursor(Bytes from, Bytes end) {
       this.position = from;
@@ -149,11 +158,13 @@ final class CachedBase implements Base {
 
     @Override
     public boolean next() {
+      tombstones = 0;
       while (position.compareTo(end) < 0) {
-        Span cached = opened == null ? spanAt(position) : null;
-        Span span = cached == null ? read() : cached;
+        Span cached = ahead.isEmpty() ? spanAt(position) : ahead.removeFirst();
+        Span span = cached == null ? readAhead() : cached;
         current = span;
         position = span.end();
+        tombstones += span.tombstones();
         if (span.row() != null) {
           return span.row().compareTo(end) < 0;
         }
@@ -161,17 +172,22 @@ final class CachedBase implements Base {
       return false;
     }
 
-    private Span read() {
-      if (opened == null) {
-        opened = base.cursor(position.array(), end.array(), false);
+    /** Reads the next spans from the base, and returns the first. */
+    private Span readAhead() {
+      try (Cursor rows = base.cursor(position.array(), end.array(), false)) {
+        Bytes from = position;
+        while (ahead.size() < READ_AHEAD_ROWS && from.compareTo(end) < 0) {
+          Bytes row = rows.next() ? Bytes.wrap(rows.row()) : null;
+          Span span =
+              row == null
+                  ? new Span(end, null, null, rows.tombstones())
+                  : new Span(row.successor(), row, rows.value(), rows.tombstones());
+          add(from, span);
+          ahead.add(span);
+          from = span.end();
+        }
       }
-      Span span = new Span(end, null, null);
-      if (opened.next()) {
-        Bytes row = Bytes.wrap(opened.row());
-        span = new Span(row.successor(), row, opened.value());
-      }
-      add(position, span);
-      return span;
+      return ahead.removeFirst();
     }
 
     @Override
@@ -186,14 +202,10 @@ final class CachedBase implements Base {
 
     @Override
     public long tombstones() {
-      return opened == null ? 0 : opened.tombstones();
+      return tombstones;
     }
 
     @Override
-    public void close() {
-      if (opened != null) {
-        opened.close();
-      }
-    }
+    public void close() {}
   }
 }

@@ -75,13 +75,17 @@ final class DiskExpiryIndex implements ExpiryIndex {
   @Override
   public List<Bytes> keysOf(long lease) {
     int count = countOf(lease);
-    List<Bytes> keys = new ArrayList<>(count);
-    try (GapWalk walk = layers.walkRows(Rows.ofLease(lease))) {
-      while (keys.size() < count && walk.next()) {
-        keys.add(Rows.expiry(walk.row()).key());
+    // Most leases are short-lived, so all their rows are still in the active tree.
+    List<Bytes> rows = layers.unsealedRows(Rows.ofLease(lease));
+    if (rows.size() < count) {
+      rows = new ArrayList<>(count);
+      try (GapWalk walk = layers.walkRows(Rows.ofLease(lease))) {
+        while (rows.size() < count && walk.next()) {
+          rows.add(walk.row());
+        }
       }
     }
-    return keys;
+    return rows.stream().map(row -> Rows.expiry(row).key()).toList();
   }
 
   @Override

@@ -153,6 +153,17 @@ final class Layers implements Values {
     return new GapWalk(current(), gaps, rows);
   }
 
+  /** Returns the existing rows of a range that were written since the last seal began, in order. */
+  List<Bytes> unsealedRows(KeyRange range) {
+    List<Bytes> rows = new ArrayList<>();
+    for (RadixWalk walk = new RadixWalk(active.root(), range, false); walk.next(); ) {
+      if (((RowChange) walk.value()).now != null) {
+        rows.add(walk.key());
+      }
+    }
+    return rows;
+  }
+
   @Override
   public KeySelection select(Bytes prefix, Selector selector, int limit) {
     return WalkSelection.of(this, prefix, selector, limit);
