@@ -51,10 +51,12 @@ class CloseTest {
     stream.open(9);
     stream.takeBatch();
     client.put("k", "v");
+    stream.takeBatch();
     CompletableFuture<PutResult> unsent = client.put("k", "v");
     CompletableFuture<GetResult> read = client.get("k");
     client.close();
 
+    stream.assertNothingSent();
     assertThat(sent).isDone();
     assertThat(unsent).isDone();
     assertThat(read).isDone();

@@ -13,6 +13,7 @@ import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +31,7 @@ class DeadlineTest {
   private final KvClient client = Harness.scripted(transport).maxPendingOperations(20).build();
   private final AsyncKvClient async = client.async();
   private final AsyncKvClient hasty = async.withTimeout(SHORT);
+  private final AsyncKvClient lessHasty = async.withTimeout(Harness.LONGER_THAN_A_PAUSE);
 
   @AfterEach
   void close() {
@@ -87,6 +89,7 @@ class DeadlineTest {
         .hasMessageContaining("knows no leader");
   }
 
+  @Slow
   @Test
   void aTimeoutMessageIncludesTheLimitOfAnOverloadedServer() {
     CompletableFuture<GetResult> first = async.get("k");
@@ -94,7 +97,7 @@ class DeadlineTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.reply(Messages.found(stream.takeRead(), 0, List.of("v")));
     result(first);
-    CompletableFuture<GetResult> late = hasty.get("k");
+    CompletableFuture<GetResult> late = lessHasty.get("k");
     Refusal.Builder refusal =
         Messages.refusal(stream.take(), Code.OVERLOADED).setActual(70_001).setLimit(70_000);
     stream.reply(ServerMessage.newBuilder().setRefusal(refusal).build());
@@ -105,14 +108,15 @@ class DeadlineTest {
         .hasMessageNotContaining("OVERLOADED");
   }
 
+  @Slow
   @Test
   void aTimeoutMessageReportsTheLeadersRejectionInsteadOfALaterRedirect() {
     ServerMessage redirect = Messages.welcome("c", "n2", Messages.leader("n1", "h1:1"));
     var unused = async.get("k");
     transport.accept().reply(redirect);
     ScriptedTransport.Session leader = transport.accept();
-    CompletableFuture<GetResult> late = hasty.get("k");
-    CompletableFuture<Long> lateScan = hasty.count(KeyRange.all());
+    CompletableFuture<GetResult> late = lessHasty.get("k");
+    CompletableFuture<Long> lateScan = lessHasty.count(KeyRange.all());
     Refusal.Builder refusal =
         Messages.refusal(ClientMessage.getDefaultInstance(), Code.OVERLOADED)
             .setMessage("10001 streams, the limit is 10000");
@@ -124,9 +128,9 @@ class DeadlineTest {
         .hasMessageContaining("last error: h1:1 rejected: OVERLOADED: 10001 streams");
   }
 
+  @Slow
   @Test
   void aCallBeyondThePendingCallLimitFailsImmediately() {
-    AsyncKvClient lessHasty = async.withTimeout(Duration.ofSeconds(2));
     List<KvFuture<PutResult>> admitted =
         IntStream.range(0, 20).mapToObj(i -> lessHasty.put("k", "v" + i)).toList();
     OverloadedException failure = failure(async.put("k", "v"), OverloadedException.class);

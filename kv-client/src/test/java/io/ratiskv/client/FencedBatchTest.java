@@ -19,6 +19,7 @@ import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Fence;
 import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +36,7 @@ class FencedBatchTest {
   private final AsyncKvClient hasty = client.withTimeout(Duration.ofMillis(300));
 
   /** Its timeout is long enough for calls to be sent even if they must wait for a connection. */
-  private final AsyncKvClient lessHasty = client.withTimeout(Duration.ofSeconds(2));
+  private final AsyncKvClient lessHasty = client.withTimeout(Harness.LONGER_THAN_A_PAUSE);
 
   @AfterEach
   void close() {
@@ -150,6 +151,7 @@ class FencedBatchTest {
     assertThat(result(resolve)).isEqualTo(NEVER_APPLIED);
   }
 
+  @Slow
   @Test
   void aBatchIsNotFencedWhileACallerWaitsForIt() {
     CompletableFuture<PutResult> late = lessHasty.put("k", "late");
@@ -168,11 +170,12 @@ class FencedBatchTest {
     assertThat(result(patient).version()).isEqualTo(11);
   }
 
+  @Slow
   @Test
   void aBatchIsFencedOnceItsLastCallerHasTimedOut() {
     CompletableFuture<PutResult> late = lessHasty.put("k", "late");
     CompletableFuture<PutResult> later =
-        client.withTimeout(Duration.ofSeconds(4)).put("k", "later");
+        client.withTimeout(Harness.LONGER_THAN_A_PAUSE.plusSeconds(1)).put("k", "later");
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     stream.takeBatch();

@@ -12,7 +12,19 @@ import java.util.concurrent.TimeoutException;
 
 /** Helpers for the client's tests. */
 final class Harness {
-  /** Timeouts for tests that wait for one to expire. */
+  /** A timeout that a test waits for, but only after steps that a busy machine may delay. */
+  static final Duration LONGER_THAN_A_PAUSE = Duration.ofSeconds(3);
+
+  /** Timeouts for tests in which one server is silent, and all others must respond in time. */
+  static final Tuning SILENCE_LONGER_THAN_A_PAUSE =
+      Tuning.of(
+          LONGER_THAN_A_PAUSE,
+          LONGER_THAN_A_PAUSE.multipliedBy(2),
+          Duration.ofMillis(5),
+          Duration.ofMillis(1),
+          Duration.ofMillis(20));
+
+  /** Timeouts for tests that wait for one to expire, and allow any other to expire too. */
   static final Tuning SHORT_TIMEOUTS =
       Tuning.of(
           Duration.ofMillis(500),

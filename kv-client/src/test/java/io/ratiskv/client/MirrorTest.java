@@ -97,11 +97,8 @@ class MirrorTest {
 
   @Test
   void awaitVersionReportsTheCurrentVersionWhenItTimesOut() {
-    CompletableFuture<Mirror> opening =
-        inBackground(() -> client.withTimeout(Duration.ofMillis(500)).mirror(RANGE));
-    ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
-    server.reply(state(5, "a1"));
-    Mirror mirror = Harness.result(opening);
+    Mirror mirror = client.async().withTimeout(Duration.ofMillis(500)).mirror(RANGE);
+    transport.acceptWatch().reply(state(5, "a1"));
     assertThatThrownBy(() -> mirror.awaitVersion(6))
         .isInstanceOf(DeadlineExceededException.class)
         .hasMessageStartingWith("mirror: timed out at version 5 while waiting for 6");

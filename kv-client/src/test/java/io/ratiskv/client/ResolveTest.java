@@ -20,6 +20,7 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Fence;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +39,7 @@ class ResolveTest {
   private final AsyncKvClient hasty = client.withTimeout(Duration.ofMillis(300));
 
   /** Its timeout is long enough for calls to be sent even if they must wait for a connection. */
-  private final AsyncKvClient lessHasty = client.withTimeout(Duration.ofSeconds(2));
+  private final AsyncKvClient lessHasty = client.withTimeout(Harness.LONGER_THAN_A_PAUSE);
 
   @AfterEach
   void close() {
@@ -56,6 +57,7 @@ class ResolveTest {
     assertThat(failure(hasty.get("k"), DeadlineExceededException.class).requestId()).isEmpty();
   }
 
+  @Slow
   @Test
   void aRequestIdConsistsOfEpochSessionSequenceAndPosition() {
     CompletableFuture<PutResult> a = lessHasty.put("k", "a");
@@ -67,6 +69,7 @@ class ResolveTest {
     assertThat(unknown(b)).hasToString("3-9-1-1");
   }
 
+  @Slow
   @Test
   void aLateReplyIsCachedForALaterResolve() {
     CompletableFuture<PutResult> put = lessHasty.put("k", "v");

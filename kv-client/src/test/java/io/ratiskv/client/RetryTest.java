@@ -153,11 +153,14 @@ class RetryTest {
       ScriptedTransport.Session stream = other.welcome();
       stream.open(9);
       Batch refused = stream.takeBatch();
+      long start = System.nanoTime();
       stream.reply(refused(refused, Code.OVERLOADED));
       slowClient.put("k", "b");
       slowClient.get("k");
-      stream.assertNothingSent();
       assertThat(stream.takeBatch()).isEqualTo(refused);
+      assertThat(System.nanoTime() - start)
+          .as("later calls do not end the backoff, which jitter shortens by at most half")
+          .isGreaterThanOrEqualTo(slow.minBackoffNanos() / 2);
       assertThat(values(stream.takeBatch())).containsExactly("b");
       assertThat(stream.takeRead().getAfterSequence()).isEqualTo(2);
     }

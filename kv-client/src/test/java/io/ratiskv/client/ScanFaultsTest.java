@@ -12,6 +12,7 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
+import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -146,9 +147,10 @@ class ScanFaultsTest {
     assertThat(result(count)).isEqualTo(7);
   }
 
+  @Slow
   @Test
   void aScanIsRetriedWhenItsServerDoesNotRespond() {
-    try (KvClient hasty = Harness.scripted(transport).tuning(Harness.SHORT_TIMEOUTS).build()) {
+    try (KvClient hasty = Harness.scripted(transport).tuning(Harness.SILENCE_LONGER_THAN_A_PAUSE).build()) {
       CompletableFuture<Long> count = hasty.async().count(KeyRange.all());
       ServerEnd<ScanRequest, ScanReply> silent = transport.acceptScan();
       transport.acceptScan().reply(LAST);
@@ -164,6 +166,7 @@ class ScanFaultsTest {
     failure(count, AccessDeniedException.class);
   }
 
+  @Slow
   @Test
   void theTimeoutAppliesToEachReplyOfAScan() {
     KvClient hasty = client.withTimeout(Duration.ofMillis(100));
@@ -174,11 +177,11 @@ class ScanFaultsTest {
     await().until(transport.acceptScan()::isCancelled);
 
     Collector collector = new Collector(Long.MAX_VALUE);
-    hasty.async().scan(KeyRange.all()).subscribe(collector);
+    client.async().withTimeout(Harness.LONGER_THAN_A_PAUSE).scan(KeyRange.all()).subscribe(collector);
     acceptLargeScan().reply(page("a"));
     assertThat(failure(collector.end(), DeadlineExceededException.class))
         .hasMessageContaining(
-            "after 1 entries: timed out after 100 ms; last error: h1:1 stopped sending");
+            "after 1 entries: timed out after 3000 ms; last error: h1:1 stopped sending");
   }
 
   /** The discarded first reply must not reset the scan's timeout. */

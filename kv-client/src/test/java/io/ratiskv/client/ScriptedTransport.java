@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.Transport;
+import io.ratiskv.protocol.RecentMinimum;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Fence;
@@ -16,6 +18,7 @@ import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
+import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -25,7 +28,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/** Lets a test play the server: the test takes each client message and chooses the response. */
+/**
+ * Lets a test play the server: the test takes each client message and chooses the response.
+ *
+ * <p>The client sees a round-trip time of zero, however long the test takes to respond. So while
+ * two batches are in flight, only a response or enough queued calls release the next one.
+ */
 final class ScriptedTransport implements Transport {
   private static final long TIMEOUT_SECONDS = 20;
 
@@ -40,9 +48,24 @@ final class ScriptedTransport implements Transport {
 
   @Override
   public Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener) {
+    if (listener instanceof Connection connection) {
+      fixRoundTripAtZero(connection);
+    }
     Session session = new Session(endpoint, listener);
     sessions.add(session);
     return session;
+  }
+
+  /** Adds a sample of zero that is dated in the future, so that no later sample replaces it. */
+  private static void fixRoundTripAtZero(Connection connection) {
+    try {
+      Field latency = Connection.class.getDeclaredField("latency");
+      latency.setAccessible(true);
+      long future = System.nanoTime() + TimeUnit.DAYS.toNanos(1);
+      ((RecentMinimum) latency.get(connection)).add(0, future);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("cannot set the round-trip time", e);
+    }
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
+import io.ratiskv.testing.Slow;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -299,9 +300,10 @@ class WatchTest {
   }
 
   /** A hung server sends nothing, and a watch alone awaits no response, so the client must ping. */
+  @Slow
   @Test
   void aWatchFailsOverFromAHungLeaderAsSoonAsThereIsANewLeader() {
-    try (KvClient other = Harness.scripted(transport).tuning(Harness.SHORT_TIMEOUTS).build()) {
+    try (KvClient other = Harness.scripted(transport).tuning(Harness.SILENCE_LONGER_THAN_A_PAUSE).build()) {
       other.watch(RANGE, recorder);
       ServerEnd<WatchRequest, WatchReply> frozen = transport.acceptWatch();
       frozen.reply(state(5));
