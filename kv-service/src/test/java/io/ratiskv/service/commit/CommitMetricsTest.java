@@ -17,7 +17,7 @@ class CommitMetricsTest {
     FakeClient client = new FakeClient();
     PrometheusRegistry metrics = new PrometheusRegistry();
     Committer committer =
-        new Committer(ServiceLimits.DEFAULT, raft, raft, metrics, System::nanoTime);
+        new Committer(ServiceLimits.DEFAULT, raft, raft, metrics, FakeRaft.STOPPED);
     raft.holdLeadershipChecks();
     committer.start(raft);
     committer.offer(client.open(1));

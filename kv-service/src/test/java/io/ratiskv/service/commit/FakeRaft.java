@@ -45,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * rejected, and when a leadership check completes.
  */
 public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
+  /** A clock on which a leadership check never times out, however long the test holds it. */
+  static final LongSupplier STOPPED = () -> 0;
+
   private static final RaftPeerId ID = RaftPeerId.valueOf("n1");
   private static final RaftGroupId GROUP = RaftGroupId.randomId();
 
@@ -69,7 +72,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   private volatile long term = 1;
   private volatile long appliedTerm;
   private volatile long appliedNanos;
-  private volatile LongSupplier clock = System::nanoTime;
+  private volatile LongSupplier clock = STOPPED;
   private volatile boolean leader = true;
   private volatile boolean steppingDown;
   private volatile @Nullable Error submitFailure;
@@ -77,9 +80,9 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   private volatile CompletableFuture<Void> mayBeSubmitted = CompletableFuture.completedFuture(null);
   private final BlockingQueue<String> fatals = new LinkedBlockingQueue<>();
 
-  /** Creates a committer without starting it. */
+  /** Creates a committer whose clock is stopped, without starting it. */
   public Committer committer() {
-    return committer(ServiceLimits.DEFAULT, System::nanoTime);
+    return committer(ServiceLimits.DEFAULT, STOPPED);
   }
 
   /** Creates a committer with the given limits and clock, without starting it. */
