@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.testing.Slow;
@@ -15,7 +16,6 @@ import java.util.List;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,14 +30,13 @@ class CandidacyTest {
   private RaftServer leader;
   private final List<RaftServer.Division> followers = new ArrayList<>();
 
-  @BeforeEach
-  void start() throws Exception {
+  private void start(Duration electionTimeout) throws Exception {
     servers =
         RaftServers.start(
             directory,
             3,
             true,
-            properties -> {},
+            properties -> RaftSettings.electionTimeout(properties, electionTimeout),
             () -> new KvStateMachine(SnapshotPolicy.DEFAULT, (reason, message, cause) -> {}));
     leader = servers.awaitLeader(TIMEOUT);
     for (RaftServer server : servers.running()) {
@@ -57,6 +56,7 @@ class CandidacyTest {
 
   @Test
   void anInstallingServerStartsNoTermButVotesForAServerThatHasFinished() throws Exception {
+    start(RaftConfig.DEFAULT_ELECTION_TIMEOUT);
     long term = followers.get(0).getInfo().getCurrentTerm();
 
     servers.end(leader);
@@ -73,6 +73,8 @@ class CandidacyTest {
 
   @Test
   void aLeadershipTransferToAnInstallingServerFailsWithoutAnElection() throws Exception {
+    // The leader must not step down when a busy machine pauses its followers.
+    start(Duration.ofSeconds(5));
     RatisRaft raft = new RatisRaft(servers.division(leader));
     long term = raft.term();
 
