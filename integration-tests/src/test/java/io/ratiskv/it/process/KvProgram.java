@@ -15,7 +15,8 @@ import java.util.stream.Collectors;
  * Runs {@code kv} in a separate process, from the classes of this build.
  *
  * <p>The tests start hundreds of servers. Like the launcher, they use a class data sharing archive,
- * which halves the startup time.
+ * which halves the startup time. Like the test JVMs, they skip bytecode verification; that matters
+ * most to the programs of earlier releases, which cannot use the archive.
  */
 final class KvProgram {
   private static final String MAIN = "io.ratiskv.cli.Kv";
@@ -24,7 +25,9 @@ final class KvProgram {
           "-Xmx256m",
           "-XX:+UseSerialGC",
           "-XX:TieredStopAtLevel=1",
-          "-XX:CompileThresholdScaling=5");
+          "-XX:CompileThresholdScaling=5",
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:-BytecodeVerificationRemote");
   private static final Path HERE = Path.of("").toAbsolutePath();
   private static final List<String> ARCHIVE = archive();
 
