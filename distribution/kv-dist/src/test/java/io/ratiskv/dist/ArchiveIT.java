@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the unpacked archive works. {@link ManualIT} covers everything else. */
+/** Tests that the unpacked archive works. The manuals' tests cover everything else. */
 class ArchiveIT {
   @Test
   void theUnpackedArchiveStartsAClusterThatStoresAValueInRocksDb(@TempDir Path directory)

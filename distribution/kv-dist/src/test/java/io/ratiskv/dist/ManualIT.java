@@ -1,165 +1,31 @@
 package io.ratiskv.dist;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
-
 import io.ratiskv.testing.Slow;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the commands in the manuals against the archive that the build creates. */
+/** Runs the commands in the manuals, except for those of {@link ManualOperationsIT}. */
 @Slow
 class ManualIT {
-  /** The operations manual starts over a hundred JVMs, while other modules' tests use the CPUs. */
-  private static final int MINUTES_PER_PAGE = 15;
-
   /** One directory for all pages, so that they share the class data archives. */
   @TempDir static Path folder;
 
-  /**
-   * Creates the class data archives, which halve each command's time. The pages unpack the same
-   * files again on top of this installation.
-   */
+  private static ManualShell shell;
+
   @BeforeAll
   static void install() throws Exception {
-    Bash.run(
-        folder,
-        "cp \"$1\" .; tar -xzf \"$1\"; ratis-kv-*/bin/kv --create-class-archive",
-        Packages.ARCHIVE);
+    shell = ManualShell.install(folder, 14_000);
   }
 
   @ParameterizedTest
-  @Timeout(value = MINUTES_PER_PAGE + 1, unit = TimeUnit.MINUTES)
-  @ValueSource(
-      strings = {
-        "quickstart.md",
-        "client.md",
-        "recipes.md",
-        "http.md",
-        "operations.md",
-        "embedded.md"
-      })
+  @Timeout(value = ManualShell.MINUTES_PER_PAGE + 1, unit = TimeUnit.MINUTES)
+  @ValueSource(strings = {"quickstart.md", "client.md", "recipes.md", "http.md", "embedded.md"})
   void everyCommandPrintsTheOutputShownInTheManual(String page) throws Exception {
-    runCommands(page);
-  }
-
-  @Test
-  void theRollingRestartStopsNoFurtherServerAfterOneHasFailed() throws Exception {
-    String loop =
-        Manual.read(Files.readString(Path.of("../../docs", "operations.md"))).commands().stream()
-            .map(Manual.Command::line)
-            .filter(line -> line.contains("stop $n; start $n"))
-            .findFirst()
-            .orElseThrow();
-
-    run("stop() { echo $1 >> stopped; }; start() { :; }; kv() { return 6; }\n" + loop);
-
-    assertThat(folder.resolve("stopped")).hasContent("n1");
-  }
-
-  private void runCommands(String page) throws Exception {
-    assumeThat(!page.equals("http.md") || Programs.isOnPath("curl")).as("curl").isTrue();
-    Manual manual = Manual.read(Files.readString(Path.of("../../docs", page)));
-    assertThat(manual.commands()).hasSizeGreaterThan(3);
-    for (Manual.Program program : manual.programs()) {
-      Files.writeString(folder.resolve(program.name()), program.source());
-    }
-
-    String failure = run(script(manual));
-
-    for (int i = 0; i < manual.commands().size(); i++) {
-      Manual.Command command = manual.commands().get(i);
-      assertThat(printed(i)).as(command.line() + failure).exists();
-      if (!command.printed().isEmpty()) {
-        assertThat(lines(printed(i))).as(command.line() + failure).matches(command.pattern());
-      }
-    }
-    assertThat(failure).isEmpty();
-  }
-
-  /** Returns a command's output without the JVM's Netty warnings, and with a final newline. */
-  private static String lines(Path printed) throws IOException {
-    String text = Files.readString(printed);
-    if (Runtime.version().feature() >= 24) {
-      text = text.replaceAll("(?m)^(WARNING: .*\n)+\n?", "");
-    }
-    return text.isEmpty() || text.endsWith("\n") ? text : text + "\n";
-  }
-
-  private Path printed(int command) {
-    return folder.resolve("printed." + command);
-  }
-
-  /**
-   * Returns a script that runs all commands in one shell and exits at the first failure. Like a
-   * reader's shell it has no {@code set -e}, which would stop a loop that does not check for errors
-   * itself.
-   */
-  private String script(Manual manual) throws IOException {
-    StringBuilder script = new StringBuilder("set -u\n");
-    // The pages share a directory, so remove what the previous page left.
-    script.append("rm -rf enough kv-data*\n");
-    // Stop a background writer first, or it would wait for servers that are gone.
-    script.append("end() { touch enough; [ -z \"${load:-}\" ] || wait $load; ");
-    script.append("kill $(jobs -p) 2> /dev/null; wait; }\n");
-    script.append("trap 'end || true' EXIT\n");
-    int port = Ports.freeBlock(32_000);
-    for (int i = 0; i < manual.commands().size(); i++) {
-      String line = manual.commands().get(i).line();
-      if (line.startsWith("kv dev")) {
-        script.append(elsewhere("export KV_ENDPOINTS=${KV_ENDPOINTS:-127.0.0.1:7001}\n", port));
-      }
-      script.append("{\n").append(elsewhere(line, port)).append("\n} > ").append(printed(i));
-      script.append(" 2>&1 || exit\n");
-      if (line.startsWith("kv dev")) {
-        script.append(
-            "until kv status > status.txt 2>&1; do kill -0 $! || exit; sleep 0.2; done\n");
-      }
-    }
-    return script.toString();
-  }
-
-  /** Replaces the manual's default ports, which may be in use, with free ones. */
-  private static String elsewhere(String line, int port) {
-    return line.replace("kv dev", "kv dev --port " + (port + 1))
-        .replace(":700", ":" + port / 10)
-        .replace(":710", ":" + (port / 10 + 10))
-        .replace(":720", ":" + (port / 10 + 20));
-  }
-
-  /** Runs a script, and returns a description of its failure, or an empty string. */
-  private String run(String script) throws IOException, InterruptedException {
-    Path log = folder.resolve("script.log");
-    Path file = Files.writeString(folder.resolve("script.sh"), script);
-    ProcessBuilder builder =
-        new ProcessBuilder("bash", file.toString())
-            .directory(folder.toFile())
-            .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile());
-    // These processes live for seconds, so the optimizing compiler would only waste CPU time.
-    builder
-        .environment()
-        .put(
-            "KV_JAVA_OPTS",
-            "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5");
-    Process process = builder.start();
-    try {
-      boolean ended = process.waitFor(MINUTES_PER_PAGE, TimeUnit.MINUTES);
-      String how = ended ? "ended with " + process.exitValue() : "did not end";
-      return ended && process.exitValue() == 0
-          ? ""
-          : "; the script " + how + ": " + Files.readString(log);
-    } finally {
-      process.destroy();
-    }
+    shell.runCommands(page);
   }
 }
