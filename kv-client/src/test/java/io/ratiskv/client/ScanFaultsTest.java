@@ -150,7 +150,8 @@ class ScanFaultsTest {
   @Slow
   @Test
   void aScanIsRetriedWhenItsServerDoesNotRespond() {
-    try (KvClient hasty = Harness.scripted(transport).tuning(Harness.SILENCE_LONGER_THAN_A_PAUSE).build()) {
+    try (KvClient hasty =
+        Harness.scripted(transport).tuning(Harness.SILENCE_LONGER_THAN_A_PAUSE).build()) {
       CompletableFuture<Long> count = hasty.async().count(KeyRange.all());
       ServerEnd<ScanRequest, ScanReply> silent = transport.acceptScan();
       transport.acceptScan().reply(LAST);
@@ -177,7 +178,11 @@ class ScanFaultsTest {
     await().until(transport.acceptScan()::isCancelled);
 
     Collector collector = new Collector(Long.MAX_VALUE);
-    client.async().withTimeout(Harness.LONGER_THAN_A_PAUSE).scan(KeyRange.all()).subscribe(collector);
+    client
+        .async()
+        .withTimeout(Harness.LONGER_THAN_A_PAUSE)
+        .scan(KeyRange.all())
+        .subscribe(collector);
     acceptLargeScan().reply(page("a"));
     assertThat(failure(collector.end(), DeadlineExceededException.class))
         .hasMessageContaining(

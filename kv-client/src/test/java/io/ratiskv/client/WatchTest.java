@@ -303,7 +303,8 @@ class WatchTest {
   @Slow
   @Test
   void aWatchFailsOverFromAHungLeaderAsSoonAsThereIsANewLeader() {
-    try (KvClient other = Harness.scripted(transport).tuning(Harness.SILENCE_LONGER_THAN_A_PAUSE).build()) {
+    try (KvClient other =
+        Harness.scripted(transport).tuning(Harness.SILENCE_LONGER_THAN_A_PAUSE).build()) {
       other.watch(RANGE, recorder);
       ServerEnd<WatchRequest, WatchReply> frozen = transport.acceptWatch();
       frozen.reply(state(5));
