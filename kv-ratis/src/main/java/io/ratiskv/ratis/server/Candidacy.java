@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server;
 
 import io.ratiskv.statemachine.KvStateMachine;
 import java.util.Collections;
+import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Its vote requests fail before they are sent. An election begins with a pre-vote, so no term
  * changes. A leadership transfer skips the pre-vote, so {@link PeerInterceptor} rejects it.
+ *
+ * <p>Any vote request also {@linkplain RaftSettings#endFirstElectionTimeout ends} the sender's
+ * short first election timeout.
  */
 final class Candidacy {
   static final String REASON = "the server is installing a snapshot and cannot become the leader";
@@ -37,7 +41,8 @@ final class Candidacy {
         && machine.isInstalling();
   }
 
-  private static synchronized boolean isFromSuspended(RaftRpcRequestProto request) {
+  /** Returns the sender of a request, and any stopped predecessor that is still registered. */
+  private static synchronized List<RaftServer.Division> senders(RaftRpcRequestProto request) {
     return SERVERS.stream()
         .filter(server -> server.getId().toByteString().equals(request.getRequestorId()))
         .filter(
@@ -47,7 +52,7 @@ final class Candidacy {
                     .getGroupId()
                     .toByteString()
                     .equals(request.getRaftGroupId().getId()))
-        .anyMatch(Candidacy::isSuspended);
+        .toList();
   }
 
   /** Wraps an outgoing call of {@code requestVote}. */
@@ -57,7 +62,11 @@ final class Candidacy {
 
       @Override
       public void sendMessage(Q request) {
-        isCancelled = isFromSuspended(PeerInterceptor.parties(request));
+        List<RaftServer.Division> senders = senders(PeerInterceptor.parties(request));
+        for (RaftServer.Division sender : senders) {
+          RaftSettings.endFirstElectionTimeout(sender.getRaftServer().getProperties());
+        }
+        isCancelled = senders.stream().anyMatch(Candidacy::isSuspended);
         if (isCancelled) {
           cancel(REASON, null);
         } else {

@@ -67,6 +67,19 @@ public final class RaftSettings {
     RaftServerConfigKeys.setStagingTimeout(properties, time(timeouts.staging()));
   }
 
+  /**
+   * Replaces the short first election timeout of a running server with the regular one. Ratis also
+   * uses it as the deadline for votes, so a new candidate would start one term after another if its
+   * voters take longer to connect and to write their votes. Idempotent and thread-safe.
+   */
+  static void endFirstElectionTimeout(RaftProperties properties) {
+    // The maximum is raised first, because Ratis may read both meanwhile.
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+        properties, RaftServerConfigKeys.Rpc.timeoutMax(properties));
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
+        properties, RaftServerConfigKeys.Rpc.timeoutMin(properties));
+  }
+
   private static void log(RaftProperties properties, long segmentBytes) {
     // The default sleeps for a millisecond between two messages to a follower.
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
