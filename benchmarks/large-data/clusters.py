@@ -149,6 +149,8 @@ class Ours(Cluster):
     def __init__(self, name, work, port, cap_bytes, archive, heap, settings):
         super().__init__(name, work, port, cap_bytes)
         self.kv, self.heap, self.settings = archive / "bin/kv", heap, settings
+        # The baseline may be a release without this option, which creates the archive on first use.
+        subprocess.run([self.kv, "--create-class-archive"], check=False)
         self.class_path = ":".join(str(jar) for jar in (archive / "lib").glob("*.jar") if "logback" not in jar.name)
         self.members = ",".join(f"n{i}={self.address(i, 0)}/{self.address(i, 1)}" for i in SERVERS)
 
