@@ -36,7 +36,7 @@ final class CachedBase implements Base {
   record Span(Bytes end, @Nullable Bytes row, byte @Nullable [] value, long tombstones) {
     /** Returns the value of a row in this span; null if there is no such row. */
     byte @Nullable [] valueOf(Bytes wanted) {
-      return wanted.equals(row) ? value : null;
+      return row != null && wanted.equals(row) ? value : null;
     }
   }
 

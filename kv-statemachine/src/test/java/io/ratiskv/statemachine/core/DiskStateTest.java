@@ -193,6 +193,17 @@ class DiskStateTest {
         .containsExactly("absent", "new", "new");
   }
 
+  @Test
+  void aLeaseEndsWithItsSealedAndItsUnsealedKeys() throws IOException {
+    client.send(Leases.open(7, 1_000), put("a", ""), Leases.attach("a", 7));
+    disk.seal();
+    client.send(put("b", ""), Leases.attach("b", 7));
+
+    client.send(Leases.close(7));
+
+    assertThat(state.keys()).isZero();
+  }
+
   private void sendEach(int count, IntFunction<Operation> operation) {
     client.send(IntStream.range(0, count).mapToObj(operation).toArray(Operation[]::new));
   }
