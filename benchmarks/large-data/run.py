@@ -89,16 +89,24 @@ def queue():
     with ours("rocksdb") as kv:
         kv.start()
         kv.await_ready()
-        kv.ask(f"jobs {args.jobs}")
-        kv.ask(f"work {args.workers}")
-        say("tenth", "jobs per second")
-        done = 0
-        for tenth in range(1, 11):
-            begin, before = time.time(), done
-            while done < args.jobs * tenth / 10:
-                time.sleep(0.2)
-                done += kv.ask("report")["calls"]
-            say(tenth, f"{(done - before) / (time.time() - begin):,.0f}")
+        # Without a warm-up, the first tenth would be slow anyway.
+        drain(kv, args.jobs // 10)
+        say("jobs per second in each tenth", *(f"{rate:,.0f}" for rate in drain(kv, args.jobs)))
+
+
+def drain(kv, jobs):
+    """Fills the queue and empties it. Returns the rate of each tenth."""
+    kv.ask(f"jobs {jobs}")
+    done = kv.ask(f"work {args.workers}")["calls"]
+    rates = []
+    for tenth in range(1, 11):
+        begin, before = time.time(), done
+        while done < jobs * tenth / 10:
+            time.sleep(0.2)
+            done += kv.ask("report")["calls"]
+        rates.append((done - before) / (time.time() - begin))
+    kv.ask("stop")
+    return rates
 
 
 def large():
