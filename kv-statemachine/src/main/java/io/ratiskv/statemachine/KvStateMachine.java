@@ -168,8 +168,9 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Passes the state to {@code reader} if all entries up to {@code index} are applied; otherwise
-   * returns false. No entry is applied meanwhile, so {@code reader} must be quick.
+   * Passes the state to {@code reader} if all entries up to {@code index} are applied and none has
+   * failed; otherwise returns false. No entry is applied meanwhile, so {@code reader} must be
+   * quick.
    *
    * <p>Any thread may call this, but it must not hold a lock that {@code reader} or an {@link
    * EntryListener} takes. Both are called with this class's lock held, which is therefore the
@@ -178,6 +179,10 @@ public final class KvStateMachine extends BaseStateMachine {
   public boolean readAt(long index, Consumer<KvState> reader) {
     applying.lock();
     try {
+      if (hasFailed) {
+        // An embedded server keeps running for a moment, with half of a transaction in its state.
+        return false;
+      }
       if (isEmpty || isLoading || getLastAppliedTermIndex().getIndex() < index) {
         return false;
       }

@@ -1,10 +1,15 @@
 package io.ratiskv.statemachine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.OpenSession;
+import io.ratiskv.statemachine.core.EntryListener;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.Reply;
+import io.ratiskv.statemachine.core.StorageException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -84,6 +89,22 @@ class ReadAtTest {
     assertThat(results).containsExactly(true, false);
   }
 
+  @Test
+  void anEntryThatFailedHalfwayIsNeverRead() {
+    apply(1);
+    EntryListener failing =
+        new EntryListener() {
+          @Override
+          public void replied(KvState state, int position, Reply reply) {
+            throw new StorageException("cannot read", false, null);
+          }
+        };
+
+    assertThatThrownBy(() -> apply(2, failing)).hasMessageContaining("could not apply");
+
+    assertThat(machine.readAt(0, state -> fail())).isFalse();
+  }
+
   private static void fail() {
     throw new AssertionError("read too early");
   }
@@ -98,6 +119,10 @@ class ReadAtTest {
 
   /** Applies an entry that opens a session. */
   private void apply(long index) {
+    apply(index, EntryListener.NONE);
+  }
+
+  private void apply(long index, EntryListener listener) {
     ByteString nonce = ByteString.copyFromUtf8(String.format("%016d", index));
     LogEntry entry =
         LogEntry.newBuilder()
@@ -120,6 +145,7 @@ class ReadAtTest {
                             .setLogData(UnsafeByteOperations.unsafeWrap(entry.toByteArray())))
                     .build())
             .build();
+    transaction.setStateMachineContext(new EntryMessage(entry, listener));
     var unused = machine.applyTransaction(transaction);
   }
 }
