@@ -153,13 +153,15 @@ final class Layers implements Values {
     return new GapWalk(current(), gaps, rows);
   }
 
-  /** Returns the existing rows of a range that were written since the last seal began, in order. */
+  /**
+   * Returns the rows of a range that were written since the last seal began, in order. Stops at the
+   * first tombstone, because only {@link #walkRows} can skip a run of them.
+   */
   List<Bytes> unsealedRows(KeyRange range) {
     List<Bytes> rows = new ArrayList<>();
-    for (RadixWalk walk = new RadixWalk(active.root(), range, false); walk.next(); ) {
-      if (((RowChange) walk.value()).now != null) {
-        rows.add(walk.key());
-      }
+    RadixWalk walk = new RadixWalk(active.root(), range, false);
+    while (walk.next() && ((RowChange) walk.value()).now != null) {
+      rows.add(walk.key());
     }
     return rows;
   }

@@ -204,6 +204,21 @@ class DiskStateTest {
     assertThat(state.keys()).isZero();
   }
 
+  @Test
+  void theSearchForUnsealedKeysOfALeasePassesNoTombstone() {
+    Layers layers = new Layers(database.base());
+    ExpiryIndex index = new DiskExpiryIndex(layers);
+    Expiry sealed = new Expiry(0, 7, Bytes.utf8("a"));
+    Expiry unsealed = new Expiry(0, 7, Bytes.utf8("b"));
+    index.add(sealed);
+    layers.seal();
+    index.remove(sealed);
+    index.add(unsealed);
+
+    assertThat(layers.unsealedRows(Rows.ofLease(7))).isEmpty();
+    assertThat(index.keysOf(7)).containsExactly(unsealed.key());
+  }
+
   private void sendEach(int count, IntFunction<Operation> operation) {
     client.send(IntStream.range(0, count).mapToObj(operation).toArray(Operation[]::new));
   }
