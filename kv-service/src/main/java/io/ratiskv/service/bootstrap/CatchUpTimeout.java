@@ -7,6 +7,7 @@ import java.util.List;
 /** Expires when a new member has not come closer to its leader for a while. Not thread-safe. */
 final class CatchUpTimeout {
   private final long timeoutNanos;
+  private final RepeatedSteps repeated = new RepeatedSteps();
   private long progressNanos;
   private List<Long> position;
 
@@ -24,7 +25,8 @@ final class CatchUpTimeout {
    * Returns whether the member has advanced since the last call, and if so restarts the timeout.
    */
   boolean restartIfAdvanced(ServerStatus member, long nowNanos) {
-    if (position.equals(position(member))) {
+    repeated.record(member.getStep(), member.getStepDoneBytes());
+    if (repeated.isOverLimit() || position.equals(position(member))) {
       return false;
     }
     position = position(member);

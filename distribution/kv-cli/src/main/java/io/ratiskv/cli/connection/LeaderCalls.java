@@ -9,6 +9,7 @@ import io.ratiskv.client.Outcome;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.client.Tls;
+import io.ratiskv.service.bootstrap.RepeatedSteps;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
@@ -86,6 +87,7 @@ public final class LeaderCalls implements AutoCloseable {
       BiFunction<KvAdmin, String, R> request, boolean repeatedly, @Nullable String member) {
     long start = System.nanoTime();
     List<Long> position = List.of();
+    RepeatedSteps repeated = new RepeatedSteps();
     KvException unknown = null;
     KvException last = null;
     while (true) {
@@ -103,8 +105,13 @@ public final class LeaderCalls implements AutoCloseable {
         unknown = e.outcome() == Outcome.UNKNOWN ? e : unknown;
         last = e;
       }
-      List<Long> reached = position(member == null ? null : status(member));
-      if (!reached.isEmpty() && !reached.equals(position)) {
+      ServerStatus joining = member == null ? null : status(member);
+      ServerStatus.Step step = joining == null ? null : joining.step();
+      if (step != null) {
+        repeated.record(step.name(), step.doneBytes());
+      }
+      List<Long> reached = position(joining);
+      if (!repeated.isOverLimit() && !reached.isEmpty() && !reached.equals(position)) {
         position = reached;
         start = System.nanoTime();
       }

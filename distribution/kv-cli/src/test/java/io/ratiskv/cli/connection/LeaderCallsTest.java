@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.client.AccessDeniedException;
+import io.ratiskv.client.KvException;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.UnavailableException;
 import io.ratiskv.protocol.v1.AdminGrpc;
@@ -15,9 +16,11 @@ import io.ratiskv.protocol.v1.RemoveMemberRequest;
 import io.ratiskv.protocol.v1.ServerStatus;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.InsecureServerCredentials;
 import org.apache.ratis.thirdparty.io.grpc.Server;
@@ -89,6 +92,22 @@ class LeaderCallsTest {
     assertThat(responses).containsExactly(Status.OK);
   }
 
+  @Test
+  void aMemberWhoseSnapshotKeepsStartingAgainDoesNotDelayTheTimeoutForEver() {
+    responses.addAll(Collections.nCopies(20, Status.ABORTED));
+    responses.add(Status.OK);
+    String endpoint = "127.0.0.1:" + server.getPort();
+
+    try (LeaderCalls calls = new LeaderCalls(List.of(endpoint), Duration.ofMillis(200), null)) {
+      assertThatThrownBy(
+              () ->
+                  calls.callWhileCatchingUp(
+                      endpoint, (admin, leader) -> admin.removeMember(leader, "n1")))
+          .isInstanceOfAny(KvException.class, CommandException.class);
+    }
+    assertThat(responses).contains(Status.OK);
+  }
+
   private void remove() {
     try (LeaderCalls calls = calls()) {
       calls.call((admin, endpoint) -> admin.removeMember(endpoint, "n1"));
@@ -100,9 +119,17 @@ class LeaderCallsTest {
   }
 
   private final class Leader extends AdminGrpc.AdminImplBase {
+    /** Falls with each status, as if a transfer had started again. */
+    private final AtomicLong receivedBytes = new AtomicLong(1_000);
+
     @Override
     public void getStatus(GetStatusRequest request, StreamObserver<ServerStatus> out) {
-      out.onNext(ServerStatus.newBuilder().setRole(ServerStatus.Role.LEADER).build());
+      out.onNext(
+          ServerStatus.newBuilder()
+              .setRole(ServerStatus.Role.LEADER)
+              .setStep("receiving a snapshot")
+              .setStepDoneBytes(receivedBytes.decrementAndGet())
+              .build());
       out.onCompleted();
     }
 
