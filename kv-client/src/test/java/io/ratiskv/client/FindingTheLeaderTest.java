@@ -92,6 +92,25 @@ class FindingTheLeaderTest {
   }
 
   @Test
+  void backoffsAndRedirectsDoNotWaitForThePeriodicTick() {
+    Duration never = Duration.ofHours(1);
+    Tuning withoutTicks =
+        Tuning.of(never, never, never, Duration.ofMillis(1), Duration.ofMillis(5));
+    try (AsyncKvClient other = Harness.scripted(transport).tuning(withoutTicks).buildAsync()) {
+      CompletableFuture<GetResult> get = other.get("k");
+      var unused = other.count(KeyRange.all());
+      transport.accept().disconnect();
+      transport.accept().reply(Messages.welcomeWithoutLeader());
+      transport.accept().reply(Messages.welcome("c", "n1", leader("n3", "h3:3")));
+      ScriptedTransport.Session stream = transport.accept();
+      stream.reply(Messages.welcome("c", "n3", leader("n3", "h3:3")));
+
+      answer(stream, get);
+      assertThat(transport.acceptScan().endpoint()).isEqualTo(new Endpoint("h3", 3));
+    }
+  }
+
+  @Test
   void theClientKeepsRetryingThroughARedirectLoop() {
     CompletableFuture<GetResult> get = client.get("k");
     for (int i = 0; i < 10; i++) {
