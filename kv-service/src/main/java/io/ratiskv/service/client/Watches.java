@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves the watches of all clients. One thread reads each change once from the {@link
  * ChangeHistory}, and sends it to the matching watches. The only cost to the apply thread is waking
- * that thread after an idle period. The public methods are thread-safe.
+ * that thread, unless it polls under heavy load. The public methods are thread-safe.
  */
 public final class Watches extends RangeCalls<Watch> {
   /**

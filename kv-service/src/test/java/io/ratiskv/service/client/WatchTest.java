@@ -181,6 +181,24 @@ class WatchTest {
     assertThat(watches.changes()).isEqualTo(3);
   }
 
+  /** The watch thread polls after a large entry, and waits to be woken after a small one. */
+  @Test
+  void changesInEntriesOfAnySizeArriveWithoutThePeriodicCheck() throws Exception {
+    watches.close();
+    watches = watches(committer, 2, Duration.ofHours(1));
+    FakeCall<WatchReply> call = begin(range().setAfterVersion(3));
+    List<String> expected = new ArrayList<>();
+    for (int size : new int[] {1, 15, 16, 1, 100, 100, 15}) {
+      Operation[] puts = new Operation[size];
+      for (int i = 0; i < size; i++) {
+        puts[i] = put("b/1", "x");
+        expected.add((4 + expected.size()) + " b/1=x");
+      }
+      write(puts);
+      awaitEvents(call, expected.toArray(String[]::new));
+    }
+  }
+
   @Test
   void aWatchReceivesPreviousValuesOnRequest() throws Exception {
     FakeCall<WatchReply> without = begin(range().setAfterVersion(3));
