@@ -132,6 +132,7 @@ class HttpTest {
             "ratiskv_operations_total{kind=\"put\",outcome=\"applied\"} 10.0\n",
             "ratiskv_operations_total{kind=\"append\",outcome=\"applied\"} 1.0\n",
             "ratiskv_pending_requests 0.0\n",
+            "ratiskv_entries_in_flight_limit 32.0\n",
             "ratiskv_certificate_expires_timestamp_seconds{port=\"clients\"} +Inf\n",
             "ratiskv_keys 10.0\n")
         // Ratis's own metric for log sync time.
