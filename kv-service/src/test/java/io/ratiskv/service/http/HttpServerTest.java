@@ -262,7 +262,8 @@ class HttpServerTest {
     int permits = server.permits.availablePermits();
     assertThat(ask("GET /kv/bad HTTP/1.1")).startsWith("HTTP/1.1 500 ");
     assertThat(ask("GET /kv/broken HTTP/1.1")).startsWith("HTTP/1.1 500 ");
-    await().until(() -> server.permits.availablePermits() == permits);
+    // The handler's thread ends with the error, which may be after the response has arrived.
+    await().dontCatchUncaughtExceptions().until(() -> server.permits.availablePermits() == permits);
   }
 
   @ParameterizedTest
