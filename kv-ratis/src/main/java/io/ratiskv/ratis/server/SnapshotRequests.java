@@ -85,12 +85,12 @@ final class SnapshotRequests implements Iterator<InstallSnapshotRequestProto>, A
   }
 
   private byte[] read() {
-    // A seal may finish between Ratis's choice of a snapshot and its opening. Ratis then retries.
-    if (content.index() != last.getIndex()) {
-      throw new IllegalStateException(
-          "the snapshot at index " + last.getIndex() + " was replaced by " + content.index());
-    }
     try {
+      // A seal may finish between Ratis's choice of a snapshot and its opening. Ratis then retries.
+      if (content.index() != last.getIndex()) {
+        throw new IOException(
+            "the snapshot at index " + last.getIndex() + " was replaced by " + content.index());
+      }
       return content.bytes().readNBytes(SnapshotChunks.CHUNK_BYTES);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
