@@ -57,7 +57,7 @@ final class CachedBase implements Base {
     return base;
   }
 
-  /** Empties the cache for good, because slow readers can keep many old bases reachable. */
+  /** Empties and disables the cache, because slow readers can keep many old bases reachable. */
   void retire() {
     isRetired = true;
     spans.clear();
