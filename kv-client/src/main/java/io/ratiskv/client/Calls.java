@@ -279,7 +279,7 @@ final class Calls {
     if (listener != null) {
       notifyListener(listener, kind, call);
     }
-    if (failure != null && failure.kind() == Failure.Kind.CANCELLED) {
+    if (call.isCancelled()) {
       return;
     }
     try {
@@ -304,7 +304,7 @@ final class Calls {
     End end = End.DONE;
     if (failure != null) {
       end = failure.isUnknown() ? End.UNKNOWN : End.NOT_APPLIED;
-      end = failure.kind() == Failure.Kind.CANCELLED ? End.CANCELLED : end;
+      end = call.isCancelled() ? End.CANCELLED : end;
     }
     try {
       listener.ended(kind, end, System.nanoTime() - call.createdNanos());

@@ -111,6 +111,18 @@ class CancelTest {
   }
 
   @Test
+  void aCancelledCallStopsCountingAsPendingEvenIfTheCallbackExecutorIsBusy() {
+    try (AsyncKvClient full =
+        Harness.scripted(transport)
+            .maxPendingOperations(1)
+            .callbackExecutor(neverRun -> {})
+            .buildAsync()) {
+      assertThat(full.put("k", "cancelled").cancel(false)).isTrue();
+      assertThat(full.put("k", "accepted")).isNotDone();
+    }
+  }
+
+  @Test
   void readsAndResolvesCanBeCancelled() {
     CompletableFuture<GetResult> cancelled = client.get("a");
     CompletableFuture<GetResult> kept = client.get("b");

@@ -177,7 +177,8 @@ public final class Completions {
   void deliver(List<PendingCall<?>> calls, Runnable consumed) {
     List<PendingCall<?>> indirect = new ArrayList<>();
     for (PendingCall<?> call : calls) {
-      if (call.isDirect()) {
+      // Once cancel has returned, the call must no longer count against the limits.
+      if (call.isDirect() || call.isCancelled()) {
         complete(call);
       } else {
         indirect.add(call);

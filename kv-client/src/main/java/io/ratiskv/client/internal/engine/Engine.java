@@ -188,8 +188,7 @@ public final class Engine implements Connection.Owner {
   /** Cancels a call, whose caller then completes the future. Returns false if already settled. */
   public boolean withdraw(PendingCall<?> call) {
     abandon(call, CANCELLED);
-    Failure failure = call.failure();
-    return failure != null && failure.kind() == Kind.CANCELLED;
+    return call.isCancelled();
   }
 
   @Override

@@ -115,6 +115,11 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
     return settled;
   }
 
+  /** Returns whether the caller cancelled the call, and so completes the future itself. */
+  public final boolean isCancelled() {
+    return failure != null && failure.kind() == Failure.Kind.CANCELLED;
+  }
+
   /** Returns whether the caller's future is complete. Thread-safe. */
   final boolean isDone() {
     return future.isDone();
