@@ -1,10 +1,6 @@
 package io.ratiskv.client.internal.net;
 
-import io.ratiskv.client.internal.Failure;
-import io.ratiskv.client.internal.Failure.Kind;
-import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.Limits;
-import io.ratiskv.protocol.SlowMessage;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.ScanReply;
@@ -12,20 +8,10 @@ import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
-import org.apache.ratis.thirdparty.io.grpc.CallOptions;
-import org.apache.ratis.thirdparty.io.grpc.ClientCall;
-import org.apache.ratis.thirdparty.io.grpc.ClientStreamTracer;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoop;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +58,8 @@ public final class GrpcTransport implements Transport {
   @Override
   public Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener) {
     Link own = new Link(endpoint, 1, sessionLoop);
-    return new GrpcStream<>(own, 0, KvGrpc.getConnectMethod(), INBOUND_WINDOW, listener).enqueue();
+    return new GrpcStream<>(own, 0, KvGrpc.getConnectMethod(), INBOUND_WINDOW, listener)
+        .enqueue(connects);
   }
 
   @Override
@@ -171,35 +158,8 @@ public final class GrpcTransport implements Transport {
     NetworkThreads.leave();
   }
 
-  /** Reports the progress of messages that take long to arrive. */
-  private static final class Download extends ClientStreamTracer.Factory {
-    private final Runnable onProgress;
-
-    Download(Runnable onProgress) {
-      this.onProgress = onProgress;
-    }
-
-    @Override
-    public ClientStreamTracer newClientStreamTracer(
-        ClientStreamTracer.StreamInfo info, Metadata headers) {
-      SlowMessage message = new SlowMessage();
-      return new ClientStreamTracer() {
-        @Override
-        public void inboundMessage(int number) {
-          message.started();
-        }
-
-        @Override
-        public void inboundWireSize(long bytes) {
-          if (message.continued()) {
-            onProgress.run();
-          }
-        }
-      };
-    }
-  }
-
-  private final class Link {
+  /** One connection, and the number of calls that use it. */
+  final class Link {
     private final Endpoint endpoint;
     private final int limit;
     private final EventLoop loop;
@@ -243,6 +203,29 @@ public final class GrpcTransport implements Transport {
       }
     }
 
+    Endpoint endpoint() {
+      return endpoint;
+    }
+
+    EventLoop loop() {
+      return loop;
+    }
+
+    boolean hasTls() {
+      return channels.hasTls();
+    }
+
+    /** Returns the number of messages so far. Called only by the connection's network thread. */
+    long received() {
+      return received;
+    }
+
+    /** Counts a message. Called only by the connection's network thread. */
+    void onMessage() {
+      received++;
+      active();
+    }
+
     /** Records that data has arrived. Called only by the connection's network thread. */
     void active() {
       if (relayCheck != null) {
@@ -250,201 +233,24 @@ public final class GrpcTransport implements Transport {
       }
     }
 
-    void closeIfUnused() {
+    /** Ends one call's use of this connection, which is retired unless it is reusable. */
+    void release(boolean isReusable) {
+      leave(this, isReusable);
+    }
+
+    /** Accepts no new calls, and closes after the last one. */
+    void abandon() {
+      synchronized (GrpcTransport.this) {
+        retire(each -> each == this);
+      }
+    }
+
+    private void closeIfUnused() {
       ManagedChannel open = channel;
       if (calls == 0 && open != null) {
         // Deferred, because the shutdown may call a listener, and the caller holds the lock.
         loop.execute(open::shutdownNow);
       }
-    }
-  }
-
-  private final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M> {
-    private final Link link;
-    private final long epoch;
-    private final MethodDescriptor<M, A> method;
-    private final int window;
-    private final Listener<A> listener;
-
-    /** This stream's element of the {@link ConnectQueue}, which compares by identity. */
-    private final Runnable attempt;
-
-    private volatile boolean isQueued;
-
-    /**
-     * Null until the call has started, or if it failed to start. Used only by the network thread,
-     * as are the fields below.
-     */
-    private @Nullable ClientCall<M, A> call;
-
-    /** What to do with the call once it has left the queue; in practice, sending the Hello. */
-    private final List<Consumer<ClientCall<M, A>>> deferred = new ArrayList<>();
-
-    private boolean hasEnded;
-
-    /** The connection's message count when this stream started. */
-    private long receivedBefore;
-
-    GrpcStream(
-        Link link, long epoch, MethodDescriptor<M, A> method, int window, Listener<A> listener) {
-      this.link = link;
-      this.epoch = epoch;
-      this.method = method;
-      this.window = window;
-      this.listener = listener;
-      this.attempt = () -> run(this::start);
-    }
-
-    /** Starts a session stream when the {@link ConnectQueue} allows it. */
-    Stream<M> enqueue() {
-      isQueued = true;
-      execute(() -> connects.add(attempt));
-      return this;
-    }
-
-    Stream<M> startNow() {
-      execute(this::start);
-      return this;
-    }
-
-    private void start() {
-      if (isQueued) {
-        listener.onProgress();
-        isQueued = false;
-      }
-      receivedBefore = link.received;
-      ClientCall<M, A> started =
-          link.channel()
-              .newCall(
-                  method,
-                  CallOptions.DEFAULT.withStreamTracerFactory(new Download(this::progressed)));
-      Metadata headers = link.endpoint.headers();
-      if (epoch != 0) {
-        headers.put(Headers.EPOCH, Long.toUnsignedString(epoch));
-      }
-      started.start(this, headers);
-      started.request(window);
-      call = started;
-      deferred.forEach(action -> action.accept(started));
-      deferred.clear();
-    }
-
-    @Override
-    public boolean isQueued() {
-      return isQueued;
-    }
-
-    @Override
-    public void send(Supplier<M> message) {
-      act(
-          to -> {
-            to.sendMessage(message.get());
-            if (method.getType().clientSendsOneMessage()) {
-              to.halfClose();
-            }
-          });
-    }
-
-    @Override
-    public void cancel() {
-      execute(
-          () -> {
-            if (isQueued) {
-              connects.remove(attempt);
-            } else if (call != null) {
-              call.cancel("cancelled by the client", null);
-            }
-            end(link.received != receivedBefore);
-          });
-    }
-
-    @Override
-    public void abandon() {
-      // On this thread, because the caller opens its next stream immediately.
-      synchronized (GrpcTransport.this) {
-        retire(each -> each == link);
-      }
-      cancel();
-    }
-
-    private void progressed() {
-      link.active();
-      listener.onProgress();
-    }
-
-    /**
-     * Releases the stream's connection, once.
-     *
-     * @param isReusable false if the connection failed, or if the server sent nothing on it during
-     *     this stream
-     */
-    private void end(boolean isReusable) {
-      if (!hasEnded) {
-        hasEnded = true;
-        leave(link, isReusable);
-      }
-    }
-
-    private void act(Consumer<ClientCall<M, A>> action) {
-      execute(
-          () -> {
-            if (call != null) {
-              action.accept(call);
-            } else if (!hasEnded) {
-              deferred.add(action);
-            }
-          });
-    }
-
-    private void execute(Runnable action) {
-      try {
-        link.loop.execute(() -> run(action));
-      } catch (RejectedExecutionException e) {
-        // The network threads stopped when the last client closed, so this stream has no reader.
-      }
-    }
-
-    private void run(Runnable action) {
-      try {
-        action.run();
-      } catch (RuntimeException | Error e) {
-        end(false);
-        // A TLS file may be missing while it is being replaced.
-        boolean isTls = e instanceof UncheckedIOException;
-        String text = isTls ? String.valueOf(e.getMessage()) : "cannot send the request: " + e;
-        listener.onClosed(new Failure(isTls ? Kind.UNTRUSTED : Kind.UNAVAILABLE, text, e));
-      }
-    }
-
-    @Override
-    public void onMessage(A message) {
-      link.received++;
-      link.active();
-      listener.onMessage(message, () -> act(from -> from.request(1)));
-    }
-
-    @Override
-    public void onClose(Status status, Metadata trailers) {
-      end(status.isOk());
-      Kind kind =
-          switch (status.getCode()) {
-            case UNAUTHENTICATED, PERMISSION_DENIED -> Kind.DENIED;
-            default -> TlsFailures.isFinal(status.getCause()) ? Kind.UNTRUSTED : Kind.UNAVAILABLE;
-          };
-      listener.onClosed(new Failure(kind, describe(status), status.getCause()));
-    }
-
-    private String describe(Status status) {
-      String mismatch = link.received == 0 ? TlsFailures.mismatch(status, channels.hasTls()) : null;
-      if (mismatch != null) {
-        return mismatch;
-      }
-      String text = status.getCode().toString();
-      String description = status.getDescription();
-      if (description != null && !description.startsWith("io exception")) {
-        text += ": " + description;
-      }
-      return TlsFailures.withReasons(text, status.getCause());
     }
   }
 }

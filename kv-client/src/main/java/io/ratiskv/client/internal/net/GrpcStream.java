@@ -1,0 +1,245 @@
+package io.ratiskv.client.internal.net;
+
+import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.Failure.Kind;
+import io.ratiskv.client.internal.net.GrpcTransport.Link;
+import io.ratiskv.client.internal.net.Transport.Stream;
+import io.ratiskv.protocol.Headers;
+import io.ratiskv.protocol.SlowMessage;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ClientStreamTracer;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One gRPC call. Any thread may use the methods of {@link Stream}; the work and the listener run on
+ * the connection's network thread.
+ */
+final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M> {
+  private final Link link;
+  private final long epoch;
+  private final MethodDescriptor<M, A> method;
+  private final int window;
+  private final Transport.Listener<A> listener;
+
+  /** This stream's element of the {@link ConnectQueue}, which compares by identity. */
+  private final Runnable attempt;
+
+  /** The queue in which this stream waits to start; null if it is not waiting. */
+  private volatile @Nullable ConnectQueue waitingIn;
+
+  /**
+   * Null until the call has started, or if it failed to start. Used only by the network thread, as
+   * are the fields below.
+   */
+  private @Nullable ClientCall<M, A> call;
+
+  /** What to do with the call once it has left the queue; in practice, sending the Hello. */
+  private final List<Consumer<ClientCall<M, A>>> deferred = new ArrayList<>();
+
+  private boolean hasEnded;
+
+  /** The connection's message count when this stream started. */
+  private long receivedBefore;
+
+  GrpcStream(
+      Link link,
+      long epoch,
+      MethodDescriptor<M, A> method,
+      int window,
+      Transport.Listener<A> listener) {
+    this.link = link;
+    this.epoch = epoch;
+    this.method = method;
+    this.window = window;
+    this.listener = listener;
+    this.attempt = () -> run(this::start);
+  }
+
+  /** Starts a session stream when the {@link ConnectQueue} allows it. */
+  Stream<M> enqueue(ConnectQueue connects) {
+    waitingIn = connects;
+    execute(() -> connects.add(attempt));
+    return this;
+  }
+
+  Stream<M> startNow() {
+    execute(this::start);
+    return this;
+  }
+
+  private void start() {
+    if (isQueued()) {
+      listener.onProgress();
+      waitingIn = null;
+    }
+    receivedBefore = link.received();
+    ClientCall<M, A> started =
+        link.channel()
+            .newCall(
+                method,
+                CallOptions.DEFAULT.withStreamTracerFactory(new Download(this::progressed)));
+    Metadata headers = link.endpoint().headers();
+    if (epoch != 0) {
+      headers.put(Headers.EPOCH, Long.toUnsignedString(epoch));
+    }
+    started.start(this, headers);
+    started.request(window);
+    call = started;
+    deferred.forEach(action -> action.accept(started));
+    deferred.clear();
+  }
+
+  @Override
+  public boolean isQueued() {
+    return waitingIn != null;
+  }
+
+  @Override
+  public void send(Supplier<M> message) {
+    act(
+        to -> {
+          to.sendMessage(message.get());
+          if (method.getType().clientSendsOneMessage()) {
+            to.halfClose();
+          }
+        });
+  }
+
+  @Override
+  public void cancel() {
+    execute(
+        () -> {
+          ConnectQueue connects = waitingIn;
+          if (connects != null) {
+            connects.remove(attempt);
+          } else if (call != null) {
+            call.cancel("cancelled by the client", null);
+          }
+          end(link.received() != receivedBefore);
+        });
+  }
+
+  @Override
+  public void abandon() {
+    // On this thread, because the caller opens its next stream immediately.
+    link.abandon();
+    cancel();
+  }
+
+  private void progressed() {
+    link.active();
+    listener.onProgress();
+  }
+
+  /**
+   * Releases the stream's connection, once.
+   *
+   * @param isReusable false if the connection failed, or if the server sent nothing on it during
+   *     this stream
+   */
+  private void end(boolean isReusable) {
+    if (!hasEnded) {
+      hasEnded = true;
+      link.release(isReusable);
+    }
+  }
+
+  private void act(Consumer<ClientCall<M, A>> action) {
+    execute(
+        () -> {
+          if (call != null) {
+            action.accept(call);
+          } else if (!hasEnded) {
+            deferred.add(action);
+          }
+        });
+  }
+
+  private void execute(Runnable action) {
+    try {
+      link.loop().execute(() -> run(action));
+    } catch (RejectedExecutionException e) {
+      // The network threads stopped when the last client closed, so this stream has no reader.
+    }
+  }
+
+  private void run(Runnable action) {
+    try {
+      action.run();
+    } catch (RuntimeException | Error e) {
+      end(false);
+      // A TLS file may be missing while it is being replaced.
+      boolean isTls = e instanceof UncheckedIOException;
+      String text = isTls ? String.valueOf(e.getMessage()) : "cannot send the request: " + e;
+      listener.onClosed(new Failure(isTls ? Kind.UNTRUSTED : Kind.UNAVAILABLE, text, e));
+    }
+  }
+
+  @Override
+  public void onMessage(A message) {
+    link.onMessage();
+    listener.onMessage(message, () -> act(from -> from.request(1)));
+  }
+
+  @Override
+  public void onClose(Status status, Metadata trailers) {
+    end(status.isOk());
+    Kind kind =
+        switch (status.getCode()) {
+          case UNAUTHENTICATED, PERMISSION_DENIED -> Kind.DENIED;
+          default -> TlsFailures.isFinal(status.getCause()) ? Kind.UNTRUSTED : Kind.UNAVAILABLE;
+        };
+    listener.onClosed(new Failure(kind, describe(status), status.getCause()));
+  }
+
+  private String describe(Status status) {
+    String mismatch = link.received() == 0 ? TlsFailures.mismatch(status, link.hasTls()) : null;
+    if (mismatch != null) {
+      return mismatch;
+    }
+    String text = status.getCode().toString();
+    String description = status.getDescription();
+    if (description != null && !description.startsWith("io exception")) {
+      text += ": " + description;
+    }
+    return TlsFailures.withReasons(text, status.getCause());
+  }
+
+  /** Reports the progress of messages that take long to arrive. */
+  private static final class Download extends ClientStreamTracer.Factory {
+    private final Runnable onProgress;
+
+    Download(Runnable onProgress) {
+      this.onProgress = onProgress;
+    }
+
+    @Override
+    public ClientStreamTracer newClientStreamTracer(
+        ClientStreamTracer.StreamInfo info, Metadata headers) {
+      SlowMessage message = new SlowMessage();
+      return new ClientStreamTracer() {
+        @Override
+        public void inboundMessage(int number) {
+          message.started();
+        }
+
+        @Override
+        public void inboundWireSize(long bytes) {
+          if (message.continued()) {
+            onProgress.run();
+          }
+        }
+      };
+    }
+  }
+}
