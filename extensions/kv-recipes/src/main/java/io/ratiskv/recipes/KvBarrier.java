@@ -85,9 +85,9 @@ public final class KvBarrier {
           // This party's key expired or was deleted, so it joins the barrier again.
         } finally {
           // Delete the key explicitly: once its round has passed, it is no longer attached to the
-          // lease.
-          var unused = kv.async().delete(key);
-          Recipes.close(lease, deadline.cleanup());
+          // lease. The deletion follows the close, so waiting for it waits for both.
+          Recipes.close(lease, Duration.ZERO);
+          Recipes.delete(kv.withTimeout(deadline.cleanup()), key);
         }
       }
     } catch (KvInterruptedException e) {

@@ -148,6 +148,23 @@ final class Recipes {
     }
   }
 
+  /**
+   * Tries to delete a key that would otherwise expire. Works on an interrupted thread, and throws
+   * no {@link KvException}.
+   */
+  static void delete(KvClient kv, String key) {
+    boolean interrupted = Thread.interrupted();
+    try {
+      kv.delete(key);
+    } catch (KvException e) {
+      LOG.debug("Deleting a key failed; it expires later", e);
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
   /** Closes a lease, and waits up to the client's timeout. */
   static void close(Lease lease) {
     close(lease, Duration.ofNanos(Long.MAX_VALUE));

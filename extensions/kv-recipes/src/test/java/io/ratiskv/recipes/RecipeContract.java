@@ -68,6 +68,17 @@ abstract class RecipeContract {
   }
 
   @Test
+  void aBarrierLeavesNoCallPendingWhileTheCallbackExecutorIsSaturated() throws Exception {
+    try (KvClient busy =
+        server.client().maxPendingOperations(4).callbackExecutor(neverRun -> {}).build()) {
+      KvBarrier barrier = new KvBarrier(busy, "busy/barrier", 1, TTL);
+      for (int round = 0; round < 6; round++) {
+        assertThat(barrier.await(LONG)).isPresent();
+      }
+    }
+  }
+
+  @Test
   void recipesWorkWhileTheCommonPoolAndTheCallbackExecutorAreSaturated() throws Exception {
     Semaphore gate = new Semaphore(0);
     int threads = ForkJoinPool.getCommonPoolParallelism();
