@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A non-blocking client for a Ratis KV cluster. It is thread-safe. Share one client across the
@@ -137,7 +140,8 @@ public final class AsyncKvClient implements AutoCloseable {
 
   /**
    * Opens a lease and keeps it alive until the lease or the client is closed. If the call fails or
-   * is cancelled, a lease that was opened anyway expires after its TTL.
+   * is cancelled, a lease that was opened anyway expires after its TTL. A cancelled call stays
+   * pending until its response or its timeout.
    *
    * @param ttl how long the lease's keys outlive this client: 1 second to 100 years (36,500 days).
    *     A leader election takes one or two seconds, so a shorter lease is lost on failover
@@ -199,23 +203,37 @@ public final class AsyncKvClient implements AutoCloseable {
    */
   public CompletableFuture<Long> deleteRange(KeyRange range) {
     CompletableFuture<Long> result = new CompletableFuture<>();
-    deletePart(range, 0, result);
+    AtomicReference<Future<?>> current = new AtomicReference<>();
+    deletePart(range, 0, result, current);
+    var unused = result.whenComplete((keys, failure) -> cancelWith(result, current.get()));
     return result;
   }
 
-  private void deletePart(KeyRange range, long before, CompletableFuture<Long> result) {
+  private void deletePart(
+      KeyRange range,
+      long before,
+      CompletableFuture<Long> result,
+      AtomicReference<Future<?>> current) {
+    KvFuture<Calls.PartDeleted> request = attempt(() -> calls.deleteRange(range));
+    current.set(request);
+    cancelWith(result, request);
     var unused =
-        attempt(() -> calls.deleteRange(range))
-            .whenComplete(
-                (part, failure) -> {
-                  if (failure != null) {
-                    result.completeExceptionally(failure);
-                  } else if (part.isLast()) {
-                    result.complete(before + part.keys());
-                  } else if (!result.isDone()) {
-                    deletePart(range, before + part.keys(), result);
-                  }
-                });
+        request.whenComplete(
+            (part, failure) -> {
+              if (failure != null) {
+                result.completeExceptionally(failure);
+              } else if (part.isLast()) {
+                result.complete(before + part.keys());
+              } else if (!result.isDone()) {
+                deletePart(range, before + part.keys(), result, current);
+              }
+            });
+  }
+
+  private static void cancelWith(Future<?> result, @Nullable Future<?> request) {
+    if (result.isCancelled() && request != null) {
+      request.cancel(false);
+    }
   }
 
   /**

@@ -4,9 +4,9 @@ package io.ratiskv.client;
  * A listener that is notified when a call completes, typically to record metrics. Scans and counts
  * are not reported.
  *
- * <p>The listener is invoked concurrently from several threads, before the call's future completes.
- * It must return quickly and must not call the client. Exceptions that it throws are logged and
- * don't affect the call.
+ * <p>The listener is invoked before the call's future completes, concurrently from several threads,
+ * including the caller's and the client's network threads. It must return quickly and must not call
+ * the client. Exceptions that it throws are logged and don't affect the call.
  */
 @FunctionalInterface
 public interface CallListener {

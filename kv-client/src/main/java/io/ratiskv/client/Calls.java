@@ -266,10 +266,7 @@ final class Calls {
   private <A, R> KvFuture<R> submit(Kind kind, PendingCall<A> call, Function<A, R> result) {
     KvFuture<R> future = new KvFuture<>(engine, call);
     call.onCompletion(future, () -> end(kind, call, result, future));
-    Failure rejection = engine.submit(call);
-    if (rejection != null) {
-      future.completeExceptionally(exception(kind, rejection, call));
-    }
+    engine.submit(call);
     return future;
   }
 

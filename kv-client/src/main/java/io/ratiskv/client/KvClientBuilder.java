@@ -127,7 +127,8 @@ public final class KvClientBuilder {
    * take over.
    *
    * <p>Synchronous calls, leases and recipes do not depend on this executor, unless more than
-   * {@link #maxPendingBytes} of asynchronously read values are waiting for it.
+   * {@link #maxPendingBytes} of asynchronously read values are waiting for it. An asynchronous call
+   * counts as pending until this executor completes its future.
    *
    * <p>Futures whose results arrive together complete together, and the calls that their callbacks
    * make are then sent as one batch. If a callback blocks on such a call with {@code get} or {@code

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * The future of a write, with access to the write's request ID. A plain {@code CompletableFuture}
  * could not report that ID after it was cancelled.
  *
- * <p>Completing it yourself, as {@code orTimeout} does, does not affect the write.
+ * <p>Completing it yourself, as {@code orTimeout} does, does not affect the write, which stays
+ * pending.
  */
 public final class KvFuture<T> extends CompletableFuture<T> {
   private final Engine engine;

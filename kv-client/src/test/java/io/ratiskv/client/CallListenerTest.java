@@ -4,7 +4,6 @@ import static io.ratiskv.client.Harness.failure;
 import static io.ratiskv.client.Harness.result;
 import static io.ratiskv.client.Messages.applied;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.v1.Batch;
 import java.util.Queue;
@@ -43,17 +42,24 @@ class CallListenerTest {
     stream.takeBatch();
     KvFuture<PutResult> cancelled = client.put("k", "x");
     cancelled.cancel(true);
+    assertThat(ends).containsExactly("PUT DONE", "PUT CANCELLED");
     CompletableFuture<GetResult> unanswered = client.get("k");
     client.close();
     failure(sent, ClientClosedException.class);
     failure(unanswered, ClientClosedException.class);
-    // The cancelling thread does not notify the listener, so that notification may arrive later.
-    await()
-        .untilAsserted(
-            () ->
-                assertThat(ends)
-                    .containsExactlyInAnyOrder(
-                        "PUT DONE", "PUT CANCELLED", "APPEND UNKNOWN", "GET NOT_APPLIED"));
+    assertThat(ends)
+        .containsExactlyInAnyOrder(
+            "PUT DONE", "PUT CANCELLED", "APPEND UNKNOWN", "GET NOT_APPLIED");
+  }
+
+  @Test
+  void aListenerIsNotifiedOfACallThatTheClientRejectsAsOverloaded() {
+    try (AsyncKvClient client =
+        Harness.scripted(transport).maxPendingOperations(1).callListener(this::note).buildAsync()) {
+      assertThat(client.get("k")).isNotDone();
+      failure(client.put("k", "v"), OverloadedException.class);
+      assertThat(ends).containsExactly("PUT NOT_APPLIED");
+    }
   }
 
   @Test

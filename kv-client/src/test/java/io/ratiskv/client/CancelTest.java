@@ -150,6 +150,16 @@ class CancelTest {
   }
 
   @Test
+  void aRangeDeletionThatIsCancelledBeforeItWasSentIsNeverSent() {
+    assertThat(client.deleteRange(KeyRange.all()).cancel(false)).isTrue();
+    assertThat(client.put("k", "a")).isNotDone();
+    assertThat(client.put("k", "b")).isNotDone();
+    ScriptedTransport.Session stream = transport.welcome();
+    stream.open(9);
+    assertThat(values(stream.takeBatch())).containsExactly("a", "b");
+  }
+
+  @Test
   void cancellingARangeDeletionStopsItAfterTheRequestInFlight() {
     CompletableFuture<Long> deleted = client.deleteRange(KeyRange.all());
     ScriptedTransport.Session stream = transport.welcome();

@@ -168,6 +168,17 @@ class LeaseKeepingTest {
   }
 
   @Test
+  void aTransactionThatOpensALeaseCanBeRepeatedAfterTheClientRejectedItAsOverloaded() {
+    try (KvClient kv = Harness.scripted(transport).maxPendingOperations(1).build()) {
+      KvFuture<PutResult> pending = kv.async().put("k", "v");
+      Transaction open = new Transaction().open(Lease.unopened(kv, TTL));
+      Harness.failure(kv.async().commit(open), OverloadedException.class);
+      pending.cancel(false);
+      assertThat(kv.async().commit(open)).isNotDone();
+    }
+  }
+
+  @Test
   void closingAClientWaitsForItsLeasesAtMostTheCloseTimeout() {
     KeptLease lease = open(Harness.ready(transport, client), TTL, 0);
     client.close();

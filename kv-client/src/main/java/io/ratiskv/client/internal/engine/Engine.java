@@ -22,7 +22,6 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The core of one client, shared by its synchronous and asynchronous views.
@@ -92,14 +91,16 @@ public final class Engine implements Connection.Owner {
 
   /**
    * Accepts a call, which will be settled by its deadline. If nothing is in flight, the calling
-   * thread sends it. Calls made by callbacks are sent together when those callbacks have run.
-   *
-   * @return null if the call is accepted, or a failure if too many calls or bytes are pending
+   * thread sends it. Calls made by callbacks are sent together when those callbacks have run. If
+   * too many calls or bytes are pending, the call fails on the calling thread instead.
    */
-  public @Nullable Failure submit(PendingCall<?> call) {
+  public void submit(PendingCall<?> call) {
     Failure full = completions.acquire(call);
     if (full != null) {
-      return call.giveUp() ? full.asUnknown() : full;
+      // Without the lock, because the engine never sees this call.
+      call.settle(null, call.giveUp() ? full.asUnknown() : full);
+      call.end();
+      return;
     }
     step(
         now -> {
@@ -112,7 +113,6 @@ public final class Engine implements Connection.Owner {
         },
         completions.isDelivering() && !call.isDirect(),
         () -> {});
-    return null;
   }
 
   public ScanCall scan(ScanRequest request, long timeoutNanos) {
