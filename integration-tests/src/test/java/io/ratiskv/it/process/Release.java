@@ -16,7 +16,8 @@ import java.util.zip.ZipInputStream;
 public enum Release {
   V0_1_0("0.1.0", 2),
   V0_2_0("0.2.0", 3),
-  V0_3_0("0.3.0", 4);
+  V0_3_0("0.3.0", 4),
+  V0_4_0("0.4.0", 5);
 
   /** The cluster name in the releases' data directories. The server id is n1. */
   static final String CLUSTER = "kept";
@@ -45,9 +46,14 @@ public enum Release {
         .toList();
   }
 
-  /** Returns the contents of the release's data, as {@code kv scan --json} printed them. */
-  List<String> contents() throws IOException {
-    return Files.readAllLines(file("contents.jsonl"));
+  /** Returns the name prefixes of the data that was recorded, one for each engine. */
+  List<String> recordings() {
+    return Files.exists(file("rocksdb-data.zip")) ? List.of("", "rocksdb-") : List.of("");
+  }
+
+  /** Returns the contents of recorded data, as {@code kv scan --json} printed them. */
+  List<String> contents(String recording) throws IOException {
+    return Files.readAllLines(file(recording + "contents.jsonl"));
   }
 
   /** Returns the class path of the release and its original libraries, which Maven fetches once. */
@@ -84,9 +90,10 @@ public enum Release {
         .start();
   }
 
-  /** Copies the release's data directory to a new directory. */
-  void copyData(Path to) throws IOException {
-    try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(file("data.zip")))) {
+  /** Copies a recorded data directory to a new directory. */
+  void copyData(String recording, Path to) throws IOException {
+    try (ZipInputStream zip =
+        new ZipInputStream(Files.newInputStream(file(recording + "data.zip")))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         Path file = to.resolve(entry.getName());
         Files.createDirectories(file.getParent());

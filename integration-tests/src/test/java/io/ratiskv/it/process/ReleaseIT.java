@@ -78,13 +78,17 @@ class ReleaseIT {
   @ParameterizedTest
   @EnumSource
   void aServerStartsFromTheDataDirectoryOfEachRelease(Release release) throws IOException {
-    startFromData(release, "data", Engine.MEMORY, Engine.MEMORY);
-    startFromData(release, "converted", Engine.ROCKSDB);
+    for (String recording : release.recordings()) {
+      startFromData(release, recording, Engine.MEMORY, Engine.MEMORY);
+      startFromData(release, recording, Engine.ROCKSDB);
+    }
   }
 
   /** Starts a server from a copy of the release's data, once on each of the given engines. */
-  private void startFromData(Release release, String copy, Engine... engines) throws IOException {
-    release.copyData(folder.resolve(copy));
+  private void startFromData(Release release, String recording, Engine... engines)
+      throws IOException {
+    String copy = recording + engines[0];
+    release.copyData(recording, folder.resolve(copy));
     List<Integer> ports = FreePorts.next(2);
     Member self = Member.parse("n1=127.0.0.1:" + ports.get(0) + "/127.0.0.1:" + ports.get(1));
     ServerConfig.Builder config =
@@ -94,7 +98,7 @@ class ReleaseIT {
       try (KvClient kv = KvClient.builder().endpoints(self.client().toString()).build()) {
         kv.put("~" + round, "write");
         assertThat(scan(self.client().toString()))
-            .startsWith(withoutTtls(release.contents()).toArray(String[]::new));
+            .startsWith(withoutTtls(release.contents(recording)).toArray(String[]::new));
         assertThat(kv.get("~0").found()).isTrue();
       } finally {
         server.close();
@@ -128,9 +132,11 @@ class ReleaseIT {
   @ParameterizedTest
   @EnumSource
   void aBackupOfTheReleaseBecomesANewCluster(Release release) throws IOException {
+    // Both engines write the same format.
+    String recording = release.recordings().get(release.recordings().size() - 1);
     String[] restore = {
       "restore",
-      release.file("backup").toString(),
+      release.file(recording + "backup").toString(),
       "--cluster",
       KvProcesses.CLUSTER,
       "--into",
@@ -144,14 +150,14 @@ class ReleaseIT {
 
     assertThat(scan(servers.leader().endpoint()))
         .containsAll(
-            withoutTtls(release.contents()).stream()
+            withoutTtls(release.contents(recording)).stream()
                 .filter(line -> line.startsWith("{\"key\":\"snapshot/"))
                 .toList());
     servers.awaitEqualDigests();
   }
 
   @ParameterizedTest
-  @CsvSource({"V0_1_0, true", "V0_1_0, false", "V0_3_0, true", "V0_3_0, false"})
+  @CsvSource({"V0_1_0, true", "V0_1_0, false", "V0_4_0, true", "V0_4_0, false"})
   void clientsAndServersOfDifferentVersionsInteroperate(Release release, boolean areServersOld)
       throws IOException, InterruptedException {
     if (areServersOld) {
@@ -178,7 +184,7 @@ class ReleaseIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"V0_1_0", "V0_3_0"})
+  @EnumSource(names = {"V0_1_0", "V0_4_0"})
   void noCallFailsDuringARollingUpgradeFromTheReleaseAndThenTheNewOperationsWork(Release release)
       throws Exception {
     servers.runFrom(release.classPath());
