@@ -3,6 +3,7 @@ package io.ratiskv.service;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.ratis.RatisVersion;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.server.RatisServer;
 import io.ratiskv.ratis.storage.DataDirectory;
@@ -128,10 +129,11 @@ public final class KvServer implements AutoCloseable {
   /**
    * Checks the preconditions of {@link #start}, except for the data directory.
    *
-   * @throws IOException if a port is in use, a certificate is unusable, or the engine is
-   *     unavailable
+   * @throws IOException if a port is in use, a certificate is unusable, the engine is unavailable,
+   *     or Ratis has an unsupported version
    */
   public static void check(ServerConfig config) throws IOException {
+    RatisVersion.check();
     Stream<Member.Endpoint> ports =
         Stream.of(
             config.clientListener(),
