@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.DatabaseDirectory;
+import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.CorruptSnapshotException;
@@ -20,8 +21,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +39,8 @@ import org.slf4j.LoggerFactory;
  *   raft-meta        properties: term, and votedFor, which is empty if the server hasn't voted
  *   vote-TERM-CRC    see VoteChecksum
  *   raft-meta.conf   a LogEntryProto with the members; absent if they have never changed
+ * log-checked        empty; present once the log is known to have no uncommitted entries below a
+ *                    snapshot, which releases before 0.5.0 could leave
  * sm/                the snapshots
  * db/                the disk engine's snapshot; see DatabaseDirectory
  * </pre>
@@ -165,6 +170,11 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
    * @throws DataDirectoryException if the data is corrupt, missing or from another epoch
    */
   void prepare(Peer self, List<Peer> members, boolean imports) throws IOException {
+    SupersededLog superseded = supersededLog();
+    if (!superseded.isEmpty()) {
+      check(RaftLog.read(superseded.kept(), null).lastTerm());
+      superseded.delete();
+    }
     RaftLog log = RaftLog.repair(log());
     check(log.lastTerm());
     // Without an older file to fall back to, a failed import rejects the directory too.
@@ -174,7 +184,62 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     if (log.entries() == 0 && owner.status() == Incarnation.Status.INITIAL) {
       NewCluster.updateEndpoints(this, members);
     }
+    if (Files.isDirectory(log()) && !Files.exists(checkedMarker())) {
+      DurableFiles.write(checkedMarker(), out -> {});
+    }
     addressWarning(self).ifPresent(LOG::warn);
+  }
+
+  private Path checkedMarker() {
+    return path.resolve("log-checked");
+  }
+
+  /**
+   * Finds the segments that the newest snapshot supersedes; none if that snapshot is corrupt.
+   * Changes nothing.
+   *
+   * <p>In a log of an earlier release, a later snapshot may agree with the log although an
+   * installed one did not. So no segment below the oldest snapshot is trusted there.
+   */
+  SupersededLog supersededLog() throws IOException {
+    List<RaftLog.Segment> segments = RaftLog.segments(log());
+    SupersededLog none = new SupersededLog(segments, 0, false);
+    if (segments.isEmpty()) {
+      return none;
+    }
+    List<SnapshotFile> files = SnapshotFile.list(snapshots());
+    TreeSet<TermIndex> ends = new TreeSet<>();
+    files.forEach(file -> ends.add(TermIndex.valueOf(file.term(), file.index())));
+    databaseEnd().ifPresent(ends::add);
+    if (ends.isEmpty()) {
+      return none;
+    }
+    long trustedFrom = Files.exists(checkedMarker()) ? 0 : ends.first().getIndex() + 1;
+    SupersededLog found = SupersededLog.find(segments, ends.last(), trustedFrom);
+    try {
+      if (!found.isEmpty() && !files.isEmpty() && files.get(0).index() == ends.last().getIndex()) {
+        files.get(0).check(steps);
+      }
+      return found;
+    } catch (CorruptSnapshotException e) {
+      // Reported by a later check, or when the snapshot is loaded.
+      return none;
+    }
+  }
+
+  /** Returns the last entry in the database; empty if there is none, or it cannot be opened. */
+  private Optional<TermIndex> databaseEnd() throws IOException {
+    if (!database().exists()) {
+      return Optional.empty();
+    }
+    try (DatabaseDirectory.Opened opened = database().openReadOnly()) {
+      SnapshotReader.Loaded loaded = opened.state().loaded();
+      return Optional.of(TermIndex.valueOf(loaded.term(), loaded.index()))
+          .filter(end -> end.getIndex() >= 0);
+    } catch (DamagedSnapshotsException e) {
+      // Reported when the database is loaded.
+      return Optional.empty();
+    }
   }
 
   /** Checks that the heap is at least as large as the data in the newest snapshot, if readable. */

@@ -73,13 +73,19 @@ public record RaftLog(
    * @throws DataDirectoryException at the first corruption that a crash cannot explain
    */
   static RaftLog read(Path directory, Visitor visitor) throws IOException {
-    return read(directory, visitor, false);
+    return read(segments(directory), visitor);
+  }
+
+  /** Reads and checks these segments of a log, which must be in order. Changes nothing. */
+  static RaftLog read(List<Segment> segments, @Nullable Visitor visitor) throws IOException {
+    return read(segments, visitor, false);
   }
 
   /**
-   * Checks a log, and removes the last entry if a crash tore it. Afterwards the whole log is
-   * durable, including what a killed process wrote without an fsync: Ratis assumes that everything
-   * it finds is durable. Nothing else may use the directory meanwhile.
+   * Checks a log, removes the last entry if a crash tore it, and completes an interrupted
+   * truncation. Afterwards the whole log is durable, including what a killed process wrote without
+   * an fsync: Ratis assumes that everything it finds is durable. Nothing else may use the directory
+   * meanwhile.
    *
    * @param directory the directory of the segments; it may be absent
    * @return a summary of the log before the repair
@@ -87,7 +93,7 @@ public record RaftLog(
    * @throws IOException if the file system fails; the server must not start then either
    */
   static RaftLog repair(Path directory) throws IOException {
-    RaftLog found = read(directory, null, true);
+    RaftLog found = read(segments(directory), null, true);
     if (Files.isDirectory(directory)) {
       DurableFiles.forceDirectory(directory);
     }
@@ -95,24 +101,28 @@ public record RaftLog(
   }
 
   /** Scans the log, holding one segment at a time in memory. */
-  private static RaftLog read(Path directory, @Nullable Visitor visitor, boolean repairs)
+  private static RaftLog read(List<Segment> segments, @Nullable Visitor visitor, boolean repairs)
       throws IOException {
-    List<Segment> segments = segments(directory);
+    checkContiguous(segments);
     long first = -1;
     long last = -1;
     long term = -1;
     long torn = 0;
     for (Segment segment : segments) {
-      SegmentScan scan = SegmentScan.of(segment, visitor);
+      boolean isLast = segment.equals(segments.get(segments.size() - 1));
+      SegmentScan scan = SegmentScan.of(segment, isLast, visitor);
       if (scan.next() > segment.first()) {
         first = first < 0 ? segment.first() : first;
         last = scan.next() - 1;
         term = scan.lastTerm();
       }
       torn = scan.tornBytes();
-      // The open segment is the last, so all others have passed the check by now.
+      // All other segments have passed the check by now.
       if (repairs && segment.isOpen()) {
         repair(segment, scan);
+      } else if (repairs && last < segment.last()) {
+        Files.move(
+            segment.file(), segment.file().resolveSibling("log_" + segment.first() + "-" + last));
       }
     }
     return new RaftLog(segments.size(), first, last, term, torn);
@@ -134,8 +144,8 @@ public record RaftLog(
     }
   }
 
-  /** Returns the segments in log order, and checks that they are contiguous. */
-  private static List<Segment> segments(Path directory) throws IOException {
+  /** Returns the segments in log order; none if the directory is absent. */
+  static List<Segment> segments(Path directory) throws IOException {
     List<Segment> segments = new ArrayList<>();
     if (Files.isDirectory(directory)) {
       try (Stream<Path> files = Files.list(directory)) {
@@ -148,6 +158,10 @@ public record RaftLog(
       }
     }
     segments.sort(Comparator.comparingLong(Segment::first).thenComparing(Segment::last));
+    return segments;
+  }
+
+  private static void checkContiguous(List<Segment> segments) throws DataDirectoryException {
     for (int i = 1; i < segments.size(); i++) {
       Segment before = segments.get(i - 1);
       Segment next = segments.get(i);
@@ -158,7 +172,6 @@ public record RaftLog(
             "one that begins with entry " + next.first());
       }
     }
-    return segments;
   }
 
   private static Segment segment(Path file, String name) throws DataDirectoryException {

@@ -168,7 +168,7 @@ public final class RaftMetaGuard implements Fatal {
 
   /**
    * Restores the files if necessary. Takes the division's lock, under which Ratis writes terms and
-   * votes; only candidates write without it.
+   * votes.
    *
    * <p>Halts a candidate that could not write its vote: Ratis 3.3.0 abandons the election and never
    * starts another. If all servers' disks were full, no leader would be elected after space is

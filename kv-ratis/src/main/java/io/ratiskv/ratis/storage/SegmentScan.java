@@ -75,8 +75,11 @@ final class SegmentScan {
   /**
    * Reads a segment. Throws a {@link DataDirectoryException} for corruption that a crash cannot
    * explain.
+   *
+   * @param isLast whether it is the last segment of the log
    */
-  static SegmentScan of(Segment segment, RaftLog.@Nullable Visitor visitor) throws IOException {
+  static SegmentScan of(Segment segment, boolean isLast, RaftLog.@Nullable Visitor visitor)
+      throws IOException {
     SegmentScan scan;
     // A channel would keep memory of the same size outside the heap.
     try (InputStream in = new FileInputStream(segment.file().toFile())) {
@@ -84,7 +87,7 @@ final class SegmentScan {
     } catch (IOException e) {
       throw new IOException("can't read " + segment.file() + ": " + e.getMessage(), e);
     }
-    scan.read(visitor);
+    scan.read(isLast, visitor);
     return scan;
   }
 
@@ -108,7 +111,7 @@ final class SegmentScan {
     return isTorn ? written - end : 0;
   }
 
-  private void read(RaftLog.@Nullable Visitor visitor) throws IOException {
+  private void read(boolean isLast, RaftLog.@Nullable Visitor visitor) throws IOException {
     int bytes = Math.min(written, HEADER.length);
     // A crash may leave an open segment without entries, and with a part of the header.
     boolean isNew = bytes < HEADER.length && segment.isOpen();
@@ -141,7 +144,9 @@ final class SegmentScan {
       end = (int) content.end() + CHECKSUM_BYTES;
       next++;
     }
-    if (!segment.isOpen() && next <= segment.last()) {
+    // Ratis truncates a segment, which is then the last one, before it renames it.
+    boolean isTruncated = isLast && end == data.length && next > segment.first();
+    if (!segment.isOpen() && next <= segment.last() && !isTruncated) {
       throw corruption("entry " + next, end < data.length ? "zeros" : "the end of the file");
     }
   }

@@ -1,0 +1,141 @@
+package io.ratiskv.ratis.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.core.KvState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Starts from a snapshot that ends with entry 10 of term 5. A log is written as its segments, each
+ * as {@code TERM:FIRST-LAST}, with a {@code +} if it is open.
+ */
+class SupersededLogTest {
+  private static final Peer SELF = new Peer("n1", "host:1", "host:2");
+
+  @TempDir Path directory;
+  private RaftDirectory raft;
+
+  @BeforeEach
+  void writeSnapshot() throws IOException {
+    ServerIdentity server = new ServerIdentity("c", "n1");
+    raft =
+        new RaftDirectory(
+            directory, new Incarnation(server, "", Incarnation.Status.JOINED, Map.of(), true, 0));
+    Files.createDirectory(raft.log());
+    Files.createDirectory(raft.snapshots());
+    Files.write(raft.voteFile(), new RaftDirectory.Vote(9, "").text());
+    DurableFiles.write(snapshot(), KvState.empty().view(5, 10)::writeTo);
+  }
+
+  private Path snapshot() {
+    return raft.snapshots().resolve(SnapshotFile.name(5, 10));
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "a log that agrees, 4:1-7 5:8-12+, 1-7 8+",
+    "a log that ends with the snapshot, 4:1-7 5:8-10+, 1-7 8+",
+    "a log that continues it, 6:11-12+, 11+",
+    "an empty segment after it, 5:8-10 6:11-10+, 8-10 11+",
+    "older entries around it, 3:1-4 4:5-14+, ''",
+    "newer entries around it, 3:1-4 6:5-14 7:15-16+, ''",
+    "older entries up to it, 4:5-10+, ''",
+    "older entries after it, 4:11-14+, ''",
+    "older entries on both sides of a boundary, 4:5-10 4:11-14+, ''",
+    "a log that ends before it, 3:1-4 5:5-8+, ''",
+    "a log that ends before it with an empty segment, 3:1-4 5:5-4+, ''",
+    "acknowledged entries after uncommitted ones, 3:1-4 4:5-10 5:11-12 6:13-14+, 11-12 13+",
+    "the rest of a dropped purge, 2:1-2 3:3-4+ 5:11-12+, 11+",
+  })
+  void onlySegmentsThatAgreeWithTheSnapshotAreKept(String what, String log, String kept)
+      throws IOException {
+    prepare();
+    write(log);
+
+    assertThat(prepare()).as(what).isEqualTo(kept);
+    assertThat(prepare()).as("the next start").isEqualTo(kept);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3:1-4 6:5-14", "3:1-4", "4:5-10 4:11-14", "4:5-10"})
+  void aDeletionThatACrashInterruptedIsCompleted(String rest) throws IOException {
+    prepare();
+    write(rest);
+
+    assertThat(prepare()).isEmpty();
+  }
+
+  /** Entries 1 to 6 may be uncommitted ones below an installed snapshot that is gone by now. */
+  @Test
+  void theFirstStartAfterAnUpgradeTrustsNoSegmentBelowTheOldestSnapshot() throws IOException {
+    write("3:1-6 5:7-12+");
+
+    assertThat(prepare()).isEqualTo("7+");
+  }
+
+  @Test
+  void nothingIsDeletedForACorruptSnapshot() throws IOException {
+    write("4:5-14+");
+    Files.write(snapshot(), new byte[100]);
+
+    assertThatThrownBy(this::prepare).isInstanceOf(DataDirectoryException.class);
+    assertThat(segments()).isEqualTo("5+");
+  }
+
+  @Test
+  void nothingIsDeletedIfEntriesAfterTheSnapshotAreMissing() throws IOException {
+    write("4:1-4 5:5-10 5:13-14+");
+
+    assertThatThrownBy(this::prepare).hasMessageContaining("a segment that continues");
+    assertThat(segments()).isEqualTo("1-4 5-10 13+");
+  }
+
+  @Test
+  void aTruncationThatACrashInterruptedBeforeItsRenameIsCompleted() throws IOException {
+    write("5:8-12");
+    Files.move(raft.log().resolve("log_8-12"), raft.log().resolve("log_8-20"));
+
+    assertThat(prepare()).isEqualTo("8-12");
+  }
+
+  private void write(String log) throws IOException {
+    for (String segment : log.split(" ", -1)) {
+      String[] numbers = segment.split("[-:+]", -1);
+      long term = Long.parseLong(numbers[0]);
+      var entries =
+          LongStream.rangeClosed(Long.parseLong(numbers[1]), Long.parseLong(numbers[2]))
+              .mapToObj(i -> RatisSegment.entry(i, new byte[1]).toBuilder().setTerm(term).build())
+              .toList();
+      String name =
+          segment.endsWith("+") ? "inprogress_" + numbers[1] : numbers[1] + "-" + numbers[2];
+      Files.write(raft.log().resolve("log_" + name), RatisSegment.of(entries).exact());
+    }
+  }
+
+  private String prepare() throws IOException {
+    raft.prepare(SELF, List.of(SELF), false);
+    return segments();
+  }
+
+  private String segments() throws IOException {
+    return RaftLog.segments(raft.log()).stream()
+        .map(segment -> segment.first() + (segment.isOpen() ? "+" : "-" + segment.last()))
+        .collect(Collectors.joining(" "));
+  }
+}
