@@ -61,6 +61,19 @@ public final class ApplyBacklog {
     release(snapshotIndex);
   }
 
+  /** Frees the entries from an index on, which were removed from the log for a snapshot. */
+  public void truncate(long firstRemoved) {
+    Map<TermIndex, ?> all = transactions;
+    if (all != null) {
+      all.keySet().removeIf(entry -> entry.getIndex() >= firstRemoved);
+    }
+    synchronized (this) {
+      Map<Long, Long> removed = weights.tailMap(firstRemoved);
+      bytes -= removed.values().stream().mapToLong(Long::longValue).sum();
+      removed.clear();
+    }
+  }
+
   /** Stops counting the entries up to an index, which have now been applied. */
   synchronized void release(long appliedIndex) {
     Map.Entry<Long, Long> first = weights.firstEntry();

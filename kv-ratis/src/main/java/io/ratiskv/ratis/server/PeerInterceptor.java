@@ -5,15 +5,10 @@ import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.PendingTruncations;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.NoSuchElementException;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.apache.ratis.grpc.GrpcUtil;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -47,15 +42,7 @@ import org.slf4j.LoggerFactory;
  *   <li>A request has to name this server. If a new server listens at the address of a removed one,
  *       a leader that doesn't know this yet would count entries on the new server's disk for the
  *       old one, and could commit without a majority.
- *   <li>Only entries on disk are acknowledged. If an entry arrives again while its first copy still
- *       waits to be written, Ratis acknowledges it immediately ({@code
- *       SegmentedRaftLog.appendImpl}). Here the call fails instead, and the leader resends the
- *       entry. The check uses the flush index, as corrected by {@link PendingTruncations}.
  *   <li>Entries wait while too many earlier ones are not applied: see {@link Backpressure}.
- *   <li>Installing a snapshot closes the streams with unacknowledged entries. Ratis drops the
- *       entries that are waiting for the disk at that point ({@code
- *       SegmentedRaftLogWorker.syncWithSnapshot}), never replies to them, and holds back all later
- *       replies on the stream. The leader could then no longer count this server toward a commit.
  *   <li>The files of an incomplete snapshot transfer are deleted when its stream ends.
  *   <li>A server that installs a snapshot accepts no leadership: see {@link Candidacy}.
  *   <li>Votes pass through {@link VoteCall}.
@@ -71,9 +58,6 @@ final class PeerInterceptor implements ServerInterceptor {
   private final UnknownCandidates candidates = new UnknownCandidates();
   private final Backpressure backpressure = new Backpressure();
   private final AtomicLong leaderProgress;
-
-  /** The streams on which entries arrive. */
-  private final Set<PeerCall<?, ?>> appending = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates the interceptor of one server.
@@ -146,16 +130,10 @@ final class PeerInterceptor implements ServerInterceptor {
     /** Whether Ratis is handling a synthetic heartbeat from {@link Backpressure}. */
     private volatile boolean isInjecting;
 
-    /** Whether the last snapshot chunk has arrived, so that a response signals its installation. */
-    private volatile boolean hasLastChunk;
-
     /** Where Ratis stores the snapshot that arrives on this stream; null if none does. */
     private volatile @Nullable Path transfer;
 
     private final SnapshotReceipt receipt = new SnapshotReceipt();
-
-    /** The call ids of the append requests that have no reply yet. Guarded by this. */
-    private final ArrayDeque<Long> pendingCallIds = new ArrayDeque<>();
 
     PeerCall(ServerCall<Q, A> call) {
       super(call);
@@ -190,12 +168,7 @@ final class PeerInterceptor implements ServerInterceptor {
         for (CommitInfoProto commit : append.getCommitInfosList()) {
           leaderProgress.accumulateAndGet(commit.getCommitIndex(), Math::max);
         }
-        if (append.getEntriesCount() > 0) {
-          appending.add(this);
-          addPending(request.getCallId());
-        }
       } else if (message instanceof InstallSnapshotRequestProto install) {
-        hasLastChunk = install.getSnapshotChunk().getDone();
         transfer = transfer == null ? transferDirectory(install) : transfer;
         if (division(request.getRaftGroupId()) != null) {
           leaderProgress.accumulateAndGet(
@@ -265,11 +238,6 @@ final class PeerInterceptor implements ServerInterceptor {
       }
     }
 
-    /** Records an append request. Ratis replies to these in order. */
-    private synchronized void addPending(long callId) {
-      pendingCallIds.add(callId);
-    }
-
     @Override
     public synchronized void sendHeaders(Metadata headers) {
       if (!closed) {
@@ -284,41 +252,9 @@ final class PeerInterceptor implements ServerInterceptor {
       }
       if (!gate.allows(from)) {
         close(Status.UNAVAILABLE.withDescription("cut off"), new Metadata());
-      } else if (message instanceof AppendEntriesReplyProto reply && isPremature(reply)) {
-        requestResend(
-            reply.getServerReply().getCallId(),
-            "entry " + reply.getMatchIndex() + " is not on this disk yet");
       } else {
-        if (message instanceof AppendEntriesReplyProto reply && !reply.getIsHearbeat()) {
-          pendingCallIds.poll();
-        }
-        if (hasLastChunk) {
-          appending.forEach(PeerCall::abortPending);
-        }
         super.sendMessage(message);
       }
-    }
-
-    private boolean isPremature(AppendEntriesReplyProto reply) {
-      RaftServer.Division division = followerDivision;
-      return reply.getResult() == AppendResult.SUCCESS
-          && !reply.getIsHearbeat()
-          && (division == null || reply.getMatchIndex() > division.getRaftLog().getFlushIndex());
-    }
-
-    private synchronized void abortPending() {
-      Long first = pendingCallIds.peek();
-      if (first != null) {
-        requestResend(first, "a snapshot was installed before the entries were on disk");
-      }
-    }
-
-    /** Closes the stream as Ratis does for a failed request, so that the leader resends it. */
-    private void requestResend(long callId, String why) {
-      Metadata trailers = new Metadata();
-      trailers.put(GrpcUtil.CALL_ID, String.valueOf(callId));
-      trailers.put(GrpcUtil.HEARTBEAT, "false");
-      close(Status.ABORTED.withDescription(why), trailers);
     }
 
     @Override
@@ -348,7 +284,6 @@ final class PeerInterceptor implements ServerInterceptor {
     }
 
     void ended() {
-      appending.remove(this);
       receipt.close();
       deleteTransfer();
       RaftServer.Division division = followerDivision;
@@ -374,6 +309,7 @@ final class PeerInterceptor implements ServerInterceptor {
    * @throws IllegalStateException if the log is not open yet, or a field is not accessible
    */
   static void attach(RaftServer.Division division) {
+    Elections.attach(division);
     ((PendingTruncations) division.getStateMachine().data()).attach(division.getRaftLog());
     if (division.getStateMachine() instanceof KvStateMachine machine) {
       machine.backlog().attach(division);

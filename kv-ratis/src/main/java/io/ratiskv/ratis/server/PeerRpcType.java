@@ -56,7 +56,7 @@ public final class PeerRpcType implements RpcType {
     @Override
     public GrpcServices newRaftServerRpc(RaftServer server) {
       ports.open(server);
-      GrpcServices transport = super.newRaftServerRpc(server);
+      GrpcServices transport = super.newRaftServerRpc(OrderedRequests.of(server));
       PeerChannels.install(transport);
       return transport;
     }

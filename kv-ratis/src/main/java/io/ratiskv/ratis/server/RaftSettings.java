@@ -138,6 +138,9 @@ public final class RaftSettings {
     RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(128L << 20));
     // If this queue were full, the submitting thread, often an event loop, would wait for the disk.
     RaftServerConfigKeys.Log.setQueueByteLimit(properties, SizeInBytes.valueOf(128L << 20));
+    // A follower queues a message's entries under the server's lock, which heartbeats need too. The
+    // default limit, 4096 entries, is less than one message can have.
+    RaftServerConfigKeys.Log.setQueueElementLimit(properties, Integer.MAX_VALUE);
     SizeInBytes appender = SizeInBytes.valueOf(MAX_LOG_ENTRY_BYTES);
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, appender);
     // The write buffer must hold the largest entry and its framing.

@@ -114,6 +114,7 @@ public final class RatisServer implements Closeable {
   public void start() throws IOException {
     try {
       guard.start(server, group);
+      Elections.attach(server.getDivision(group));
       server.start();
       RaftServer.Division division = server.getDivision(group);
       started = division;

@@ -50,9 +50,12 @@ final class RaftServers implements AutoCloseable {
 
   /** A state machine that stays empty, even after a snapshot is installed. */
   private static final class EmptyStateMachine extends BaseStateMachine {
-    static final TermIndex INSTALLED = TermIndex.valueOf(1, 5);
+    static final TermIndex INSTALLED = TermIndex.valueOf(2, 5);
 
     volatile CountDownLatch disk = new CountDownLatch(0);
+
+    /** Whether an installed snapshot is not reported to peers, as while it is being loaded. */
+    volatile boolean isLoading;
 
     private final PendingTruncations truncations =
         new PendingTruncations() {
@@ -84,7 +87,8 @@ final class RaftServers implements AutoCloseable {
 
     @Override
     public @Nullable SnapshotInfo getLatestSnapshot() {
-      return getLifeCycleState() == LifeCycle.State.PAUSED
+      boolean isApplyingThread = Thread.currentThread().getName().endsWith("StateMachineUpdater");
+      return getLifeCycleState() == LifeCycle.State.PAUSED && (isApplyingThread || !isLoading)
           ? new FileListSnapshotInfo(List.of(), INSTALLED)
           : null;
     }
@@ -157,6 +161,11 @@ final class RaftServers implements AutoCloseable {
   /** Stalls a server's log worker in each truncation until the latch is released. */
   static void stallTruncations(RaftServer.Division server, CountDownLatch disk) {
     ((EmptyStateMachine) server.getStateMachine()).disk = disk;
+  }
+
+  /** Makes a server act as if loading an installed snapshot never ended. */
+  static void hideSnapshot(RaftServer.Division server) {
+    ((EmptyStateMachine) server.getStateMachine()).isLoading = true;
   }
 
   static TimeDuration millis(long count) {

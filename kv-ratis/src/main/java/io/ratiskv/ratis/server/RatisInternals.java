@@ -1,0 +1,91 @@
+package io.ratiskv.ratis.server;
+
+import io.ratiskv.ratis.RatisVersion;
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reflective access to Ratis, for workarounds that its API does not allow. Each method throws an
+ * {@link IllegalStateException} if a field is missing, or the JVM forbids the access.
+ */
+final class RatisInternals {
+  private RatisInternals() {}
+
+  /** A call of a method on an intercepted object. */
+  record Call(Object target, Method method, @Nullable Object[] arguments) {
+    String name() {
+      return method.getName();
+    }
+
+    /** Calls the original method, and throws what it throws. */
+    @Nullable Object proceed() throws Throwable {
+      try {
+        // The interface may be package-private.
+        method.setAccessible(true);
+        return method.invoke(target, arguments);
+      } catch (InvocationTargetException e) {
+        throw e.getCause() == null ? e : e.getCause();
+      }
+    }
+  }
+
+  /** Handles the calls of an intercepted object. */
+  interface Interceptor {
+    @Nullable Object handle(Call call) throws Throwable;
+  }
+
+  /** Returns an implementation of an interface whose calls of {@code target} are intercepted. */
+  static <T> T intercept(Class<T> type, Object target, Interceptor interceptor) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, arguments) ->
+                interceptor.handle(
+                    new Call(target, method, arguments == null ? new Object[0] : arguments))));
+  }
+
+  /** Intercepts the calls of the object in a field, whose type must be an interface. */
+  static void intercept(Object owner, String name, Interceptor interceptor) {
+    set(owner, name, intercept(field(owner, name).getType(), get(owner, name), interceptor));
+  }
+
+  /** Returns the value of a field that is not null. */
+  static Object get(Object owner, String name) {
+    try {
+      return field(owner, name).get(owner);
+    } catch (IllegalAccessException e) {
+      throw failure(owner, name, e);
+    }
+  }
+
+  /** Sets a field, even if it is final. */
+  static void set(Object owner, String name, Object value) {
+    try {
+      field(owner, name).set(owner, value);
+    } catch (IllegalAccessException e) {
+      throw failure(owner, name, e);
+    }
+  }
+
+  private static Field field(Object owner, String name) {
+    try {
+      Field field = owner.getClass().getDeclaredField(name);
+      field.setAccessible(true);
+      return field;
+    } catch (NoSuchFieldException | RuntimeException e) {
+      throw failure(owner, name, e);
+    }
+  }
+
+  private static IllegalStateException failure(Object owner, String name, Exception cause) {
+    return new IllegalStateException(
+        ("cannot access %s.%s. The server needs Ratis %s, and a JVM that allows reflection to set"
+                + " final fields: %s")
+            .formatted(owner.getClass().getSimpleName(), name, RatisVersion.REQUIRED, cause),
+        cause);
+  }
+}

@@ -1,0 +1,239 @@
+package io.ratiskv.ratis.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests the rules of Raft that Ratis breaks. A test with a parameter runs with our workarounds,
+ * where the rule must hold, and on plain Ratis, where it must not. If Ratis alone keeps a rule, its
+ * workaround can be removed.
+ */
+@Slow
+class RaftRulesTest extends ScriptedLeader {
+  private void appendAndAwait(AppendEntriesRequestProto.Builder request) throws Exception {
+    send(request);
+    assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
+  }
+
+  private void installAndAwait(InstallSnapshotRequestProto.Builder chunk) throws Exception {
+    var unused = send(chunk);
+    assertThat(reply()).isEqualTo(InstallSnapshotResult.SUCCESS);
+  }
+
+  private boolean usesJointConfiguration() throws IOException {
+    return !n1().getRaftConf().getPreviousPeers().isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aServerDoesNotAcknowledgeAnEntryThatItsVoteHasOvertaken(boolean checked) throws Exception {
+    start(checked);
+    appendAndAwait(entries(1, 0, 1));
+    CountDownLatch election = holdVoteRequests(2);
+    startElection();
+    var unused = awaitElectionThread();
+
+    // The append waits for the election thread, which waits for its votes.
+    send(entries(2, 1, 1).setPreviousLog(TermIndex.valueOf(1, 0).toProto()));
+    await().until(n1().getInfo()::isFollower);
+    assertThat(votesFor("n3", 3, 0)).isTrue();
+    election.countDown();
+
+    assertThat(reply()).isEqualTo(checked ? AppendResult.NOT_LEADER : AppendResult.SUCCESS);
+    assertThat(n1().getRaftLog().getNextIndex()).isEqualTo(checked ? 1 : 2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aResentEntryDoesNotRemoveALaterConfiguration(boolean checked) throws Exception {
+    start(checked);
+    appendAndAwait(entries(1, 0, 2).addEntries(replacement(1, 2)));
+
+    appendAndAwait(entries(1, 1, 1));
+
+    assertThat(n1().getRaftLog().getNextIndex()).isEqualTo(3);
+    assertThat(usesJointConfiguration()).isEqualTo(checked);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aHeartbeatWithoutAPreviousEntryCommitsNothing(boolean checked) throws Exception {
+    start(checked);
+    appendAndAwait(entries(1, 0, 1));
+
+    appendAndAwait(entries(2, 0, 0).setLeaderCommit(0));
+
+    assertThat(n1().getRaftLog().getLastCommittedIndex()).isEqualTo(checked ? -1 : 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aSnapshotDiscardsALogThatContradictsIt(boolean checked) throws Exception {
+    start(checked);
+    appendAndAwait(entries(1, 0, 9));
+
+    installAndAwait(chunk(true));
+
+    assertThat(n1().getRaftLog().getLastEntryTermIndex())
+        .isEqualTo(checked ? null : TermIndex.valueOf(1, 8));
+    if (checked) {
+      appendAndAwait(entries(2, 6, 1));
+      assertThat(n1().getRaftStorage().getStorageDir().getCurrentDir().list())
+          .filteredOn(name -> name.startsWith("log_"))
+          .containsExactly("log_inprogress_6");
+    }
+  }
+
+  @Test
+  void aServerWhoseLogHasTheLastEntryOfASnapshotCommitsItAndKeepsTheLog() throws Exception {
+    start(true);
+    appendAndAwait(entries(2, 0, 9));
+
+    var unused = install(true);
+
+    assertThat(reply()).isEqualTo(InstallSnapshotResult.ALREADY_INSTALLED);
+    assertThat(n1().getRaftLog().getLastCommittedIndex()).isEqualTo(5);
+    appendAndAwait(entries(2, 9, 1));
+  }
+
+  /** Ratis drops the queued write, and then never replies on that stream again. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aSnapshotWaitsForTheEntriesThatAreQueuedForTheDisk(boolean checked) throws Exception {
+    stallDisk();
+    start(checked);
+    installDuringAppend();
+    if (!checked) {
+      assertThat(reply()).isEqualTo(InstallSnapshotResult.SUCCESS);
+    }
+    await().during(Duration.ofMillis(200)).until(replies::isEmpty);
+
+    disk.countDown();
+
+    if (checked) {
+      assertThat(List.of(reply(), reply())).contains(InstallSnapshotResult.SUCCESS);
+    } else {
+      await().during(Duration.ofMillis(200)).until(replies::isEmpty);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aSnapshotOfAFormerLeaderDoesNotChangeTheConfiguration(boolean checked) throws Exception {
+    start(checked);
+    appendAndAwait(entries(3, 0, 9));
+
+    var unused = send(chunk(false).setLastRaftConfigurationLogEntryProto(replacement(2, 1)));
+
+    assertThat(reply()).isEqualTo(InstallSnapshotResult.NOT_LEADER);
+    assertThat(usesJointConfiguration()).isEqualTo(!checked);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theEntriesAfterASnapshotDoNotRemoveItsConfiguration(boolean checked) throws Exception {
+    start(checked);
+    installAndAwait(chunk(true).setLastRaftConfigurationLogEntryProto(replacement(2, 20)));
+
+    appendAndAwait(entries(2, 6, 1));
+
+    assertThat(usesJointConfiguration()).isEqualTo(checked);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aServerThatLoadsASnapshotVotesOnlyForACandidateThatHasIt(boolean checked) throws Exception {
+    start(checked);
+    RaftServers.hideSnapshot(n1());
+    installAndAwait(chunk(true));
+
+    assertThat(votesFor("n3", 3, 4)).isEqualTo(!checked);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aLeaderElectedDuringAMembershipChangeCommitsTheJointConfigurationFirst(boolean checked)
+      throws Exception {
+    start(checked, 2);
+    appendAndAwait(entries(1, 0, 1).addEntries(replacement(1, 1)));
+
+    startElection();
+
+    RaftLog log = n1().getRaftLog();
+    await().until(() -> log.getLastCommittedIndex() >= 2 && !usesJointConfiguration());
+    assertThat(log.get(2).getConfigurationEntry().getOldPeersCount()).isEqualTo(checked ? 3 : 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aCandidateDoesNotLeadALaterTermWithTheVotesOfAnEarlierOne(boolean checked) throws Exception {
+    start(checked, 2);
+    appendAndAwait(entries(1, 0, 1));
+    CountDownLatch votes = holdVoteRequests(2);
+    var unused = holdVoteRequests(3);
+    startElection();
+    RaftServer.Division n1 = n1();
+    Thread election = awaitElectionThread();
+
+    synchronized (n1) {
+      votes.countDown();
+      await()
+          .until(
+              () ->
+                  election.getState() == Thread.State.BLOCKED
+                      && isIn(election, "runImpl")
+                      && !isIn(election, "askForVotes"));
+      // A request that does not match the log ends the election without waiting for its thread.
+      var rejected =
+          n1.getRaftServer()
+              .appendEntriesAsync(entries(2, 9, 0).setServerRequest(to("n1")).build());
+      assertThat(rejected).isNotDone();
+      n1.getRaftLog().appendEntry(entries(2, 1, 1).getEntries(0)).join();
+      startElection();
+    }
+
+    election.join();
+    assertThat(n1.getInfo().getCurrentTerm()).isEqualTo(3);
+    assertThat(n1.getInfo().isLeader()).isEqualTo(!checked);
+  }
+
+  /** Waits until n1's election thread waits for its votes, and returns it. */
+  private Thread awaitElectionThread() throws IOException {
+    String name = n1().getMemberId().toString();
+    return await()
+        .until(
+            () ->
+                Thread.getAllStackTraces().keySet().stream()
+                    .filter(
+                        thread ->
+                            thread.getName().startsWith(name)
+                                && isIn(thread, "waitForResults")
+                                && isIn(thread, "poll"))
+                    .findAny(),
+            Optional::isPresent)
+        .orElseThrow();
+  }
+
+  private static boolean isIn(Thread thread, String method) {
+    return Arrays.stream(thread.getStackTrace())
+        .anyMatch(frame -> frame.getMethodName().equals(method));
+  }
+}
