@@ -89,6 +89,8 @@
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <!-- The version that AssertJ uses. -->
+    <byte-buddy.version>1.18.3</byte-buddy.version>
     <cyclonedx-maven-plugin.version>2.9.1</cyclonedx-maven-plugin.version>
     <doxia-module-markdown.version>2.1.0</doxia-module-markdown.version>
     <!-- The last Error Prone that runs on JDK 17. -->
@@ -374,6 +376,16 @@
         <artifactId>jedis</artifactId>
         <version>${jedis.version}</version>
         <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>net.bytebuddy</groupId>
+        <artifactId>byte-buddy</artifactId>
+        <version>${byte-buddy.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>net.bytebuddy</groupId>
+        <artifactId>byte-buddy-agent</artifactId>
+        <version>${byte-buddy.version}</version>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>

@@ -76,8 +76,27 @@ final class OrderedRequests {
             server,
             request.getServerRequest(),
             request.getLeaderTerm(),
-            () -> ratis.appendEntriesAsync(withoutKnownEntries(request, server.getRaftLog())))
+            () -> appendNew(withoutKnownEntries(request, server.getRaftLog()), server))
         .thenApply(reply -> acknowledge(request, reply, server));
+  }
+
+  /**
+   * Passes entries that the log does not have to Ratis. If they replace others, Ratis first adopts
+   * their configurations, and then forgets them along with the replaced ones ({@code
+   * RaftServerImpl.notifyTruncatedLogEntry}). So they are adopted again.
+   */
+  private CompletableFuture<AppendEntriesReplyProto> appendNew(
+      AppendEntriesRequestProto request, RaftServer.Division server) throws IOException {
+    List<LogEntryProto> entries = request.getEntriesList();
+    RaftLog log = server.getRaftLog();
+    TermIndex first = entries.isEmpty() ? null : TermIndex.valueOf(entries.get(0));
+    TermIndex replaced = first == null ? null : log.getTermIndex(first.getIndex());
+    CompletableFuture<AppendEntriesReplyProto> reply = ratis.appendEntriesAsync(request);
+    if (replaced != null && !log.contains(replaced) && log.contains(first)) {
+      RatisInternals.call(
+          RatisInternals.get(server, "state"), "updateConfiguration", List.class, entries);
+    }
+    return reply;
   }
 
   /**

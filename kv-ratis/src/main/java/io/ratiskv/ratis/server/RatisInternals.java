@@ -71,6 +71,17 @@ final class RatisInternals {
     }
   }
 
+  /** Calls a method with one parameter. */
+  static <T> void call(Object owner, String name, Class<T> parameter, T argument) {
+    try {
+      Method method = owner.getClass().getDeclaredMethod(name, parameter);
+      method.setAccessible(true);
+      method.invoke(owner, argument);
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      throw failure(owner, name, e);
+    }
+  }
+
   private static Field field(Object owner, String name) {
     try {
       Field field = owner.getClass().getDeclaredField(name);

@@ -75,6 +75,19 @@ class RaftRulesTest extends ScriptedLeader {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  void aConfigurationThatReplacesOtherEntriesIsAdopted(boolean checked) throws Exception {
+    start(checked);
+    appendAndAwait(entries(1, 0, 3));
+
+    send(entries(2, 0, 1).addEntries(replacement(2, 1)));
+
+    assertThat(reply()).isNotNull();
+    assertThat(n1().getRaftLog().getLastEntryTermIndex()).isEqualTo(TermIndex.valueOf(2, 1));
+    assertThat(usesJointConfiguration()).isEqualTo(checked);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
   void aHeartbeatWithoutAPreviousEntryCommitsNothing(boolean checked) throws Exception {
     start(checked);
     appendAndAwait(entries(1, 0, 1));

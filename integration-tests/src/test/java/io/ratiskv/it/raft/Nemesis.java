@@ -1,0 +1,292 @@
+package io.ratiskv.it.raft;
+
+import io.ratiskv.it.raft.Invariants.Members;
+import io.ratiskv.it.raft.Scheduler.Delay;
+import io.ratiskv.it.raft.Scheduler.Site;
+import io.ratiskv.it.raft.Trace.State;
+import io.ratiskv.protocol.v1.LogEntry;
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.server.RatisRaft;
+import io.ratiskv.service.config.RatisMapping;
+import io.ratiskv.statemachine.EntryMessage;
+import io.ratiskv.statemachine.core.EntryListener;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.ProtoUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses faults at random. No choice aims at a known bug: each episode combines a few delays, a
+ * state of the network, and actions, some of which run while a thread is delayed.
+ */
+final class Nemesis implements AutoCloseable {
+  private static final List<Point> DELAYABLE =
+      Arrays.stream(Point.values()).filter(point -> point.kind != Point.Kind.OBSERVED).toList();
+
+  private final Cluster cluster;
+  private final Scheduler scheduler;
+  private final Trace trace;
+  private final Random random;
+
+  /** Actions block while a delayed thread holds a server's lock. */
+  private final ExecutorService actions = Executors.newFixedThreadPool(8);
+
+  private final List<Consumer<Node>> menu =
+      List.of(
+          this::elect,
+          this::elect,
+          this::elect,
+          this::append,
+          this::append,
+          this::isolate,
+          this::crash);
+
+  /** The last committed entry when the episode began. A cluster without progress shows little. */
+  private TermIndex committedBefore = Lineage.ROOT;
+
+  /** How many entries a leader appends at once in this episode. */
+  private volatile int maxBurst = 1;
+
+  /** A server that is not a member yet. Written only under this lock. */
+  private volatile @Nullable Node joiner;
+
+  Nemesis(Cluster cluster, Trace trace, long seed) {
+    this.cluster = cluster;
+    this.scheduler = cluster.scheduler;
+    this.trace = trace;
+    this.random = new Random(seed);
+  }
+
+  /** Replaces the delays and the state of the network. */
+  void beginEpisode() {
+    scheduler.delays.clear();
+    scheduler.held.clear();
+    TermIndex committed = cluster.invariants.lastCommitted();
+    boolean isStuck = committed.equals(committedBefore);
+    committedBefore = committed;
+    if (isStuck || random.nextInt(3) > 0) {
+      scheduler.cut.clear();
+    }
+    maxBurst = pick(List.of(1, 3, 16));
+    scheduler.lossChance = pick(List.of(0.0, 0.0, 0.02, 0.15));
+    for (int i = random.nextInt(7); i > 0; i--) {
+      Consumer<Node> action = pick(menu);
+      Consumer<Node> meanwhile =
+          pick(
+              List.of(
+                  node -> {},
+                  node -> {},
+                  node -> run(action, node),
+                  node -> run(action, anyServer())));
+      scheduler.delays.put(
+          new Site(pick(DELAYABLE), random.nextBoolean()),
+          new Delay(
+              pick(List.of(0.03, 0.2, 1.0)), pick(List.of(20, 150, 600)), occasionally(meanwhile)));
+    }
+    if (random.nextInt(3) == 0) {
+      scheduler.held.add(anyServer().id + ">" + anyServer().id);
+    }
+    trace.add(
+        "all",
+        "delays "
+            + scheduler.delays.keySet()
+            + ", holds "
+            + scheduler.held
+            + ", cuts "
+            + scheduler.cut);
+  }
+
+  /** Limits an action to a few times an episode, or a busy site would leave no progress. */
+  private Consumer<Node> occasionally(Consumer<Node> action) {
+    AtomicInteger left = new AtomicInteger(1 + random.nextInt(3));
+    return node -> {
+      if (left.getAndDecrement() > 0) {
+        action.accept(node);
+      }
+    };
+  }
+
+  /** Starts an action, or none. */
+  void step() {
+    int choice = random.nextInt(100);
+    if (choice < 8) {
+      run(pick(menu), anyServer());
+    } else if (choice < 16) {
+      run(this::append, anyServer());
+    } else if (choice < 19) {
+      run(this::changeMembers, anyServer());
+    } else if (choice < 22) {
+      leaders().stream().findAny().ifPresent(leader -> run(this::depose, leader));
+    }
+  }
+
+  private void run(Consumer<Node> action, Node node) {
+    if (!actions.isShutdown()) {
+      actions.execute(
+          () -> {
+            try {
+              action.accept(node);
+            } catch (IllegalStateException e) {
+              trace.add(node.id, "has stopped before an action: " + e);
+            }
+          });
+    }
+  }
+
+  /** Makes a follower a candidate without a pre-vote, as a leadership transfer does. */
+  private void elect(Node node) {
+    RaftServer.Division raft = node.running();
+    if (raft == null || !raft.getInfo().isFollower() || !new RatisRaft(raft).isMember()) {
+      return;
+    }
+    RaftPeerId leader = raft.getInfo().getLeaderId();
+    TermIndex last = node.lastEntry();
+    try {
+      raft.getRaftServer()
+          .startLeaderElection(
+              StartLeaderElectionRequestProto.newBuilder()
+                  .setServerRequest(
+                      RaftRpcRequestProto.newBuilder()
+                          .setRequestorId((leader == null ? raft.getId() : leader).toByteString())
+                          .setReplyId(raft.getId().toByteString())
+                          .setRaftGroupId(
+                              ProtoUtils.toRaftGroupIdProtoBuilder(
+                                  raft.getMemberId().getGroupId())))
+                  .setLeaderLastEntry(last.toProto())
+                  .build());
+    } catch (IOException e) {
+      trace.add(node.id, "starts no election: " + e);
+    }
+  }
+
+  /** Appends empty entries on every server that considers itself the leader. */
+  private void append(Node any) {
+    leaders().forEach(leader -> append(leader, 1 + random.nextInt(maxBurst)));
+  }
+
+  private void append(Node leader, int count) {
+    RaftServer.Division division = leader.running();
+    if (division != null) {
+      RatisRaft raft = new RatisRaft(division);
+      LogEntry empty = LogEntry.newBuilder().setFeatureLevel(raft.state().featureLevel()).build();
+      for (int i = 0; i < count; i++) {
+        var unused = raft.submit(new EntryMessage(empty, EntryListener.NONE));
+      }
+    }
+  }
+
+  /** Partitions a leader, which may go on appending, while another server starts an election. */
+  private void depose(Node leader) {
+    isolate(leader);
+    append(leader, random.nextInt(4) == 0 ? 0 : random.nextInt(60));
+    elect(
+        pick(
+            cluster.nodes.values().stream()
+                .filter(node -> node != leader && isActive(node))
+                .toList()));
+  }
+
+  /** Cuts a server off in both directions or in one, in place of any earlier partition. */
+  private void isolate(Node node) {
+    int directions = random.nextInt(6);
+    scheduler.cut.clear();
+    for (String other : cluster.nodes.keySet()) {
+      if (directions != 0) {
+        scheduler.cut.add(node.id + ">" + other);
+      }
+      if (directions != 1) {
+        scheduler.cut.add(other + ">" + node.id);
+      }
+    }
+    trace.add(node.id, "is cut off" + (directions < 2 ? " in one direction" : ""));
+  }
+
+  /** Crashes a server, unless two are down already. */
+  private void crash(Node node) {
+    if (cluster.nodes.values().stream()
+            .filter(each -> !each.isRetired && each != joiner && each.running() == null)
+            .count()
+        < 2) {
+      cluster.crash(node);
+    }
+  }
+
+  /** Adds, removes or replaces a member. A removed server keeps running for a while. */
+  private synchronized void changeMembers(Node victim) {
+    Members members = cluster.invariants.committedMembers();
+    if (joiner == null || joiner.isRetired || members.current().contains(joiner.id)) {
+      joiner = cluster.startJoiner();
+    }
+    if (!members.old().isEmpty()) {
+      return;
+    }
+    for (Node node : cluster.nodes.values()) {
+      if (node != joiner
+          && node.mayBeRemoved
+          && !members.current().contains(node.id)
+          && random.nextBoolean()) {
+        node.isRetired = true;
+        cluster.crash(node);
+      }
+    }
+    for (Node leader : leaders()) {
+      RatisRaft raft = new RatisRaft(leader.raft);
+      List<Peer> from = raft.members();
+      List<Peer> to = new ArrayList<>(from);
+      if (from.size() < 5 && joiner.running() != null && random.nextInt(4) > 0) {
+        to.add(RatisMapping.peer(joiner.member));
+      }
+      if (to.size() > 3 && victim != joiner && victim != leader && random.nextInt(3) > 0) {
+        victim.mayBeRemoved |= to.removeIf(peer -> peer.id().equals(victim.id));
+      }
+      if (!to.equals(from) && to.stream().distinct().count() == to.size()) {
+        trace.add(leader.id, "is asked for the members " + to.stream().map(Peer::id).toList());
+        var unused = raft.change(from, to).thenRun(() -> trace.count(State.MEMBERSHIP_CHANGE));
+      }
+    }
+  }
+
+  private List<Node> leaders() {
+    return cluster.nodes.values().stream()
+        .filter(
+            node -> {
+              RaftServer.Division raft = node.running();
+              return raft != null && raft.getInfo().isLeader();
+            })
+        .toList();
+  }
+
+  private Node anyServer() {
+    return pick(cluster.nodes.values().stream().filter(this::isActive).toList());
+  }
+
+  /** Returns false for a retired server, and for one that no leader has contacted yet. */
+  private boolean isActive(Node node) {
+    return !node.isRetired && (node.writtenVote.getTerm() > 0 || node != joiner);
+  }
+
+  private <T> T pick(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  /** Ends all faults, and waits for the actions that have started. */
+  @Override
+  public void close() {
+    scheduler.heal();
+    actions.shutdown();
+    trace.await("the actions have ended", actions::isTerminated);
+    scheduler.heal();
+  }
+}

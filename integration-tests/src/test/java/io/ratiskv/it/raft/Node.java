@@ -1,0 +1,79 @@
+package io.ratiskv.it.raft;
+
+import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.service.KvServer;
+import io.ratiskv.service.config.Member;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.jspecify.annotations.Nullable;
+
+/** One server of an exploration, across its restarts. Thread-safe. */
+final class Node {
+  final String id;
+  final Member member;
+
+  /** The first index of each truncation that waits for the disk. */
+  final Queue<Long> truncations = new ConcurrentLinkedQueue<>();
+
+  /** Null unless the server has started completely. */
+  volatile @Nullable KvServer server;
+
+  /** Null until Ratis starts; afterwards its latest instance. */
+  volatile RaftServer.@Nullable Division raft;
+
+  /** While this is set, the server's messages are lost and its disk accepts no write. */
+  volatile boolean hasCrashed;
+
+  /** Whether a membership change without the server has been requested. */
+  volatile boolean mayBeRemoved;
+
+  /** Whether the server was removed from the cluster, and is not restarted. */
+  volatile boolean isRetired;
+
+  /** The last entry that was written to the log but not synced; null if there is none. */
+  volatile @Nullable TermIndex unsynced;
+
+  /** The last entry of the snapshot that the server started with or has installed since. */
+  volatile TermIndex installed = Lineage.ROOT;
+
+  /** Whether a snapshot has arrived completely, and is not loaded yet. */
+  volatile boolean isInstalling;
+
+  /** The vote in its file, whose rename only the next fsync makes durable. */
+  volatile RaftStorageMetadata writtenVote = RaftStorageMetadata.getDefault();
+
+  /** The vote that a power failure would leave. */
+  volatile RaftStorageMetadata syncedVote = writtenVote;
+
+  Node(String id) {
+    this.id = id;
+    this.member = Member.of(id, "127.0.0.1:" + FreePorts.next(), "127.0.0.1:" + FreePorts.next());
+  }
+
+  /** Returns Ratis while the server is up; otherwise null. */
+  RaftServer.@Nullable Division running() {
+    RaftServer.Division now = raft;
+    return server != null && !hasCrashed && now != null && now.getInfo().isAlive() ? now : null;
+  }
+
+  /** Returns the last entry of the newest snapshot, even if that is not loaded yet. */
+  TermIndex snapshot() {
+    SnapshotInfo loaded = raft.getStateMachine().getLatestSnapshot();
+    return loaded == null || loaded.getIndex() < installed.getIndex()
+        ? installed
+        : loaded.getTermIndex();
+  }
+
+  TermIndex lastEntry() {
+    TermIndex last = raft.getRaftLog().getLastEntryTermIndex();
+    return last == null ? snapshot() : last;
+  }
+
+  long term() {
+    return raft.getInfo().getCurrentTerm();
+  }
+}

@@ -1,0 +1,229 @@
+package io.ratiskv.it.raft;
+
+import io.ratiskv.it.raft.Probes.Call;
+import io.ratiskv.ratis.server.RatisRaft;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what happens to a thread at each {@link Point}: it may be delayed, its message may be
+ * held or lost, and its disk fails if its server has crashed. Thread-safe.
+ */
+final class Scheduler implements Probes.Listener {
+  /** Finds a server's id in the name of a thread of Ratis, or in a path. */
+  private static final Pattern ID = Pattern.compile("(?:^|/)(n\\d+)(?:[@/-]|$)");
+
+  /** The entry or the exit of a point. */
+  record Site(Point point, boolean isExit) {
+    @Override
+    public String toString() {
+      return (isExit ? "after " : "before ") + point;
+    }
+  }
+
+  /**
+   * What happens at a site.
+   *
+   * @param chance the probability with which a thread is delayed
+   * @param meanwhile called with the server of a delayed thread; must not block
+   */
+  record Delay(double chance, int maxMillis, Consumer<Node> meanwhile) {}
+
+  final Map<Site, Delay> delays = new ConcurrentHashMap<>();
+
+  /** The links, as {@code FROM>TO}, that lose all messages. */
+  final Set<String> cut = ConcurrentHashMap.newKeySet();
+
+  /** The links that hold their messages until they are removed from this set. */
+  final Set<String> held = ConcurrentHashMap.newKeySet();
+
+  /** The probability with which a message breaks its stream. */
+  volatile double lossChance;
+
+  private final Map<String, Node> nodes;
+  private final Observer observer;
+  private final Trace trace;
+  private final Random random;
+
+  Scheduler(Map<String, Node> nodes, Observer observer, Trace trace, long seed) {
+    this.nodes = nodes;
+    this.observer = observer;
+    this.trace = trace;
+    this.random = new Random(seed);
+  }
+
+  void heal() {
+    delays.clear();
+    cut.clear();
+    held.clear();
+    lossChance = 0;
+  }
+
+  boolean connects(String from, String to) {
+    return !cut.contains(from + ">" + to) && !hasCrashed(from) && !hasCrashed(to);
+  }
+
+  private boolean hasCrashed(String id) {
+    Node node = nodes.get(id);
+    return node != null && node.hasCrashed;
+  }
+
+  @Override
+  public void before(Call call) throws IOException {
+    hastenStop(call);
+    Node node = nodeOf(call);
+    if (node == null) {
+      return;
+    }
+    if (call.point.kind == Point.Kind.MESSAGE) {
+      transmit(call, node);
+    }
+    delay(new Site(call.point, false), node);
+    if (node.hasCrashed && call.point.kind == Point.Kind.DISK) {
+      throw new IOException(node.id + " has crashed");
+    }
+    observe(node, call, () -> observer.before(call, node));
+  }
+
+  @Override
+  public void after(Call call) {
+    Node node = nodeOf(call);
+    if (node != null) {
+      observe(node, call, () -> observer.after(call, node));
+      delay(new Site(call.point, true), node);
+    }
+  }
+
+  /** Ratis would take seconds to stop gracefully, and apply all committed entries first. */
+  @SuppressWarnings("unchecked") // The cast matches the declared type of the field.
+  private static void hastenStop(Call call) {
+    switch (call.point) {
+      case CLOSE_CONNECTION -> ((ManagedChannel) call.arguments[0]).shutdownNow();
+      case STOP_APPLYING ->
+          ((AtomicReference<Long>) Probes.field(call.target, "stopIndex")).set(-1L);
+      case CLOSE_LOG ->
+          ((ExecutorService) Probes.field(call.target, "workerThreadExecutor")).shutdownNow();
+      default -> {}
+    }
+  }
+
+  private void observe(Node node, Call call, Runnable observation) {
+    try {
+      observation.run();
+    } catch (Invariants.Violation e) {
+      trace.fail(e.getMessage(), e);
+    } catch (RuntimeException e) {
+      // The log of a stopping server cannot be read.
+      if (!node.hasCrashed && node.raft != null && node.raft.getInfo().isAlive()) {
+        trace.fail("cannot observe " + node.id + " at " + call.point, e);
+      }
+    }
+  }
+
+  /** Holds or loses a message. A request can still arrive after its stream has broken. */
+  private void transmit(Call call, Node node) {
+    RaftRpcRequestProto parties = parties(call.arguments[0]);
+    if (parties != null) {
+      String link =
+          parties.getRequestorId().toStringUtf8() + ">" + parties.getReplyId().toStringUtf8();
+      pause(Long.MAX_VALUE, () -> held.contains(link), node);
+    }
+    if (random.nextDouble() >= lossChance) {
+      return;
+    }
+    trace.add(node.id, "loses a connection at " + call.point);
+    if (call.point != Point.ASK_FOR_VOTE
+        && ((AtomicBoolean) Probes.field(call.target, "isClosed")).compareAndSet(false, true)) {
+      ((StreamObserver<?>) Probes.field(call.target, "responseObserver"))
+          .onError(Status.UNAVAILABLE.asRuntimeException());
+    }
+    if (call.point == Point.ASK_FOR_VOTE
+        || (call.point == Point.REQUEST && random.nextInt(3) == 0)) {
+      throw Status.UNAVAILABLE.asRuntimeException();
+    }
+    pause(random.nextInt(2) * random.nextInt(300), () -> true, node);
+  }
+
+  private void delay(Site site, Node node) {
+    Delay delay = delays.get(site);
+    if (delay != null && !node.hasCrashed && random.nextDouble() < delay.chance()) {
+      int millis = random.nextInt(delay.maxMillis());
+      trace.add(node.id, "is delayed " + site + " for " + millis + " ms");
+      delay.meanwhile().accept(node);
+      pause(millis, () -> true, node);
+    }
+  }
+
+  /** Blocks like a thread that is not scheduled, which an interrupt does not change. */
+  private static void pause(long millis, BooleanSupplier lasts, Node node) {
+    long startNanos = System.nanoTime();
+    boolean isInterrupted = false;
+    while (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) < millis
+        && lasts.getAsBoolean()
+        && !node.hasCrashed) {
+      isInterrupted |= Thread.interrupted();
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(3));
+    }
+    if (isInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Returns the server that makes a call; null if it is not one of this cluster. */
+  private @Nullable Node nodeOf(Call call) {
+    RaftRpcRequestProto parties = call.arguments.length == 0 ? null : parties(call.arguments[0]);
+    if (parties != null) {
+      boolean isSender = call.point == Point.ASK_FOR_VOTE;
+      return nodes.get((isSender ? parties.getRequestorId() : parties.getReplyId()).toStringUtf8());
+    }
+    Object name =
+        switch (call.point) {
+          case RENAME, DELETE, WRITE_FILE, SYNC_DIRECTORY -> call.arguments[0];
+          case SAVE_VOTE -> call.arguments[1];
+          case QUEUE_TRUNCATION -> call.target;
+          case READ -> ((RatisRaft) Probes.field(call.target, "raft")).id();
+          case REPLY ->
+              ((Supplier<?>) Probes.field(Probes.field(call.target, "this$0"), "idSupplier")).get();
+          case APPEND, APPEND_ENTRY, TRUNCATE, PURGE, COMMIT, INSTALL, RAISE_TERM ->
+              Probes.field(call.target, "memberId");
+          default ->
+              call.target instanceof RaftServer.Division raft
+                  ? raft.getId()
+                  : Thread.currentThread().getName();
+        };
+    Matcher id = ID.matcher(name.toString());
+    return id.find() ? nodes.get(id.group(1)) : null;
+  }
+
+  private static @Nullable RaftRpcRequestProto parties(Object message) {
+    if (message instanceof AppendEntriesRequestProto append) {
+      return append.getServerRequest();
+    }
+    if (message instanceof InstallSnapshotRequestProto install) {
+      return install.getServerRequest();
+    }
+    return message instanceof RequestVoteRequestProto vote ? vote.getServerRequest() : null;
+  }
+}
