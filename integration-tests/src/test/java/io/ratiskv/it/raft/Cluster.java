@@ -132,7 +132,7 @@ final class Cluster implements AutoCloseable {
             .joins(joins)
             .electionTimeout(ELECTION_TIMEOUT)
             .storage(new StorageConfig(engine, 1 << 20))
-            .snapshots(new SnapshotPolicy(1 << 10, 2 + random.nextInt(6)))
+            .snapshots(new SnapshotPolicy(1 << 10, 1 + random.nextInt(5)))
             .build(),
         (reason, message, cause) -> halted(node, reason, message, cause),
         peer -> scheduler.connects(peer, node.id));

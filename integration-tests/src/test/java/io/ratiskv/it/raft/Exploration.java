@@ -43,12 +43,10 @@ final class Exploration {
   private void injectFaults(Duration time) {
     long endNanos = System.nanoTime() + time.toNanos();
     try (KvClient writer = client();
-        KvClient reader = client();
         Nemesis nemesis = new Nemesis(cluster, trace, random.nextLong())) {
-      CompletableFuture<?> read = CompletableFuture.completedFuture(null);
       while (System.nanoTime() - endNanos < 0 && trace.violation() == null) {
         nemesis.beginEpisode();
-        int writePercent = List.of(0, 20, 100).get(random.nextInt(3));
+        int writePercent = List.of(0, 10, 50).get(random.nextInt(3));
         for (int steps = 10 + random.nextInt(30); steps > 0; steps--) {
           nemesis.step();
           if (random.nextInt(100) < writePercent) {
@@ -56,7 +54,6 @@ final class Exploration {
             byte[] value = new byte[random.nextInt(20) == 0 ? 40_000 : 500];
             var unused = writer.async().put("key" + random.nextInt(2), value);
           }
-          read = read.isDone() ? reader.async().get("key0") : read;
           LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(STEP_MILLIS));
         }
       }

@@ -1,23 +1,21 @@
 package io.ratiskv.it.raft;
 
 import io.ratiskv.it.raft.Invariants.Members;
-import io.ratiskv.it.raft.Scheduler.Delay;
-import io.ratiskv.it.raft.Scheduler.Site;
 import io.ratiskv.it.raft.Trace.State;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.RatisRaft;
+import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.RatisMapping;
+import io.ratiskv.service.readindex.ReadIndex;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.core.EntryListener;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -28,13 +26,10 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses faults at random. No choice aims at a known bug: each episode combines a few delays, a
- * state of the network, and actions, some of which run while a thread is delayed.
+ * Chooses faults at random. No choice aims at a known bug: each episode combines delays, a state of
+ * the network, and actions, some of which run while a thread is delayed.
  */
 final class Nemesis implements AutoCloseable {
-  private static final List<Point> DELAYABLE =
-      Arrays.stream(Point.values()).filter(point -> point.kind != Point.Kind.OBSERVED).toList();
-
   private final Cluster cluster;
   private final Scheduler scheduler;
   private final Trace trace;
@@ -43,18 +38,25 @@ final class Nemesis implements AutoCloseable {
   /** Actions block while a delayed thread holds a server's lock. */
   private final ExecutorService actions = Executors.newFixedThreadPool(8);
 
+  /** The actions on one server, each as often as it should be chosen. */
   private final List<Consumer<Node>> menu =
       List.of(
           this::elect,
           this::elect,
-          this::elect,
-          this::append,
+          node -> elect(otherThan(node)),
+          node -> elect(otherThan(node)),
+          this::disconnect,
+          this::disconnect,
+          this::disconnect,
           this::append,
           this::isolate,
           this::crash);
 
   /** The last committed entry when the episode began. A cluster without progress shows little. */
   private TermIndex committedBefore = Lineage.ROOT;
+
+  /** Whether this episode has no faults but a partition, so that the cluster makes progress. */
+  private boolean isCalm;
 
   /** How many entries a leader appends at once in this episode. */
   private volatile int maxBurst = 1;
@@ -67,11 +69,16 @@ final class Nemesis implements AutoCloseable {
     this.scheduler = cluster.scheduler;
     this.trace = trace;
     this.random = new Random(seed);
+    scheduler.meanwhile =
+        node -> {
+          if (random.nextInt(3) > 0) {
+            run(pick(menu), node);
+          }
+        };
   }
 
   /** Replaces the delays and the state of the network. */
   void beginEpisode() {
-    scheduler.delays.clear();
     scheduler.held.clear();
     TermIndex committed = cluster.invariants.lastCommitted();
     boolean isStuck = committed.equals(committedBefore);
@@ -80,55 +87,31 @@ final class Nemesis implements AutoCloseable {
       scheduler.cut.clear();
     }
     maxBurst = pick(List.of(1, 3, 16));
-    scheduler.lossChance = pick(List.of(0.0, 0.0, 0.02, 0.15));
-    for (int i = random.nextInt(7); i > 0; i--) {
-      Consumer<Node> action = pick(menu);
-      Consumer<Node> meanwhile =
-          pick(
-              List.of(
-                  node -> {},
-                  node -> {},
-                  node -> run(action, node),
-                  node -> run(action, anyServer())));
-      scheduler.delays.put(
-          new Site(pick(DELAYABLE), random.nextBoolean()),
-          new Delay(
-              pick(List.of(0.03, 0.2, 1.0)), pick(List.of(20, 150, 600)), occasionally(meanwhile)));
-    }
-    if (random.nextInt(3) == 0) {
-      scheduler.held.add(anyServer().id + ">" + anyServer().id);
+    isCalm = random.nextInt(3) == 0;
+    scheduler.lossChance = isCalm ? 0 : pick(List.of(0.0, 0.01, 0.05));
+    scheduler.delayEveryMillis = isCalm ? 0 : pick(List.of(5_000, 15_000, 40_000));
+    if (!isCalm && random.nextInt(3) == 0) {
+      Node from = anyServer();
+      scheduler.held.add(from.id + ">" + otherThan(from).id);
     }
     trace.add(
-        "all",
-        "delays "
-            + scheduler.delays.keySet()
-            + ", holds "
-            + scheduler.held
-            + ", cuts "
-            + scheduler.cut);
+        "all", "holds " + scheduler.held + ", cuts " + scheduler.cut + (isCalm ? ", calm" : ""));
+    if (random.nextInt(3) == 0) {
+      leaders().stream().findAny().ifPresent(leader -> run(this::depose, leader));
+    }
   }
 
-  /** Limits an action to a few times an episode, or a busy site would leave no progress. */
-  private Consumer<Node> occasionally(Consumer<Node> action) {
-    AtomicInteger left = new AtomicInteger(1 + random.nextInt(3));
-    return node -> {
-      if (left.getAndDecrement() > 0) {
-        action.accept(node);
-      }
-    };
-  }
-
-  /** Starts an action, or none. */
+  /** Starts some actions, or none. Call it about every 25 ms. */
   void step() {
     int choice = random.nextInt(100);
-    if (choice < 8) {
-      run(pick(menu), anyServer());
-    } else if (choice < 16) {
+    if (choice < 20) {
       run(this::append, anyServer());
-    } else if (choice < 19) {
+    } else if (choice < 50) {
+      leaders().forEach(leader -> run(this::read, leader));
+    } else if (choice < 53) {
       run(this::changeMembers, anyServer());
-    } else if (choice < 22) {
-      leaders().stream().findAny().ifPresent(leader -> run(this::depose, leader));
+    } else if (choice < 58 && !isCalm) {
+      run(pick(menu), anyServer());
     }
   }
 
@@ -191,11 +174,19 @@ final class Nemesis implements AutoCloseable {
   private void depose(Node leader) {
     isolate(leader);
     append(leader, random.nextInt(4) == 0 ? 0 : random.nextInt(60));
-    elect(
-        pick(
-            cluster.nodes.values().stream()
-                .filter(node -> node != leader && isActive(node))
-                .toList()));
+    elect(otherThan(leader));
+  }
+
+  /** Checks the leadership as for a linearizable read. The {@link Observer} sees the result. */
+  private void read(Node node) {
+    KvServer server = node.server;
+    if (server != null) {
+      ((ReadIndex) Probes.field(Probes.field(server, "service"), "readIndex")).begin(index -> {});
+    }
+  }
+
+  private void disconnect(Node node) {
+    scheduler.disconnect(node);
   }
 
   /** Cuts a server off in both directions or in one, in place of any earlier partition. */
@@ -213,12 +204,12 @@ final class Nemesis implements AutoCloseable {
     trace.add(node.id, "is cut off" + (directions < 2 ? " in one direction" : ""));
   }
 
-  /** Crashes a server, unless two are down already. */
+  /** May crash a server, the more likely the fewer are down. */
   private void crash(Node node) {
     if (cluster.nodes.values().stream()
             .filter(each -> !each.isRetired && each != joiner && each.running() == null)
             .count()
-        < 2) {
+        < pick(List.of(0, 1, 1, 2))) {
       cluster.crash(node);
     }
   }
@@ -270,6 +261,11 @@ final class Nemesis implements AutoCloseable {
 
   private Node anyServer() {
     return pick(cluster.nodes.values().stream().filter(this::isActive).toList());
+  }
+
+  private Node otherThan(Node one) {
+    return pick(
+        cluster.nodes.values().stream().filter(node -> node != one && isActive(node)).toList());
   }
 
   /** Returns false for a retired server, and for one that no leader has contacted yet. */

@@ -89,7 +89,9 @@ final class Observer {
           voted((RequestVoteRequestProto) first, (RequestVoteReplyProto) call.result);
       case SAVE_VOTE -> saved((RaftStorageMetadata) first, node);
       case REQUEST -> {
-        if (node.running() != null) {
+        boolean isHeartbeat =
+            first instanceof AppendEntriesRequestProto append && append.getEntriesCount() == 0;
+        if (!isHeartbeat && node.running() != null) {
           checkMembers(node);
         }
       }

@@ -3,9 +3,12 @@ package io.ratiskv.it.raft;
 import io.ratiskv.it.raft.Probes.Call;
 import io.ratiskv.ratis.server.RatisRaft;
 import java.io.IOException;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -35,6 +38,11 @@ final class Scheduler implements Probes.Listener {
   /** Finds a server's id in the name of a thread of Ratis, or in a path. */
   private static final Pattern ID = Pattern.compile("(?:^|/)(n\\d+)(?:[@/-]|$)");
 
+  private static final double MAX_DELAY_CHANCE = 0.5;
+
+  /** A little more than the longest election timeout. */
+  private static final int MAX_DELAY_MILLIS = 350;
+
   /** The entry or the exit of a point. */
   record Site(Point point, boolean isExit) {
     @Override
@@ -44,14 +52,13 @@ final class Scheduler implements Probes.Listener {
   }
 
   /**
-   * What happens at a site.
-   *
-   * @param chance the probability with which a thread is delayed
-   * @param meanwhile called with the server of a delayed thread; must not block
+   * The mean time between two delays at one site; 0 for no delays. So a site that is rarely reached
+   * is delayed nearly always, and a busy one rarely.
    */
-  record Delay(double chance, int maxMillis, Consumer<Node> meanwhile) {}
+  volatile int delayEveryMillis;
 
-  final Map<Site, Delay> delays = new ConcurrentHashMap<>();
+  /** Called with the server of a delayed thread; must not block. */
+  volatile Consumer<Node> meanwhile = node -> {};
 
   /** The links, as {@code FROM>TO}, that lose all messages. */
   final Set<String> cut = ConcurrentHashMap.newKeySet();
@@ -61,6 +68,11 @@ final class Scheduler implements Probes.Listener {
 
   /** The probability with which a message breaks its stream. */
   volatile double lossChance;
+
+  private final Map<Site, Long> lastVisitNanos = new ConcurrentHashMap<>();
+
+  /** The streams on which each server receives requests. */
+  private final Map<Object, Node> streams = Collections.synchronizedMap(new WeakHashMap<>());
 
   private final Map<String, Node> nodes;
   private final Observer observer;
@@ -75,7 +87,7 @@ final class Scheduler implements Probes.Listener {
   }
 
   void heal() {
-    delays.clear();
+    delayEveryMillis = 0;
     cut.clear();
     held.clear();
     lossChance = 0;
@@ -150,28 +162,59 @@ final class Scheduler implements Probes.Listener {
           parties.getRequestorId().toStringUtf8() + ">" + parties.getReplyId().toStringUtf8();
       pause(Long.MAX_VALUE, () -> held.contains(link), node);
     }
+    if (call.point == Point.REQUEST) {
+      streams.put(call.target, node);
+    }
     if (random.nextDouble() >= lossChance) {
       return;
     }
     trace.add(node.id, "loses a connection at " + call.point);
-    if (call.point != Point.ASK_FOR_VOTE
-        && ((AtomicBoolean) Probes.field(call.target, "isClosed")).compareAndSet(false, true)) {
-      ((StreamObserver<?>) Probes.field(call.target, "responseObserver"))
-          .onError(Status.UNAVAILABLE.asRuntimeException());
+    if (call.point == Point.ASK_FOR_VOTE) {
+      throw Status.UNAVAILABLE.asRuntimeException();
     }
-    if (call.point == Point.ASK_FOR_VOTE
-        || (call.point == Point.REQUEST && random.nextInt(3) == 0)) {
+    close(call.target);
+    if (call.point == Point.REQUEST && random.nextInt(3) == 0) {
       throw Status.UNAVAILABLE.asRuntimeException();
     }
     pause(random.nextInt(2) * random.nextInt(300), () -> true, node);
   }
 
+  /** Closes the streams on which a server receives requests, which loses the pending replies. */
+  void disconnect(Node node) {
+    trace.add(node.id, "loses its connections");
+    Map<Object, Node> open;
+    synchronized (streams) {
+      open = new HashMap<>(streams);
+      streams.values().removeIf(node::equals);
+    }
+    open.keySet().stream().filter(stream -> open.get(stream) == node).forEach(this::close);
+  }
+
+  /** After an error, a leader continues with new entries; otherwise it resends the pending ones. */
+  private void close(Object stream) {
+    if (((AtomicBoolean) Probes.field(stream, "isClosed")).compareAndSet(false, true)) {
+      StreamObserver<?> replies = (StreamObserver<?>) Probes.field(stream, "responseObserver");
+      if (random.nextBoolean()) {
+        replies.onError(Status.UNAVAILABLE.asRuntimeException());
+      } else {
+        replies.onCompleted();
+      }
+    }
+  }
+
   private void delay(Site site, Node node) {
-    Delay delay = delays.get(site);
-    if (delay != null && !node.hasCrashed && random.nextDouble() < delay.chance()) {
-      int millis = random.nextInt(delay.maxMillis());
+    int everyMillis = delayEveryMillis;
+    if (everyMillis == 0 || site.point().kind == Point.Kind.OBSERVED || node.hasCrashed) {
+      return;
+    }
+    // The time since the site was last reached is the weight of this visit.
+    long now = System.nanoTime();
+    Long last = lastVisitNanos.put(site, now);
+    double chance = last == null ? 1 : (now - last) / 1e6 / everyMillis;
+    if (random.nextDouble() < Math.min(MAX_DELAY_CHANCE, chance)) {
+      int millis = random.nextInt(random.nextInt(3) == 0 ? 30 : MAX_DELAY_MILLIS);
       trace.add(node.id, "is delayed " + site + " for " + millis + " ms");
-      delay.meanwhile().accept(node);
+      meanwhile.accept(node);
       pause(millis, () -> true, node);
     }
   }
