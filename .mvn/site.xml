@@ -53,6 +53,7 @@
       <item name="Architecture" href="docs/architecture.html"/>
       <item name="Design decisions" href="docs/design-decisions.html"/>
       <item name="Formats" href="docs/formats.html"/>
+      <item name="Raft safety" href="docs/raft-safety.html"/>
       <item name="Ratis notes" href="docs/ratis-notes.html"/>
       <item name="Changelog" href="CHANGELOG.html"/>
     </menu>
