@@ -23,6 +23,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.apache.ratis.util.LifeCycle;
 
 /** Complete servers in this JVM, each with a thread that restarts it after a crash. Thread-safe. */
 final class Cluster implements AutoCloseable {
@@ -108,6 +109,9 @@ final class Cluster implements AutoCloseable {
         } finally {
           server.kill();
           node.server = null;
+        }
+        if (node.raft.getInfo().getLifeCycleState() != LifeCycle.State.CLOSED) {
+          trace.fail(node.id + " has stopped while Ratis still uses its files", null);
         }
         loseUnsyncedData(node);
       }

@@ -65,7 +65,30 @@ final class Elections implements Timekeeper {
     return timer.time();
   }
 
+  /**
+   * Makes a candidate a follower again if it has never been a member, and returns whether it has
+   * not. Ratis would stop it like a removed server, if the entry that adds it is late.
+   */
+  private boolean stepsDownAsJoiner(Object election) {
+    synchronized (server) {
+      Object configurations =
+          RatisInternals.get(RatisInternals.get(server, "state"), "configurationManager");
+      if (RatisInternals.find(configurations, "currentPeer") != null) {
+        return false;
+      }
+      if (election.equals(running.get())) {
+        long term = server.getInfo().getCurrentTerm();
+        RatisInternals.call(
+            server, "changeToFollowerAndPersistMetadata", term, false, "not added yet");
+      }
+      return true;
+    }
+  }
+
   private @Nullable Object step(Object election, Call call) throws Throwable {
+    if (call.name().equals("shutdown") && stepsDownAsJoiner(election)) {
+      return null;
+    }
     if (!STEPS.contains(call.name())) {
       return call.proceed();
     }

@@ -93,26 +93,31 @@ final class OrderedRequests {
     TermIndex replaced = first == null ? null : log.getTermIndex(first.getIndex());
     CompletableFuture<AppendEntriesReplyProto> reply = ratis.appendEntriesAsync(request);
     if (replaced != null && !log.contains(replaced) && log.contains(first)) {
-      RatisInternals.call(
-          RatisInternals.get(server, "state"), "updateConfiguration", List.class, entries);
+      RatisInternals.call(RatisInternals.get(server, "state"), "updateConfiguration", entries);
     }
     return reply;
   }
 
   /**
-   * Keeps a request without a previous entry from committing more than its own entries. Ratis takes
-   * such a request as proof that the follower's entry 0 matches.
+   * Keeps a request from committing more than it proves to match the leader's log. Ratis takes a
+   * request without a previous entry as proof that the follower's entry 0 matches.
    */
   private static AppendEntriesRequestProto withCheckedCommit(AppendEntriesRequestProto request) {
     long last = lastIndex(request);
-    return request.hasPreviousLog() || request.getLeaderCommit() <= last
+    return request.getLeaderCommit() <= last
         ? request
         : request.toBuilder().setLeaderCommit(last).build();
   }
 
+  /** Returns the index of the last entry that a request has or names; -1 if there is none. */
   private static long lastIndex(AppendEntriesRequestProto request) {
     int count = request.getEntriesCount();
-    return count == 0 ? RaftLog.INVALID_LOG_INDEX : request.getEntries(count - 1).getIndex();
+    if (count > 0) {
+      return request.getEntries(count - 1).getIndex();
+    }
+    return request.hasPreviousLog()
+        ? request.getPreviousLog().getIndex()
+        : RaftLog.INVALID_LOG_INDEX;
   }
 
   /**

@@ -64,7 +64,26 @@ public final class PeerRpcType implements RpcType {
     @Override
     public LogAppender newLogAppender(
         RaftServer.Division division, LeaderState state, FollowerInfo follower) {
+      if (state.isFollowerBootstrapping(follower)
+          && division.getRaftConf().getPeer(follower.getId()) != null) {
+        resume(division, state, follower);
+      }
       return new Appender(division, state, follower, ports.links.to(follower.getId()));
+    }
+
+    /**
+     * Prepares the replacement of a member's appender, which has failed. Ratis 3.3.0 would send the
+     * member a snapshot as if it were new, and go on counting the failed appender's progress toward
+     * commits ({@code LeaderStateImpl.restart}).
+     */
+    private static void resume(
+        RaftServer.Division division, LeaderState state, FollowerInfo member) {
+      RatisInternals.set(member, "caughtUp", true);
+      member.setNextIndex(division.getRaftLog().getNextIndex());
+      Object followers = RatisInternals.get(state, "followerInfoMap");
+      synchronized (followers) {
+        RatisInternals.set(followers, "followerInfos", null);
+      }
     }
   }
 

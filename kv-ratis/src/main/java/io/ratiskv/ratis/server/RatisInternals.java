@@ -1,10 +1,13 @@
 package io.ratiskv.ratis.server;
 
+import static java.util.Objects.requireNonNull;
+
 import io.ratiskv.ratis.RatisVersion;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +58,11 @@ final class RatisInternals {
 
   /** Returns the value of a field that is not null. */
   static Object get(Object owner, String name) {
+    return requireNonNull(find(owner, name), name);
+  }
+
+  /** Returns the value of a field that may be null. */
+  static @Nullable Object find(Object owner, String name) {
     try {
       return field(owner, name).get(owner);
     } catch (IllegalAccessException e) {
@@ -63,7 +71,7 @@ final class RatisInternals {
   }
 
   /** Sets a field, even if it is final. */
-  static void set(Object owner, String name, Object value) {
+  static void set(Object owner, String name, @Nullable Object value) {
     try {
       field(owner, name).set(owner, value);
     } catch (IllegalAccessException e) {
@@ -71,12 +79,16 @@ final class RatisInternals {
     }
   }
 
-  /** Calls a method with one parameter. */
-  static <T> void call(Object owner, String name, Class<T> parameter, T argument) {
+  /** Calls the method with this name, which must not be overloaded. */
+  static void call(Object owner, String name, Object... arguments) {
     try {
-      Method method = owner.getClass().getDeclaredMethod(name, parameter);
+      Method method =
+          Arrays.stream(owner.getClass().getDeclaredMethods())
+              .filter(each -> each.getName().equals(name))
+              .findAny()
+              .orElseThrow();
       method.setAccessible(true);
-      method.invoke(owner, argument);
+      method.invoke(owner, arguments);
     } catch (ReflectiveOperationException | RuntimeException e) {
       throw failure(owner, name, e);
     }

@@ -15,7 +15,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -28,6 +30,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.util.ExitUtils;
+import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /** Starts and stops the Ratis server of one data directory. */
@@ -168,9 +171,26 @@ public final class RatisServer implements Closeable {
     gate.close();
     // Restore the metadata files now too, because closing Ratis can take a long time.
     guard.checkStopped();
+    RaftServer.Division division = started;
     awaitRoleChange();
     server.close();
+    if (division != null) {
+      awaitClosed(division);
+    }
     guard.checkStopped();
+  }
+
+  /**
+   * Waits up to ten seconds if Ratis has begun to close itself on another thread. Its {@code close}
+   * then returns immediately, while that thread still uses the files.
+   */
+  private static void awaitClosed(RaftServer.Division division) {
+    long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+    while (division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSING
+        && System.nanoTime() - endNanos < 0
+        && !Thread.currentThread().isInterrupted()) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
+    }
   }
 
   /**

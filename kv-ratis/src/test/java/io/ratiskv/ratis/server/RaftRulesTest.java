@@ -10,13 +10,17 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -226,6 +230,44 @@ class RaftRulesTest extends ScriptedLeader {
     election.join();
     assertThat(n1.getInfo().getCurrentTerm()).isEqualTo(3);
     assertThat(n1.getInfo().isLeader()).isEqualTo(!checked);
+  }
+
+  @Test
+  void aFollowerStillCountsTowardACommitAfterItsAppenderHasFailed() throws Exception {
+    start(true, 2);
+    appendAndAwait(entries(1, 0, 1));
+    startElection();
+    await().until(n1().getInfo()::isLeaderReady);
+    AtomicBoolean hasFailed = new AtomicBoolean();
+    CodeInjectionForTesting.put(
+        SEND_REQUEST,
+        (server, to, args) -> {
+          if (args[0] instanceof AppendEntriesRequestProto append
+              && append.getEntriesCount() > 0
+              && append.getServerRequest().getReplyId().toStringUtf8().equals("n2")
+              && !hasFailed.getAndSet(true)) {
+            throw new IllegalStateException("a failure of the appender");
+          }
+          return true;
+        });
+
+    var write = servers.write(n1().getRaftServer());
+
+    assertThat(write).succeedsWithin(Duration.ofSeconds(10)).matches(RaftClientReply::isSuccess);
+    assertThat(hasFailed).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aJoiningServerKeepsRunningIfTheEntryThatAddsItIsLate(boolean checked) throws Exception {
+    startAsJoiner(checked);
+    appendAndAwait(entries(1, 0, 1));
+
+    startElection();
+
+    DivisionInfo info = n1().getInfo();
+    await().until(() -> info.isFollower() || !info.isAlive());
+    assertThat(info.isAlive()).isEqualTo(checked);
   }
 
   /** Waits until n1's election thread waits for its votes, and returns it. */

@@ -46,6 +46,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Real Ratis servers n1, n2, n3 in this JVM, with a state machine that keeps nothing. */
 final class RaftServers implements AutoCloseable {
+  /** The count that starts only n1, without a configuration. */
+  static final int JOINER = -1;
+
   private static final int MEMBERS = 3;
 
   /** A state machine that stays empty, even after a snapshot is installed. */
@@ -131,8 +134,8 @@ final class RaftServers implements AutoCloseable {
               .setAddress("127.0.0.1:" + port)
               .build());
     }
-    RaftGroup group = RaftGroup.valueOf(started.id, peers);
-    for (int i = 0; i < count; i++) {
+    RaftGroup group = RaftGroup.valueOf(started.id, count == JOINER ? List.of() : peers);
+    for (int i = 0; i < (count == JOINER ? 1 : count); i++) {
       RaftPeerId peer = peers.get(i).getId();
       RaftProperties properties = new RaftProperties();
       RaftSettings.apply(properties, 1 << 20);

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class ScriptedLeader {
   private static final String LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
 
-  private static final String SEND_REQUEST = GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST;
+  static final String SEND_REQUEST = GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST;
 
   private final Map<Long, CountDownLatch> heldTerms = new ConcurrentHashMap<>();
 
@@ -61,6 +61,11 @@ abstract class ScriptedLeader {
 
   void start(boolean checked) throws IOException {
     start(checked, 1);
+  }
+
+  /** Starts n1 without a configuration. */
+  void startAsJoiner(boolean checked) throws IOException {
+    start(checked, RaftServers.JOINER);
   }
 
   void start(boolean checked, int count) throws IOException {
