@@ -1,9 +1,11 @@
 package io.ratiskv.ratis.server;
 
 import io.ratiskv.ratis.server.RatisInternals.Call;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.metrics.Timekeeper;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
@@ -66,14 +68,12 @@ final class Elections implements Timekeeper {
   }
 
   /**
-   * Makes a candidate a follower again if it has never been a member, and returns whether it has
-   * not. Ratis would stop it like a removed server, if the entry that adds it is late.
+   * Makes a candidate a follower again if it is still joining, and returns whether it is. Ratis
+   * would stop it like a removed server, if the entry that adds it is late or was replaced.
    */
   private boolean stepsDownAsJoiner(Object election) {
     synchronized (server) {
-      Object configurations =
-          RatisInternals.get(RatisInternals.get(server, "state"), "configurationManager");
-      if (RatisInternals.find(configurations, "currentPeer") != null) {
+      if (wasMember()) {
         return false;
       }
       if (election.equals(running.get())) {
@@ -82,6 +82,21 @@ final class Elections implements Timekeeper {
             server, "changeToFollowerAndPersistMetadata", term, false, "not added yet");
       }
       return true;
+    }
+  }
+
+  /** Returns whether a committed configuration that Ratis has seen since its start lists it. */
+  private boolean wasMember() {
+    long committed = server.getRaftLog().getLastCommittedIndex();
+    Object manager =
+        RatisInternals.get(RatisInternals.get(server, "state"), "configurationManager");
+    synchronized (manager) {
+      return ((Map<?, ?>) RatisInternals.get(manager, "configurations"))
+          .values().stream()
+              .map(RaftConfiguration.class::cast)
+              .anyMatch(
+                  each ->
+                      each.getLogEntryIndex() <= committed && each.getPeer(server.getId()) != null);
     }
   }
 

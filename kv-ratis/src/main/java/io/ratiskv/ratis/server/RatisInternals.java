@@ -1,7 +1,5 @@
 package io.ratiskv.ratis.server;
 
-import static java.util.Objects.requireNonNull;
-
 import io.ratiskv.ratis.RatisVersion;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
@@ -58,11 +56,6 @@ final class RatisInternals {
 
   /** Returns the value of a field that is not null. */
   static Object get(Object owner, String name) {
-    return requireNonNull(find(owner, name), name);
-  }
-
-  /** Returns the value of a field that may be null. */
-  static @Nullable Object find(Object owner, String name) {
     try {
       return field(owner, name).get(owner);
     } catch (IllegalAccessException e) {
