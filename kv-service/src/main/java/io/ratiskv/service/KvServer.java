@@ -144,7 +144,7 @@ public final class KvServer implements AutoCloseable {
     }
     PlainText.check(config);
     if (config.storage().isOnDisk()) {
-      var unused = DatabaseProvider.find();
+      DatabaseProvider.find().checkPath(config.data());
     }
     Security.open(config.security()).close();
   }

@@ -23,6 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -92,7 +93,7 @@ public record DatabaseDirectory(Path group, LongSteps steps) {
       throw damaged(new String(Files.readAllBytes(marker()), UTF_8).strip());
     }
     try {
-      Database database = DatabaseProvider.find().open(path(), mode, cacheBytes, onFailure);
+      Database database = provider().open(path(), mode, cacheBytes, onFailure);
       try {
         return new Opened(database, new DiskState(database));
       } catch (IOException | RuntimeException e) {
@@ -102,6 +103,41 @@ public record DatabaseDirectory(Path group, LongSteps steps) {
     } catch (StorageException e) {
       throw failure(e);
     }
+  }
+
+  private DatabaseProvider provider() throws IOException {
+    DatabaseProvider provider = DatabaseProvider.find();
+    provider.checkPath(group);
+    return provider;
+  }
+
+  /**
+   * Verifies the checksums of all files, including the indexes that an export does not read.
+   *
+   * @throws StorageException if a file is corrupt or cannot be read
+   */
+  public void verifyFiles() throws IOException {
+    provider().verify(path());
+  }
+
+  /**
+   * Creates the database from the {@linkplain StartingSnapshot starting snapshot} of another
+   * directory, which is not changed, and opens it like {@link #openReadOnly}.
+   *
+   * @return null if the log needs no snapshot and there is none
+   */
+  public @Nullable Opened importStarting(Path snapshots, OptionalLong logStart) throws IOException {
+    StartingSnapshot found =
+        StartingSnapshot.load(
+            snapshots,
+            logStart,
+            file -> {
+              importFile(file);
+              try (Opened imported = openReadOnly()) {
+                return imported.state().loaded();
+              }
+            });
+    return found == null ? null : openReadOnly();
   }
 
   /**
@@ -168,7 +204,7 @@ public record DatabaseDirectory(Path group, LongSteps steps) {
   private SnapshotSummary importNew(String name, InputStream in) throws IOException {
     DurableFiles.deleteTree(importing());
     try (Database database =
-        DatabaseProvider.find().open(importing(), Mode.CREATE, SEQUENTIAL_CACHE_BYTES, e -> {})) {
+        provider().open(importing(), Mode.CREATE, SEQUENTIAL_CACHE_BYTES, e -> {})) {
       return DiskState.importSnapshot(name, in, database);
     } catch (StorageException e) {
       throw new IOException("cannot import the snapshot " + name + ": " + e.getMessage(), e);

@@ -41,16 +41,30 @@ public interface DatabaseProvider {
   /**
    * Loads the native library, unless it is loaded.
    *
-   * @throws IOException if this platform is not supported
+   * @throws IOException if this platform or the library's version is not supported
    */
   void loadLibrary() throws IOException;
+
+  /**
+   * Checks that a database can be kept in or below a directory, which need not exist.
+   *
+   * @throws IOException if its path is not supported
+   */
+  default void checkPath(Path directory) throws IOException {}
+
+  /**
+   * Verifies the checksums of all files of a closed database, and changes none of them.
+   *
+   * @throws StorageException if a file is corrupt or cannot be read
+   */
+  default void verify(Path directory) {}
 
   /**
    * Opens a database.
    *
    * @param onFailure receives each corruption and I/O error after the database was opened, before
    *     it is thrown. Called on any thread
-   * @throws StorageException if the database cannot be opened
+   * @throws StorageException if the database cannot be opened, or a file is missing or truncated
    */
   Database open(Path directory, Mode mode, long cacheBytes, Consumer<StorageException> onFailure);
 }

@@ -65,6 +65,10 @@ final class RocksDatabase implements Database {
     }
   }
 
+  TableFiles tableFiles() {
+    return new TableFiles(directory, db, guard);
+  }
+
   private static void requireFile(Path file) {
     if (Files.notExists(file)) {
       throw new StorageException("the file " + file + " is missing", true, null);
