@@ -13,10 +13,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The exclusive lock on a data directory: an operating system lock on the file {@code lock}. It is
- * released when the process exits, even if it is killed. The file holds the pid of the last holder,
- * for error messages. It is never deleted, because a lock on a deleted file excludes no other
- * process.
+ * The lock on a data directory: an operating system lock on the file {@code lock}. It is released
+ * when the process exits, even if it is killed. The file holds the pid of the last server, for
+ * error messages. It is never deleted, because a lock on a deleted file excludes no other process.
  */
 final class DirectoryLock implements Closeable {
   static final String FILE_NAME = "lock";
@@ -44,6 +43,18 @@ final class DirectoryLock implements Closeable {
    * @throws IOException if the lock file can't be opened, or the file system has no locks
    */
   static DirectoryLock take(Path directory) throws IOException {
+    return lock(directory, false);
+  }
+
+  /**
+   * Locks a directory like {@link #take}, but writes nothing, so that it works on a read-only disk.
+   * Other processes may do the same concurrently. The lock file must exist.
+   */
+  static DirectoryLock takeForReading(Path directory) throws IOException {
+    return lock(directory, true);
+  }
+
+  private static DirectoryLock lock(Path directory, boolean isShared) throws IOException {
     Path realDirectory = directory.toRealPath();
     if (!HELD.add(realDirectory)) {
       throw inUse(
@@ -51,17 +62,22 @@ final class DirectoryLock implements Closeable {
     }
     FileChannel channel = null;
     try {
+      Path file = realDirectory.resolve(FILE_NAME);
       channel =
-          DurableFiles.open(
-              realDirectory.resolve(FILE_NAME),
-              StandardOpenOption.CREATE,
-              StandardOpenOption.READ,
-              StandardOpenOption.WRITE);
-      if (channel.tryLock() == null) {
+          isShared
+              ? FileChannel.open(file, StandardOpenOption.READ)
+              : DurableFiles.open(
+                  file,
+                  StandardOpenOption.CREATE,
+                  StandardOpenOption.READ,
+                  StandardOpenOption.WRITE);
+      if (channel.tryLock(0, Long.MAX_VALUE, isShared) == null) {
         throw inUse(directory, holder(channel) + " has locked it");
       }
-      channel.truncate(0);
-      channel.write(US_ASCII.encode(ProcessHandle.current().pid() + "\n"));
+      if (!isShared) {
+        channel.truncate(0);
+        channel.write(US_ASCII.encode(ProcessHandle.current().pid() + "\n"));
+      }
       return new DirectoryLock(realDirectory, channel);
     } catch (IOException | RuntimeException e) {
       if (channel != null) {
@@ -73,6 +89,9 @@ final class DirectoryLock implements Closeable {
   }
 
   private static String holder(FileChannel channel) throws IOException {
+    if (channel.tryLock(0, Long.MAX_VALUE, true) != null) {
+      return "a 'kv offline' command";
+    }
     ByteBuffer bytes = ByteBuffer.allocate(MAX_PID_BYTES);
     channel.read(bytes, 0);
     String pid = US_ASCII.decode(bytes.flip()).toString().strip();

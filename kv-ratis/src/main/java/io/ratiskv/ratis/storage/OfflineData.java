@@ -2,13 +2,16 @@ package io.ratiskv.ratis.storage;
 
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.DatabaseDirectory;
+import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.StartingSnapshot;
+import io.ratiskv.statemachine.core.Backup;
 import io.ratiskv.statemachine.core.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.SnapshotSource;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.StorageException;
@@ -35,6 +38,9 @@ public final class OfflineData implements AutoCloseable {
 
   /** The databases that the views from {@link #state} read. */
   private final List<DatabaseDirectory.Opened> databases = new ArrayList<>();
+
+  /** The temporary directories of those databases that were imported from a snapshot file. */
+  private final List<Path> temporaries = new ArrayList<>();
 
   private OfflineData(
       Path root, @Nullable DirectoryLock lock, Incarnation incarnation, LongSteps steps) {
@@ -89,7 +95,7 @@ public final class OfflineData implements AutoCloseable {
     // A copy may lack the lock file; a server's own directory always has it.
     DirectoryLock lock =
         Files.exists(directory.resolve(DirectoryLock.FILE_NAME))
-            ? DirectoryLock.take(directory)
+            ? DirectoryLock.takeForReading(directory)
             : null;
     try {
       Incarnation incarnation = Incarnation.read(directory);
@@ -161,12 +167,14 @@ public final class OfflineData implements AutoCloseable {
     return new Contents(raft.vote(), members(latest), snapshots, log, lastTerm, lastIndex);
   }
 
-  /** Reads all keys and values of the database, and verifies them as a snapshot. */
+  /** Verifies all files of the database, and its keys and values as a snapshot. */
   private Snapshot checkDatabase() throws IOException {
     Path path = raft.database().path();
     try (DatabaseDirectory.Opened opened = raft.database().openReadOnly();
         InputStream export = raft.database().openExport(opened.state(), "verifying the database")) {
-      return new Snapshot(path, SnapshotReader.check(path.toString(), export), "");
+      SnapshotSummary summary = SnapshotReader.check(path.toString(), export);
+      raft.database().verifyFiles();
+      return new Snapshot(path, summary, "");
     } catch (CorruptSnapshotException | DamagedSnapshotsException | StorageException e) {
       return new Snapshot(path, null, String.valueOf(e.getMessage()));
     }
@@ -185,17 +193,56 @@ public final class OfflineData implements AutoCloseable {
    * @throws IOException if data is corrupt or missing; the message says which
    */
   public SnapshotView state() throws IOException {
+    return replay(
+        RaftLog.read(raft.log(), entry -> {}), Path.of(System.getProperty("java.io.tmpdir")));
+  }
+
+  /**
+   * Returns the same data as {@link #state}, but streams a snapshot file that no entry follows.
+   * Only a directory of the memory engine with such entries is loaded onto the heap. The result is
+   * valid until this object is closed, and reading it can throw a {@link StorageException}.
+   *
+   * @param scratch where a temporary database is created if the disk engine had not finished
+   *     importing a snapshot file that entries follow
+   * @throws IOException if data is corrupt or missing; the message says which
+   */
+  public SnapshotSource source(Path scratch) throws IOException {
     RaftLog log = RaftLog.read(raft.log(), entry -> {});
+    List<SnapshotFile> files = SnapshotFile.list(raft.snapshots());
+    if (!files.isEmpty()
+        && log.lastIndex() <= files.get(0).index()
+        && !isInDatabase(files.get(0))) {
+      try {
+        return new Backup(files.get(0).file(), files.get(0).check(raft.steps()));
+      } catch (CorruptSnapshotException e) {
+        // The replay uses an older snapshot, or reports why it cannot.
+      }
+    }
+    return replay(log, scratch);
+  }
+
+  private boolean isInDatabase(SnapshotFile file) throws IOException {
+    if (!raft.database().exists()) {
+      return false;
+    }
+    try (DatabaseDirectory.Opened opened = raft.database().openReadOnly()) {
+      SnapshotReader.Loaded loaded = opened.state().loaded();
+      return !file.isAfter(loaded.term(), loaded.index());
+    }
+  }
+
+  private SnapshotView replay(RaftLog log, Path scratch) throws IOException {
     raft.checkNewestSnapshot(log);
     OptionalLong start =
         log.entries() == 0 ? OptionalLong.empty() : OptionalLong.of(log.firstIndex());
-    Replay replay = new Replay(startingState(start));
+    Replay replay = new Replay(startingState(start, scratch));
     RaftLog.read(raft.log(), replay::apply);
     return replay.state.view(replay.term, replay.index);
   }
 
   /** Loads the database, unless a snapshot file is newer; null if there is neither. */
-  private SnapshotReader.@Nullable Loaded startingState(OptionalLong logStart) throws IOException {
+  private SnapshotReader.@Nullable Loaded startingState(OptionalLong logStart, Path scratch)
+      throws IOException {
     if (raft.database().exists()) {
       DatabaseDirectory.Opened opened = raft.database().openReadOnly();
       databases.add(opened);
@@ -206,8 +253,26 @@ public final class OfflineData implements AutoCloseable {
         return loaded;
       }
     }
+    if (incarnation.hasDatabase()) {
+      return importStartingState(logStart, scratch);
+    }
     StartingSnapshot snapshot = StartingSnapshot.load(raft.snapshots(), logStart);
     return snapshot == null ? null : snapshot.loaded();
+  }
+
+  /** Imports the starting snapshot into a temporary database, because it may exceed the heap. */
+  private SnapshotReader.@Nullable Loaded importStartingState(OptionalLong logStart, Path scratch)
+      throws IOException {
+    DurableFiles.createDirectory(scratch);
+    Path temporary = Files.createTempDirectory(scratch, "kv-offline-");
+    temporaries.add(temporary);
+    DatabaseDirectory.Opened opened =
+        new DatabaseDirectory(temporary, raft.steps()).importStarting(raft.snapshots(), logStart);
+    if (opened == null) {
+      return null;
+    }
+    databases.add(opened);
+    return opened.state().loaded();
   }
 
   @Override
@@ -216,6 +281,10 @@ public final class OfflineData implements AutoCloseable {
     if (lock != null) {
       lock.close();
     }
+    for (Path temporary : temporaries) {
+      DurableFiles.deleteTree(temporary);
+    }
+    temporaries.clear();
   }
 
   /** A server's state, as the server restores it when it starts. */
@@ -244,6 +313,8 @@ public final class OfflineData implements AutoCloseable {
           byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
           state.apply(entry.getTerm(), entry.getIndex(), bytes, EntryListener.NONE);
         }
+      } catch (StorageException e) {
+        throw raft.database().failure(e);
       } catch (RuntimeException e) {
         DataDirectoryException failure =
             new DataDirectoryException(

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -85,6 +86,12 @@ final class NewClusterOptions {
         .build();
   }
 
+  /** Returns a directory for temporary files, on the disk that must have space for the data. */
+  Path scratch() {
+    Path target = into.toAbsolutePath().normalize();
+    return Objects.requireNonNullElse(target.getParent(), target);
+  }
+
   /** Creates the data directories, and prints the commands that start the servers. */
   void create(Shell shell, SnapshotSource data, String cluster) throws IOException {
     List<Member> members = Members.parse(servers, "--servers");
@@ -108,6 +115,11 @@ final class NewClusterOptions {
               + " Check the clock, and run the command again if you corrected it");
     }
     printStart(shell, cluster, members);
+    shell.note(
+        "created the data directories in "
+            + into
+            + "; no server was started. The epoch is a random id that distinguishes the new"
+            + " cluster from the old one");
   }
 
   private void printStart(Shell shell, String cluster, List<Member> members) {

@@ -7,8 +7,9 @@ import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.core.SnapshotSource;
 import io.ratiskv.statemachine.core.SnapshotSummary;
-import io.ratiskv.statemachine.core.SnapshotView;
+import io.ratiskv.statemachine.core.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +24,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "offline",
     header = "Inspects data directories and backups while no server is using them.",
-    description = "These commands never modify their input, and reject a directory that is in use.",
+    description =
+        "These commands never modify their input, which may be on a read-only disk. They"
+            + " reject a directory that a server is using.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",
@@ -60,10 +63,14 @@ public final class OfflineCommand {
   @Command(
       name = "verify",
       header = "Checks data directories and backups for corruption.",
-      description =
-          "For a data directory, also checks that the log continues from a snapshot, and that"
-              + " every entry can be applied and results in the leader's digest. This needs as"
-              + " much heap as the server.")
+      description = {
+        "Prints 'PATH: whole, ...' if the data is intact. Otherwise it reports the corruption and"
+            + " exits with 7.",
+        "For a data directory, also checks that the log continues from a snapshot, and that"
+            + " every entry can be applied and results in the leader's digest. This needs as"
+            + " much heap as the server. If a rocksdb server stopped while it imported a snapshot,"
+            + " it can also need space for the data in java.io.tmpdir."
+      })
   int verify(
       @Parameters(
               arity = "1..*",
@@ -82,8 +89,9 @@ public final class OfflineCommand {
         "Uses the most advanced data directory, with its entire log. Writes that only the lost"
             + " servers had are lost, even if they were acknowledged. The directories are not"
             + " modified.",
-        "The new cluster has a new epoch: old sessions are invalid, and clients with writes in"
-            + " flight get UNKNOWN. Servers of the old cluster cannot join it. Do not restart"
+        "The output 'begins its epoch' means that the directories were created; no server is"
+            + " started. The epoch is a random id that distinguishes the new cluster from the old"
+            + " one: old sessions are invalid, and clients with writes in flight get UNKNOWN. Servers of the old cluster cannot join it. Do not restart"
             + " them: a majority of them would revive the old cluster."
       })
   int fork(
@@ -104,13 +112,16 @@ public final class OfflineCommand {
       String name = cluster == null ? best.cluster() : cluster;
       options.check(name);
       try (OfflineData directory = OfflineData.open(best.directory(), new LongSteps(shell::note))) {
-        SnapshotView state = directory.state();
+        SnapshotSource state = directory.source(options.scratch());
         long bytes = SnapshotFile.estimateLength(state.summary().keys(), state.summary().bytes());
         options.create(shell, new RestoreProgress(state, bytes, shell), name);
       }
       return ExitCode.DONE.number();
     } catch (IOException e) {
       throw OfflineReport.failure("no cluster was created", e);
+    } catch (StorageException e) {
+      ExitCode code = e.isCorruption() ? ExitCode.DATA_UNUSABLE : ExitCode.NOT_APPLIED;
+      throw new CommandException(code, "no cluster was created: " + e.getMessage(), e);
     } catch (OutOfMemoryError e) {
       throw OfflineReport.outOfMemory("no cluster was created", e);
     }
@@ -193,6 +204,9 @@ public final class OfflineCommand {
       } catch (OutOfMemoryError e) {
         throw OfflineReport.outOfMemory(path.toString(), e);
       }
+      if (verifies && !json && code == ExitCode.DONE) {
+        shell.note(path + " is intact: no corruption was found");
+      }
       worst = code.compareTo(worst) > 0 ? code : worst;
     }
     return worst.number();
@@ -213,7 +227,8 @@ public final class OfflineCommand {
       boolean isIntact =
           contents.snapshots().stream().allMatch(snapshot -> snapshot.summary() != null);
       if (verifies && isIntact) {
-        SnapshotSummary state = directory.state().summary();
+        SnapshotSummary state =
+            directory.source(Path.of(System.getProperty("java.io.tmpdir"))).summary();
         say(
             json,
             OfflineReport.json(path, state),
@@ -227,6 +242,10 @@ public final class OfflineCommand {
             json,
             OfflineReport.json(path, directory, contents),
             OfflineReport.words(path, directory, contents));
+      }
+      if (!isIntact) {
+        shell.note(
+            "error: " + path + " has a snapshot or a database that is corrupt or unreadable");
       }
       return isIntact ? ExitCode.DONE : ExitCode.DATA_UNUSABLE;
     }

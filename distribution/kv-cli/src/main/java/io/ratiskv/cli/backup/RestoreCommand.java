@@ -19,8 +19,10 @@ import picocli.CommandLine.Parameters;
     name = "restore",
     header = "Creates the data directories of a new cluster from a backup.",
     description = {
-      "The new cluster contains only the data of the backup. It has a new epoch: old sessions are"
-          + " invalid, and clients with writes in flight get UNKNOWN."
+      "The new cluster contains only the data of the backup. The output 'begins its epoch' means"
+          + " that the directories were created; no server is started.",
+      "The epoch is a random id that distinguishes the new cluster from the old one: old sessions"
+          + " are invalid, and clients with writes in flight get UNKNOWN."
           + " Servers of the old cluster cannot join it, even if it has the same"
           + " name.",
       "Stop the old servers first: clients that still reach them would keep using them."

@@ -1,0 +1,234 @@
+package io.ratiskv.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.client.Expiry;
+import io.ratiskv.client.KvAdmin;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.ratis.storage.OfflineData;
+import io.ratiskv.service.KvServer;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.statemachine.DamagedSnapshotsException;
+import io.ratiskv.statemachine.DatabaseDirectory;
+import io.ratiskv.statemachine.DatabaseProvider;
+import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.StorageConfig;
+import io.ratiskv.statemachine.core.Backup;
+import io.ratiskv.statemachine.core.Database;
+import io.ratiskv.statemachine.core.DiskState;
+import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.SnapshotSummary;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Recovers from the files that a crash of a RocksDB server leaves: a database with the first
+ * writes, and a log with the later ones.
+ */
+@SuppressWarnings("try")
+class RocksRecoveryTest {
+  private static final String LONG_VALUE = "0123456789".repeat(500);
+  private static final List<Integer> PORTS = FreePorts.next(2);
+  private static final String ENDPOINT = "127.0.0.1:" + PORTS.get(0);
+  private static final String SERVERS = "a=127.0.0.1:1/127.0.0.1:2";
+
+  @TempDir static Path shared;
+  @TempDir Path directory;
+
+  private static KvServer start(Path data) throws IOException {
+    Member member = Member.of("n1", ENDPOINT, "127.0.0.1:" + PORTS.get(1));
+    return KvServer.start(
+        ServerConfig.builder("kv", "n1", List.of(member), data)
+            .snapshots(new SnapshotPolicy(SnapshotPolicy.NEVER, SnapshotPolicy.NEVER))
+            .storage(new StorageConfig(StorageConfig.Engine.ROCKSDB, 1 << 20))
+            .build(),
+        (reason, message, cause) -> {
+          throw new AssertionError(message, cause);
+        });
+  }
+
+  private static KvClient client() {
+    return KvClient.builder().endpoints(ENDPOINT).timeout(Duration.ofMinutes(1)).build();
+  }
+
+  @BeforeAll
+  static void crash() throws IOException {
+    try (KvServer unused = start(shared.resolve("live"));
+        KvClient kv = client();
+        KvAdmin admin = KvAdmin.withTimeout(Duration.ofMinutes(1))) {
+      kv.put("long", LONG_VALUE);
+      kv.put("expiring", "1", Expiry.after(Duration.ofDays(1)));
+      kv.put("deleted", "1");
+      kv.increment("counter", 1);
+      admin.snapshot(ENDPOINT);
+      kv.append("long", "!");
+      kv.increment("counter", 1);
+      kv.delete("deleted");
+      kv.put("late", "1");
+      kv.put("later", "1");
+      copy(shared.resolve("live"), shared.resolve("crashed"));
+    }
+  }
+
+  @BeforeEach
+  void copyTheCrashedDirectory() throws IOException {
+    copy(shared.resolve("crashed"), data());
+  }
+
+  @Test
+  void aServerAppliesTheLogAfterItsDatabaseExactlyOnce() throws IOException {
+    assertThat(SnapshotReader.check(export()).keys()).as("the keys in the database").isEqualTo(4);
+
+    try (KvServer unused = start(data());
+        KvClient kv = client()) {
+      assertThat(kv.get("long").valueAsString()).isEqualTo(LONG_VALUE + "!");
+      assertThat(kv.get("counter").valueAsString()).isEqualTo("2");
+      assertThat(kv.get("expiring").expiresAfter()).isPresent();
+      assertThat(kv.get("deleted").found()).isFalse();
+      assertThat(kv.get("later").found()).isTrue();
+    }
+  }
+
+  @Test
+  void aServerWithoutOneOfItsTableFilesIsToldToRejoin() throws IOException {
+    Files.delete(find(data(), ".*\\.sst").get(0));
+
+    assertThatThrownBy(() -> start(data()).close())
+        .isInstanceOf(DamagedSnapshotsException.class)
+        .hasMessageContaining("rejoin");
+  }
+
+  @Test
+  void theOfflineCommandsWriteNothingToTheirInputAndExplainTheirOutput() throws IOException {
+    List<String> before = files(data());
+
+    Run verify = Run.kv("offline", "verify", data().toString());
+    Run fork = fork(data());
+
+    assertThat(verify.out()).contains(": whole, ", "5 keys");
+    assertThat(verify.err()).contains("is intact");
+    assertThat(fork.err()).contains("no server was started");
+    assertThat(files(data())).isEqualTo(before);
+  }
+
+  /** An import writes the expiry index to a file of its own, which no export reads. */
+  @Test
+  void aVerificationFindsACorruptionInEveryTableFile() throws IOException {
+    Path snapshot = export();
+    Path files = database().path();
+    DurableFiles.deleteTree(files);
+    try (Database database =
+            DatabaseProvider.find().open(files, DatabaseProvider.Mode.CREATE, 1 << 20, e -> {});
+        InputStream in = Files.newInputStream(snapshot)) {
+      assertThat(DiskState.importSnapshot("export", in, database).keys()).isEqualTo(4);
+    }
+    assertThat(Run.kv("offline", "verify", data().toString()).exitCode()).isZero();
+
+    for (Path table : find(files, ".*\\.sst")) {
+      byte[] content = Files.readAllBytes(table);
+      content[0] ^= 1;
+      Files.write(table, content);
+      assertThat(Run.kv("offline", "verify", data().toString()).exitCode())
+          .as("%s", table)
+          .isEqualTo(7);
+      assertThat(fork(data()).exitCode()).as("a fork with %s", table).isIn(0, 7);
+      DurableFiles.deleteTree(directory.resolve("fork"));
+      content[0] ^= 1;
+      Files.write(table, content);
+    }
+  }
+
+  @Test
+  void aRestoredDirectoryIsStreamedInsteadOfLoaded() throws IOException {
+    assertThat(fork(data()).exitCode()).isZero();
+
+    try (OfflineData restored = OfflineData.open(directory.resolve("fork/a"))) {
+      assertThat(restored.source(directory)).isInstanceOf(Backup.class);
+      assertThat(restored.source(directory).summary()).isEqualTo(restored.state().summary());
+    }
+  }
+
+  @Test
+  void theLogAfterAnUnfinishedImportIsAppliedToATemporaryDatabase() throws IOException {
+    SnapshotSummary expected;
+    try (OfflineData intact = OfflineData.open(data())) {
+      expected = intact.state().summary();
+    }
+    Path snapshot = export();
+    SnapshotSummary at = SnapshotReader.check(snapshot);
+    Path group = database().group();
+    Files.move(snapshot, group.resolve("sm").resolve(SnapshotFile.name(at.term(), at.index())));
+    Files.move(group.resolve("db"), group.resolve("db.new"));
+    List<String> before = files(data());
+    Path scratch = directory.resolve("scratch");
+
+    try (OfflineData importing = OfflineData.open(data())) {
+      assertThat(importing.source(scratch).summary()).isEqualTo(expected);
+      assertThat(find(scratch, ".*\\.sst")).isNotEmpty();
+    }
+
+    assertThat(scratch).isEmptyDirectory();
+    assertThat(fork(data()).exitCode()).isZero();
+    Path forked = find(directory.resolve("fork"), "snapshot\\..*").get(0);
+    assertThat(SnapshotReader.check(forked).keys()).isEqualTo(5);
+    assertThat(files(data())).isEqualTo(before);
+  }
+
+  private Path data() {
+    return directory.resolve("n1");
+  }
+
+  private DatabaseDirectory database() throws IOException {
+    return new DatabaseDirectory(find(data(), "db").get(0).resolve("..").normalize());
+  }
+
+  /** Writes the database as a snapshot file. */
+  private Path export() throws IOException {
+    Path file = directory.resolve("export");
+    try (DatabaseDirectory.Opened opened = database().openReadOnly();
+        InputStream export = opened.state().export()) {
+      Files.copy(export, file);
+    }
+    return file;
+  }
+
+  private Run fork(Path from) {
+    String into = directory.resolve("fork").toString();
+    return Run.kv(
+        "offline", "fork-cluster", "--from", from.toString(), "--into", into, "--servers", SERVERS);
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    for (Path file : find(from, ".*")) {
+      Files.copy(file, to.resolve(from.relativize(file)));
+    }
+  }
+
+  private static List<Path> find(Path top, String namePattern) throws IOException {
+    try (Stream<Path> files = Files.walk(top)) {
+      return files.filter(file -> file.getFileName().toString().matches(namePattern)).toList();
+    }
+  }
+
+  private static List<String> files(Path top) throws IOException {
+    return find(top, ".*").stream()
+        .map(Path::toFile)
+        .map(file -> file + " " + file.length() + " " + file.lastModified())
+        .sorted()
+        .toList();
+  }
+}
