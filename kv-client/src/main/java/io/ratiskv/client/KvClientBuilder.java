@@ -29,6 +29,7 @@ public final class KvClientBuilder {
   private long closeTimeoutNanos = Duration.ofSeconds(5).toNanos();
   private int maxPendingOperations = 16_384;
   private long maxPendingBytes = 64L << 20;
+  private long maxBufferedReadBytes = Long.MAX_VALUE;
   private @Nullable Executor callbackExecutor;
   private @Nullable CallListener callListener;
   private Supplier<Transport> transport = () -> new GrpcTransport(Channels.PLAIN);
@@ -118,6 +119,23 @@ public final class KvClientBuilder {
   }
 
   /**
+   * Sets the maximum size of the values that the client buffers for incomplete {@code getAll}
+   * calls. Beyond it, the largest of these calls fails with an {@link OverloadedException}. The
+   * client also stops receiving while results of this size wait for the callback executor. Default:
+   * no limit.
+   *
+   * @param bytes at least 1 MiB
+   */
+  public KvClientBuilder maxBufferedReadBytes(long bytes) {
+    if (bytes < Limits.MAX_VALUE_BYTES) {
+      throw new IllegalArgumentException(
+          "maxBufferedReadBytes must be at least " + Limits.MAX_VALUE_BYTES + ", got " + bytes);
+    }
+    maxBufferedReadBytes = bytes;
+    return this;
+  }
+
+  /**
    * Sets the executor that completes futures and runs listeners. Default: daemon threads of the
    * client, which also run the tasks that this executor rejects. Do not use an executor that runs
    * tasks on the calling thread: a slow callback would delay all calls of the client.
@@ -177,6 +195,7 @@ public final class KvClientBuilder {
             rejectsReset,
             maxPendingOperations,
             maxPendingBytes,
+            maxBufferedReadBytes,
             callbacks,
             tuning);
     Engine engine = new Engine(settings, transport.get());

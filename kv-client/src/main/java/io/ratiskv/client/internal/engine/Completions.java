@@ -50,6 +50,8 @@ public final class Completions {
   /** Bytes of values that were read and wait for the callback executor. */
   private final AtomicLong undeliveredBytes = new AtomicLong();
 
+  private volatile long maxReadBytes = Long.MAX_VALUE;
+
   /** Runs after a group of callbacks, to send the calls that they submitted. */
   private final Runnable delivered;
 
@@ -118,6 +120,15 @@ public final class Completions {
    */
   boolean isDelivering() {
     return delivering.get() != null;
+  }
+
+  /** Sets the limit on undelivered values, and separately on those of incomplete reads. */
+  void limitReads(long limit) {
+    maxReadBytes = limit;
+  }
+
+  long maxReadBytes() {
+    return maxReadBytes;
   }
 
   void accepted() {
@@ -189,7 +200,8 @@ public final class Completions {
       return;
     }
     long size = valueBytes(indirect);
-    boolean isFull = undeliveredBytes.addAndGet(size) > maxBytes && size > 0;
+    boolean isFull =
+        undeliveredBytes.addAndGet(size) > Math.min(maxBytes, maxReadBytes) && size > 0;
     if (!isFull) {
       consumed.run();
     }

@@ -85,6 +85,7 @@ public final class Engine implements Connection.Owner {
             settings.maxPendingBytes(),
             settings.callbackExecutor(),
             () -> step(now -> {}));
+    completions.limitReads(settings.maxBufferedReadBytes());
     this.calls = new PendingCalls(completions, tuning);
     this.leader = new LeaderConnection(settings, transport, this, this::clusterReset);
   }

@@ -14,6 +14,8 @@ import io.ratiskv.protocol.v1.ReadResult;
 import io.ratiskv.protocol.v1.Refusal;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -27,14 +29,35 @@ final class Reads {
   /**
    * Reads that were sent together.
    *
-   * @param results one per key of all the reads; null until received
+   * @param reads those that still lack results; each is removed with its values when it has all
+   * @param results one per key of all the reads that were sent; null until received
    */
   private record Request(
       long id,
       long session,
       long sentNanos,
       List<PendingRead> reads,
-      List<@Nullable ReadResult> results) {}
+      List<@Nullable ReadResult> results) {
+    /** Returns the position of the first result of {@link #reads}. */
+    int begin() {
+      int begin = results.size();
+      for (PendingRead read : reads) {
+        begin -= read.weight();
+      }
+      return begin;
+    }
+
+    long bufferedBytes() {
+      return results.stream().mapToLong(one -> one == null ? 0 : one.getValue().size()).sum();
+    }
+
+    /** Drops the received values before a position. They still count as received. */
+    void dropValues(int end) {
+      results
+          .subList(0, end)
+          .replaceAll(one -> one == null ? null : ReadResult.getDefaultInstance());
+    }
+  }
 
   final CallQueue<PendingRead> queue = new CallQueue<>();
   final Backoff backoff;
@@ -87,10 +110,14 @@ final class Reads {
       int keys = reads.stream().mapToInt(PendingRead::weight).sum();
       Request request =
           new Request(
-              ++lastId, writes.sessionForReads(), now, reads, Arrays.asList(new ReadResult[keys]));
+              ++lastId,
+              writes.sessionForReads(),
+              now,
+              new ArrayList<>(reads),
+              Arrays.asList(new ReadResult[keys]));
       long after = request.session == 0 ? 0 : writes.lastSequence();
       inFlight.put(request.id, request);
-      to.send(request.id, now, () -> message(request, after));
+      to.send(request.id, now, () -> message(request, reads, after));
     }
   }
 
@@ -102,13 +129,14 @@ final class Reads {
    * Builds the request. The transport calls this without the lock, so it reads only immutable
    * state.
    */
-  private static ClientMessage message(Request request, long afterSequence) {
+  private static ClientMessage message(
+      Request request, List<PendingRead> reads, long afterSequence) {
     Read.Builder read =
         Read.newBuilder()
             .setId(request.id)
             .setSession(request.session)
             .setAfterSequence(afterSequence);
-    request.reads.forEach(call -> read.addAllKeys(call.keys()));
+    reads.forEach(call -> read.addAllKeys(call.keys()));
     return ClientMessage.newBuilder().setRead(read).build();
   }
 
@@ -143,13 +171,36 @@ final class Reads {
       request.results.set(first + i, reply.getResults(i));
     }
     boolean isComplete = true;
-    int next = 0;
+    int completed = 0;
+    int next = request.begin();
     for (PendingRead read : request.reads) {
       isComplete &= settle(read, request.results, next);
+      completed += isComplete ? 1 : 0;
       next += read.weight();
     }
     if (isComplete) {
       end(request, by);
+    } else {
+      // The values of a whole request may exceed the heap.
+      request.reads.subList(0, completed).clear();
+      PendingRead partial = request.reads.get(0);
+      request.dropValues(request.begin() + (partial.isSettled() ? partial.weight() : 0));
+      limitBuffered();
+    }
+  }
+
+  /** Fails the largest incomplete read if the values of all exceed the limit. */
+  private void limitBuffered() {
+    long bytes = inFlight.values().stream().mapToLong(Request::bufferedBytes).sum();
+    if (bytes > completions.maxReadBytes()) {
+      Request largest =
+          Collections.max(inFlight.values(), Comparator.comparingLong(Request::bufferedBytes));
+      PendingRead read = largest.reads.get(0);
+      String text =
+          "the values of incomplete reads take %s bytes, limit %s; read fewer keys at a time"
+              .formatted(bytes, completions.maxReadBytes());
+      completions.fail(read, new Failure(Kind.OVERLOADED, text));
+      largest.dropValues(largest.begin() + read.weight());
     }
   }
 

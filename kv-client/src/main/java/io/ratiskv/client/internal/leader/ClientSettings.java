@@ -16,5 +16,6 @@ public record ClientSettings(
     boolean rejectsReset,
     int maxPendingOperations,
     long maxPendingBytes,
+    long maxBufferedReadBytes,
     Executor callbackExecutor,
     Tuning tuning) {}
