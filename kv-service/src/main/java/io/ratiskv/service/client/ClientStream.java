@@ -52,6 +52,9 @@ final class ClientStream {
   /** When the first of {@link #deferred} began to wait, by {@link System#nanoTime}. */
   private long deferredNanos;
 
+  /** The read from disk that may send full pages; null if there is none. */
+  private @Nullable Object largeRead;
+
   private int pending;
   private boolean awaitingMessage;
   private boolean closed;
@@ -185,11 +188,37 @@ final class ClientStream {
     if (closed || out.isReady()) {
       return false;
     }
+    defer(resume);
+    return true;
+  }
+
+  /**
+   * Like {@link #deferUntilReady}, but also defers while another read has the turn to send full
+   * pages. Otherwise {@code read} has that turn until {@link #endTurn}. Without turns, every reader
+   * thread could buffer a page for a client that reads none.
+   */
+  synchronized boolean deferUntilTurn(Object read, Runnable resume) {
+    if (!closed && largeRead != null && !largeRead.equals(read)) {
+      defer(resume);
+      return true;
+    }
+    largeRead = read;
+    return deferUntilReady(resume);
+  }
+
+  /** Passes the turn on, if this read has it. */
+  synchronized void endTurn(Object read) {
+    if (read.equals(largeRead)) {
+      largeRead = null;
+      resumeDeferred();
+    }
+  }
+
+  private void defer(Runnable resume) {
     if (deferred.isEmpty()) {
       deferredNanos = System.nanoTime();
     }
     deferred.add(resume);
-    return true;
   }
 
   /** Closes the stream if a read from disk has waited for the client as long as a scan may. */

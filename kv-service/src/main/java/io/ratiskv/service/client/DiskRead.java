@@ -9,7 +9,10 @@ import io.ratiskv.statemachine.core.Bytes;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Lookup;
 import io.ratiskv.statemachine.core.Value;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The response to a read from a disk engine. Its pages are built one at a time on the reader
@@ -31,6 +34,11 @@ final class DiskRead {
   private final long version;
   private final long clusterMillis;
   private final Lookup lookup;
+
+  /** The values of the next page, which ends before {@link #next}. Long ones are still on disk. */
+  private final List<@Nullable Value> pageValues = new ArrayList<>();
+
+  private int pageBytes;
   private int next;
 
   private DiskRead(ClientRead request, KvState state) {
@@ -65,21 +73,31 @@ final class DiskRead {
       stream.failUnexpectedly(e);
     } finally {
       if (!continues) {
+        stream.endTurn(this);
         lookup.close();
       }
     }
   }
 
-  /** Sends the next page. If more follow, schedules the next one and returns true. */
+  /** Sends the next page, or waits for the turn to send it. Returns true if it will continue. */
   private boolean sendPage() {
     int count = request.read().getKeysCount();
-    ReadReply.Builder page =
-        ReadReply.newBuilder().setId(request.read().getId()).setFirst(next).setVersion(version);
-    for (int bytes = 0; next < count && bytes < Limits.READ_PAGE_BYTES; next++) {
-      ReadResult result = request.denied().contains(next) ? ClientRead.DENIED : result(next);
-      page.addResults(result);
-      bytes += result.getValue().size();
+    for (; next < count && pageBytes < Limits.READ_PAGE_BYTES; next++) {
+      Value value = request.denied().contains(next) ? null : lookup.take(next);
+      pageValues.add(value);
+      pageBytes += value == null ? 0 : value.length();
     }
+    if (pageBytes >= Limits.READ_PAGE_BYTES && stream.deferUntilTurn(this, this::resume)) {
+      return true;
+    }
+    int position = next - pageValues.size();
+    ReadReply.Builder page =
+        ReadReply.newBuilder().setId(request.read().getId()).setFirst(position).setVersion(version);
+    for (Value value : pageValues) {
+      page.addResults(request.denied().contains(position++) ? ClientRead.DENIED : result(value));
+    }
+    pageValues.clear();
+    pageBytes = 0;
     ServerMessage message = ServerMessage.newBuilder().setRead(page).build();
     if (next == count) {
       stream.respond(message);
@@ -90,8 +108,7 @@ final class DiskRead {
     return true;
   }
 
-  private ReadResult result(int position) {
-    Value value = lookup.take(position);
+  private ReadResult result(@Nullable Value value) {
     long expiryMillis = value == null ? Long.MAX_VALUE : state.expiryMillis(value);
     return ClientRead.result(value, ScanPages.ttlMillis(expiryMillis, clusterMillis));
   }

@@ -18,7 +18,9 @@ import io.ratiskv.statemachine.core.DiskState;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -67,6 +69,21 @@ class DiskReadTest {
         .map(result -> result.getFound() ? result.getValue().toStringUtf8() : "none")
         .containsExactly(PAGE, "old", "none");
     assertThat(readingThreads).containsOnly("kv-reads");
+  }
+
+  @Test
+  void aStreamHasOnlyOneReadWithFullPagesAtATime() {
+    for (int id = 0; id < 8; id++) {
+      ByteString key = ByteString.copyFromUtf8("a");
+      Read read = Read.newBuilder().setId(id).addAllKeys(Collections.nCopies(20, key)).build();
+      new ClientRead(stream, read, Set.of(), () -> 0).serve(state);
+    }
+
+    await().until(() -> call.sent().size() == 160 && references.get() == 0);
+    List<Long> ids = call.sent().stream().map(page -> page.getRead().getId()).toList();
+    for (int i = 0; i < ids.size(); i += 20) {
+      assertThat(ids.subList(i, i + 20)).containsOnly(ids.get(i));
+    }
   }
 
   @Test
