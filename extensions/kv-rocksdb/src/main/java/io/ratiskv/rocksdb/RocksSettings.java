@@ -1,5 +1,6 @@
 package io.ratiskv.rocksdb;
 
+import io.ratiskv.statemachine.FileDescriptors;
 import java.time.Duration;
 import java.util.EnumSet;
 import org.rocksdb.BlockBasedTableConfig;
@@ -39,7 +40,7 @@ final class RocksSettings implements AutoCloseable {
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
         .setMaxBackgroundJobs(2)
         // Bounds the file descriptors, and the time to open a large database.
-        .setMaxOpenFiles(2048)
+        .setMaxOpenFiles(FileDescriptors.PROCESS.databaseFiles())
         // Spreads the writeback of a large file, which would otherwise delay the log's fsync.
         .setBytesPerSync(1 << 20)
         // A compaction verifies checksums, so this finds damage in data that is never read.

@@ -2,9 +2,11 @@ package io.ratiskv.ratis.server;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.ratis.GrpcConnections;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.PortTls;
 import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.statemachine.FileDescriptors;
 import java.util.EnumSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -111,6 +113,9 @@ public final class RaftPorts implements GrpcServices.Customizer {
         .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .maxConnectionAge(CONNECTION_DAYS, TimeUnit.DAYS)
         .maxConnectionAgeGrace(GRACE_SECONDS, TimeUnit.SECONDS);
+    GrpcConnections.limit(
+        builder,
+        FileDescriptors.PROCESS.quota(isPeerPort ? "the peer port" : "the Ratis admin port"));
     return isPeerPort
         ? builder
             .intercept(new PeerInterceptor(raft, gate, leaderProgress))

@@ -1,9 +1,11 @@
 package io.ratiskv.service.grpc;
 
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.ratis.GrpcConnections;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
+import io.ratiskv.statemachine.FileDescriptors;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
@@ -48,6 +50,7 @@ public final class ClientPort {
             .addStreamTracerFactory(uploads)
             .intercept(uploads)
             .intercept(new Authentication(security));
+    GrpcConnections.limit(builder, FileDescriptors.PROCESS.quota("the client port"));
     Credentials credentials = security == null ? null : security.clients();
     return credentials == null ? builder : builder.sslContext(credentials.serverContext());
   }

@@ -14,6 +14,7 @@ import io.ratiskv.service.grpc.Authentication;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Principal;
+import io.ratiskv.statemachine.FileDescriptors;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
@@ -53,6 +54,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
   private final @Nullable Credentials credentials;
   private final PeerGate gate;
   private final Counter calls;
+  private final FileDescriptors.Quota descriptors = FileDescriptors.PROCESS.quota("the relay");
 
   /**
    * Creates the relay of one server.
@@ -80,7 +82,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
   public void transportTerminated(@Nullable Attributes connection) {
     Upstream upstream = connection == null ? null : connection.get(UPSTREAM);
     if (upstream != null) {
-      upstream.close();
+      upstream.end();
     }
   }
 
@@ -92,7 +94,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
         headers.containsKey(Headers.RELAY) && !LOCAL.contains(call.getMethodDescriptor());
     Leader leader = isWanted && !raft.isLeader() ? raft.leader() : null;
     Principal caller = Authentication.caller();
-    if (upstream == null || leader == null || !mayRelay(leader, caller)) {
+    if (upstream == null || leader == null || !mayRelay(leader, caller) || !upstream.reserve()) {
       return next.startCall(call, headers);
     }
     calls.inc();
@@ -117,6 +119,24 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
   private final class Upstream {
     private @Nullable ManagedChannel channel;
     private Leader target = Leader.getDefaultInstance();
+    private boolean hasDescriptor;
+    private boolean hasEnded;
+
+    /** Reserves the connection's file descriptor. Returns false if there is none. */
+    synchronized boolean reserve() {
+      hasDescriptor = hasDescriptor || (!hasEnded && descriptors.tryAcquire());
+      return hasDescriptor;
+    }
+
+    /** Closes the channel for the last time, and releases its file descriptor. */
+    synchronized void end() {
+      close();
+      if (hasDescriptor) {
+        descriptors.release();
+      }
+      hasDescriptor = false;
+      hasEnded = true;
+    }
 
     synchronized <Q, A> ClientCall<Q, A> newCall(Leader leader, MethodDescriptor<Q, A> method) {
       if (channel == null || !leader.equals(target)) {

@@ -6,9 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.GetStatusRequest;
+import io.ratiskv.ratis.GrpcConnections;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SecurityConfig;
+import io.ratiskv.statemachine.FileDescriptors;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -19,6 +21,7 @@ import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the connection limit counts only open connections, and closes excess ones. */
@@ -75,6 +78,32 @@ class ConnectionsTest {
       throw new AssertionError("there is no such service");
     } catch (StatusRuntimeException e) {
       return e.getStatus().getCode() != Status.Code.UNIMPLEMENTED;
+    }
+  }
+
+  @Test
+  void aConnectionWithoutAFileDescriptorIsClosedUntilAnotherReleasesOne() throws Exception {
+    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    FileDescriptors.Quota quota = new FileDescriptors(1024).quota("the port");
+    while (quota.tryAcquire()) {
+      // Leaves no descriptor.
+    }
+    quota.release();
+    NettyServerBuilder builder = NettyServerBuilder.forAddress(anyPort);
+    GrpcConnections.limit(builder, quota);
+    Server server = builder.build().start();
+    List<ManagedChannel> channels = new ArrayList<>();
+    try {
+      for (int i = 0; i < 2; i++) {
+        channels.add(
+            NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build());
+      }
+      assertThat(channels).map(ConnectionsTest::isRefused).containsExactly(false, true);
+      channels.get(0).shutdownNow();
+      await().until(() -> !isRefused(channels.get(1)));
+    } finally {
+      channels.forEach(ManagedChannel::shutdownNow);
+      server.shutdownNow().awaitTermination();
     }
   }
 }

@@ -1,0 +1,84 @@
+package io.ratiskv.ratis;
+
+import io.ratiskv.statemachine.FileDescriptors;
+import java.lang.reflect.Field;
+import java.util.function.UnaryOperator;
+import org.apache.ratis.thirdparty.io.grpc.internal.ObjectPool;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelFactory;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
+
+/**
+ * Limits the connections of a gRPC port on the thread that accepts them. gRPC's own hooks run later
+ * and on another thread, so a burst of connections would exhaust the file descriptors first.
+ */
+public final class GrpcConnections {
+  private GrpcConnections() {}
+
+  /**
+   * Makes a port close each connection that its quota refuses. The builder's channel type and event
+   * loops must not be set afterwards.
+   */
+  public static void limit(NettyServerBuilder builder, FileDescriptors.Quota quota) {
+    GrpcConnections.<ChannelFactory<Channel>>wrap(
+        builder,
+        "channelFactory",
+        channels ->
+            () -> {
+              Channel port = channels.newChannel();
+              port.pipeline().addFirst(new Admission(quota));
+              return port;
+            });
+    // gRPC rejects another channel factory together with its default event loops.
+    GrpcConnections.<ObjectPool<Object>>wrap(builder, "bossEventLoopGroupPool", SamePool::new);
+    GrpcConnections.<ObjectPool<Object>>wrap(builder, "workerEventLoopGroupPool", SamePool::new);
+  }
+
+  /** Replaces a setting by reflection, because the builder does not expose its defaults. */
+  @SuppressWarnings("unchecked")
+  private static <T> void wrap(NettyServerBuilder builder, String name, UnaryOperator<T> wrapper) {
+    try {
+      Field field = NettyServerBuilder.class.getDeclaredField(name);
+      field.setAccessible(true);
+      field.set(builder, wrapper.apply((T) field.get(builder)));
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(
+          "cannot limit the connections of a port; use the ratis-thirdparty-misc of Ratis 3.3.0",
+          e);
+    }
+  }
+
+  private record SamePool(ObjectPool<Object> pool) implements ObjectPool<Object> {
+    @Override
+    public Object getObject() {
+      return pool.getObject();
+    }
+
+    @Override
+    public Object returnObject(Object object) {
+      return pool.returnObject(object);
+    }
+  }
+
+  private static final class Admission extends ChannelInboundHandlerAdapter {
+    private final FileDescriptors.Quota quota;
+
+    Admission(FileDescriptors.Quota quota) {
+      this.quota = quota;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object accepted) {
+      Channel connection = (Channel) accepted;
+      if (quota.tryAcquire()) {
+        connection.closeFuture().addListener(closed -> quota.release());
+        context.fireChannelRead(connection);
+      } else {
+        // An ordinary close needs an event loop, which the connection does not have yet.
+        connection.unsafe().closeForcibly();
+      }
+    }
+  }
+}
