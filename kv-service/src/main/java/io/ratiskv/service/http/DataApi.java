@@ -21,6 +21,7 @@ import io.ratiskv.service.monitor.HttpData;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.service.security.Action;
 import io.ratiskv.statemachine.DaemonThreads;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -39,7 +40,7 @@ public final class DataApi implements HttpData, AutoCloseable {
 
   private static final int MAX_LISTED = 1000;
 
-  /** A page of a listing ends with the entry that exceeds this size. */
+  /** A page of a listing ends with the entry that exceeds this many characters of JSON. */
   private static final long LISTING_BYTES = 1 << 20;
 
   /** Runs the client's callbacks, which write to the event streams and may block. */
@@ -53,6 +54,8 @@ public final class DataApi implements HttpData, AutoCloseable {
           DaemonThreads.named("kv-http-stream"));
 
   private final Semaphore streams = new Semaphore(MAX_STREAMS);
+  private final ReadMemory memory =
+      new ReadMemory(Runtime.getRuntime().maxMemory() / 4, Duration.ofSeconds(10));
   private final AtomicLong count = new AtomicLong();
   private final KvClient kv;
 
@@ -81,14 +84,17 @@ public final class DataApi implements HttpData, AutoCloseable {
     count.incrementAndGet();
     try {
       DataRequest request = new DataRequest(call);
-      if (request.key.length > 0) {
-        call.answer(request.isRead() ? get(request) : new HttpWrite(kv, request).execute());
+      if (request.key.length > 0 && request.isRead()) {
+        memory.run(ReadMemory.PLAIN_MIB, () -> call.answer(get(request)));
+      } else if (request.key.length > 0) {
+        call.answer(new HttpWrite(kv, request).execute());
       } else if (!request.isRead()) {
         call.answer(
             request.withMethods(
                 Answer.text(405, "a write requires a key, as in PUT /kv/greeting")));
       } else if (!request.has("watch")) {
-        call.answer(list(request));
+        int mib = request.has("values") ? ReadMemory.ESCAPED_MIB : ReadMemory.PLAIN_MIB;
+        memory.run(mib, () -> call.answer(list(request)));
       } else if (call.method().equals("GET")) {
         streamChanges(request);
       } else {
@@ -158,7 +164,7 @@ public final class DataApi implements HttpData, AutoCloseable {
     long limit = request.has("limit") ? request.number("limit", 1, MAX_LISTED) : 100;
     // One extra entry shows whether there is another page.
     Scan scan = Scan.of(range(prefix)).after(after).limit(limit + 1);
-    List<Json> entries = new ArrayList<>();
+    List<String> entries = new ArrayList<>();
     long bytes = 0;
     byte[] last = after;
     boolean isComplete = true;
@@ -170,8 +176,10 @@ public final class DataApi implements HttpData, AutoCloseable {
         } else {
           last = entry.key();
           Json json = new Json().put("key", last).put("version", entry.version());
-          entries.add(request.has("values") ? json.put("value", entry.value()) : json);
-          bytes += last.length + entry.value().length;
+          String text =
+              (request.has("values") ? json.put("value", entry.value()) : json).toString();
+          entries.add(text);
+          bytes += text.length();
         }
       }
     }

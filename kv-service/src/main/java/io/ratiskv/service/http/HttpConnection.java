@@ -42,6 +42,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   /** Delays the close after an error: a client that is still sending would lose the response. */
   private static final int LINGER_SECONDS = 2;
 
+  /** A response up to this size is sent even if other clients do not read theirs. */
+  private static final int SMALL_BYTES = 64 << 10;
+
   private enum State {
     READING,
     RESPONDING,
@@ -90,6 +93,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     } else if (part instanceof LastHttpContent && request != null) {
       // Do this before the state changes: if it throws, closing the connection releases the permit.
       NettyCall call = new NettyCall(this, request, body.toByteArray());
+      body = new ByteArrayOutputStream(0);
       state = State.RESPONDING;
       cancelDeadline();
       // Stop reading until the response is sent.
@@ -224,13 +228,31 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     write(answer);
   }
 
+  /** Sends a response. A large one, which only reads have, becomes an error if memory is short. */
   void answer(Answer answer) {
     if (!channel.eventLoop().isShuttingDown()) {
-      channel.eventLoop().execute(() -> write(answer));
+      channel.eventLoop().execute(() -> write(fits(answer) ? answer : tooMuchUnsent()));
     }
   }
 
+  private boolean fits(Answer answer) {
+    return countedBytes(answer) == 0 || server.unsentAllowance.get() > 0;
+  }
+
+  private long countedBytes(Answer answer) {
+    return hasPermit && answer.body().length > SMALL_BYTES ? answer.body().length : 0;
+  }
+
+  private static Answer tooMuchUnsent() {
+    return Answer.text(
+        503,
+        "not applied: responses that clients have not read take a quarter of the heap's size, which"
+            + " is the limit; retry later");
+  }
+
   private void write(Answer answer) {
+    long bytes = countedBytes(answer);
+    server.unsentAllowance.addAndGet(-bytes);
     boolean keepAlive =
         state == State.RESPONDING && request != null && HttpUtil.isKeepAlive(request);
     HttpResponse response =
@@ -246,6 +268,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         .writeAndFlush(response)
         .addListener(
             sent -> {
+              server.unsentAllowance.addAndGet(bytes);
               releasePermit();
               if (state == State.CLOSING) {
                 channel.eventLoop().schedule(() -> channel.close(), LINGER_SECONDS, SECONDS);

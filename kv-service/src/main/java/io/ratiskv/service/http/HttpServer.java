@@ -11,6 +11,7 @@ import io.ratiskv.service.monitor.HttpData;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.FileDescriptors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -24,6 +25,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLEngine;
 import org.apache.ratis.thirdparty.io.netty.bootstrap.ServerBootstrap;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
@@ -82,8 +84,13 @@ public final class HttpServer implements AutoCloseable {
 
   private final NioEventLoopGroup loop =
       new NioEventLoopGroup(1, DaemonThreads.named("kv-http-net"));
-  final HttpConnections connections = new HttpConnections(loop.next(), MAX_CONNECTIONS);
+  final HttpConnections connections =
+      new HttpConnections(
+          loop.next(), MAX_CONNECTIONS, FileDescriptors.PROCESS.quota("the HTTP port"));
   final Semaphore permits = new Semaphore(MAX_CALLS);
+
+  /** The bytes of large responses that may still wait for their clients. */
+  final AtomicLong unsentAllowance = new AtomicLong(Runtime.getRuntime().maxMemory() / 4);
 
   /**
    * Runs the handlers. A connection has one request at a time, but requests of closed connections

@@ -41,7 +41,7 @@ public final class Json {
     return add(name, value.toString());
   }
 
-  /** Adds an array. Each element must be a {@link Json} or a number. */
+  /** Adds an array. Each element must be a {@link Json}, its text, or a number. */
   public Json put(String name, List<?> values) {
     return add(
         name, values.stream().map(String::valueOf).collect(Collectors.joining(",", "[", "]")));

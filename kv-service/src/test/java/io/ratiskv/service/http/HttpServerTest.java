@@ -58,6 +58,7 @@ class HttpServerTest {
         awaitRelease();
         call.answer(Answer.text(200, "at last"));
       }
+      case "/kv/large" -> call.answer(Answer.text(200, "x".repeat(16 << 20)));
       case "/kv/endless" -> {
         call.begin(new Answer(200, Answer.EVENTS, new byte[0]), () -> {});
         byte[] part = new byte[1 << 20];
@@ -85,6 +86,19 @@ class HttpServerTest {
     held.countDown();
     server.close();
     security.close();
+  }
+
+  @Test
+  void aLargeResponseIsRejectedWhileUnreadResponsesTakeAllTheirMemory() throws IOException {
+    server.unsentAllowance.set(1);
+    try (Socket slow = connect()) {
+      write(slow, "GET /kv/large HTTP/1.1\r\nHost: here\r\n\r\n");
+      assertThat(slow.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 200");
+
+      assertThat(ask("GET /kv/large HTTP/1.1")).startsWith("HTTP/1.1 503 ");
+      assertThat(ask("GET /kv/small HTTP/1.1")).startsWith("HTTP/1.1 200 ");
+    }
+    await().until(() -> server.unsentAllowance.get() == 1);
   }
 
   @Test
