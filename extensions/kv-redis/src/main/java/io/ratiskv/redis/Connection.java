@@ -1,5 +1,6 @@
 package io.ratiskv.redis;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -8,7 +9,9 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.WriteBufferWaterMark;
 import io.ratiskv.redis.Executor.Work;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -16,6 +19,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,6 +31,9 @@ import org.slf4j.LoggerFactory;
  * write starts only after earlier reads have completed, because they must not see it. Connection
  * and keyspace commands run exclusively, because a scan does not wait for in-flight writes.
  *
+ * <p>The size of a value is unknown until it arrives. So the number of concurrent reads follows the
+ * size of recent replies, and a large reply that cannot be buffered is dropped and read again.
+ *
  * <p>Confined to the event loop.
  */
 final class Connection extends SimpleChannelInboundHandler<Call> {
@@ -37,7 +44,19 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   static final int MAX_PENDING = 128;
 
   /** The limit on buffered replies that the client has not read. Above it, no command starts. */
-  static final int MAX_UNSENT_BYTES = 8 << 20;
+  static final WriteBufferWaterMark UNSENT = new WriteBufferWaterMark(4 << 20, 8 << 20);
+
+  /** Replaces {@link #UNSENT} while the port is short of memory. */
+  private static final WriteBufferWaterMark FEW_UNSENT =
+      new WriteBufferWaterMark(32 << 10, 64 << 10);
+
+  /** The target size of the replies to concurrent reads. */
+  private static final int WINDOW_BYTES = 2 << 20;
+
+  private static final int FIRST_WINDOW = 16;
+
+  /** A reply up to this size is never dropped, and is flushed together with others. */
+  private static final int SMALL_BYTES = WINDOW_BYTES / MAX_PENDING;
 
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
@@ -45,13 +64,22 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   private final Channel channel;
   private final long id;
   private final Deque<Call> waiting = new ArrayDeque<>();
-  private final Deque<CompletableFuture<Reply>> replies = new ArrayDeque<>();
+  private final Deque<Started> replies = new ArrayDeque<>();
   private Session session = new Session();
 
   private long waitingBytes;
   private long runningBytes;
   private long heldBytes;
   private int runningReads;
+
+  /** The limit on {@link #runningReads}. */
+  private int readWindow = FIRST_WINDOW;
+
+  /** The size of the replies that wait for earlier replies. */
+  private long finishedBytes;
+
+  /** The number of commands at the head of {@link #waiting} that have been started before. */
+  private int repeats;
 
   /** Whether a command is running that must run exclusively. */
   private boolean isBlocked;
@@ -61,6 +89,19 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
 
   private boolean isAdvancing;
   private boolean willFlush;
+
+  /** A command whose reply has not been written yet. */
+  private static final class Started {
+    private final Call call;
+    private @Nullable Reply reply;
+
+    /** Whether the command will run again, so that its reply is ignored. */
+    private boolean isDropped;
+
+    Started(Call call) {
+      this.call = call;
+    }
+  }
 
   Connection(RedisServer server, Channel channel, long id) {
     this.server = server;
@@ -162,8 +203,13 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     // Keep reading from a client that does not read its replies: it may be writing its whole
     // pipeline first, and would otherwise deadlock.
     channel.config().setAutoRead(!isClosing && (hasCapacity || !channel.isWritable()));
+    count();
+  }
+
+  /** Updates this connection's part of the port's memory. */
+  private void count() {
     if (channel.isActive()) {
-      hold(waitingBytes + session.queuedBytes() + unsentBytes());
+      hold(waitingBytes + session.queuedBytes() + finishedBytes + unsentBytes());
     }
   }
 
@@ -172,16 +218,16 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
    * limit, so that one such reply alone does not close its connection.
    */
   private long unsentBytes() {
-    if (channel.isWritable()) {
-      return MAX_UNSENT_BYTES + 1 - channel.bytesBeforeUnwritable();
-    }
-    long bytes = channel.config().getWriteBufferLowWaterMark() + channel.bytesBeforeWritable();
-    return Math.max(MAX_UNSENT_BYTES + 1, Math.min(bytes, server.maxHeldBytes() / 2));
+    ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
+    long bytes = unsent == null ? 0 : unsent.totalPendingWriteBytes();
+    return Math.min(bytes, Math.max(UNSENT.high(), server.maxHeldBytes() / 2));
   }
 
   private boolean mayStart(Call call) {
     boolean isItsTurn =
-        call.command().own() == null ? runningReads == 0 || !isWrite(call) : replies.isEmpty();
+        call.command().own() == null
+            ? runningReads < (isWrite(call) ? 1 : readWindow)
+            : replies.isEmpty();
     return isItsTurn
         && !isBlocked
         && !isClosing
@@ -195,23 +241,68 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   }
 
   private void start(Call call) {
-    server.countCommand();
+    if (repeats > 0) {
+      repeats--;
+    } else {
+      server.countCommand();
+    }
     int read = isWrite(call) ? 0 : 1;
     runningReads += read;
     runningBytes += call.bytes();
     CompletableFuture<Reply> reply = run(call).exceptionally(Reply::error);
-    replies.add(reply);
+    Started started = new Started(call);
+    replies.add(started);
     boolean isExclusive = isBlocked;
     var unused =
-        reply.thenRun(
-            () -> {
+        reply.thenAccept(
+            result -> {
               // Write first, because writing the reply to EXEC may run deferred commands.
-              write();
+              finish(started, result);
               runningReads -= read;
               runningBytes -= call.bytes();
               isBlocked &= !isExclusive;
               advance();
             });
+  }
+
+  /** Writes a reply, keeps it until the earlier ones are written, or drops it. */
+  private void finish(Started started, Reply reply) {
+    if (started.isDropped) {
+      return;
+    }
+    Command command = started.call.command();
+    if (command.own() == null && !command.writes()) {
+      long fitting = Math.min(MAX_PENDING, WINDOW_BYTES / reply.size());
+      readWindow = (int) Math.max(1, Math.min(readWindow + 1, fitting));
+      if (reply.size() > SMALL_BYTES && !canBuffer(started, reply)) {
+        repeatFrom(started);
+        return;
+      }
+    }
+    started.reply = reply;
+    finishedBytes += reply.size();
+    write();
+  }
+
+  private boolean canBuffer(Started read, Reply reply) {
+    return channel.isWritable()
+        && (read.equals(replies.peek())
+            || (finishedBytes + reply.size() <= WINDOW_BYTES && !server.isShortOfMemory()));
+  }
+
+  /**
+   * Returns a read to the waiting commands. The later commands, which are all reads, return too,
+   * because they must not see an older state than it does.
+   */
+  private void repeatFrom(Started read) {
+    while (!read.isDropped) {
+      Started last = replies.removeLast();
+      last.isDropped = true;
+      finishedBytes -= last.reply == null ? 0 : last.reply.size();
+      waiting.addFirst(last.call);
+      waitingBytes += last.call.bytes();
+      repeats++;
+    }
   }
 
   /** Executes a command, or queues it inside MULTI. Blocks later commands if it is exclusive. */
@@ -238,14 +329,22 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   /** Writes the completed replies at the head of the queue. */
   private void write() {
     ByteBuf out = null;
-    while (!replies.isEmpty() && replies.element().isDone()) {
+    while (!replies.isEmpty() && replies.element().reply != null) {
+      Reply reply = requireNonNull(replies.remove().reply);
+      finishedBytes -= reply.size();
       out = out == null ? channel.alloc().buffer() : out;
-      replies.remove().join().write(out, session);
+      reply.write(out, session);
     }
-    if (out != null) {
+    if (out == null) {
+      return;
+    }
+    channel.config().setWriteBufferWaterMark(server.isShortOfMemory() ? FEW_UNSENT : UNSENT);
+    if (out.readableBytes() > SMALL_BYTES) {
+      channel.writeAndFlush(out).addListener(sent -> count());
+    } else {
       var unused = channel.write(out, channel.voidPromise());
-      flushSoon();
     }
+    flushSoon();
   }
 
   /** Schedules one flush for all replies written in this event loop iteration. */
@@ -260,6 +359,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
             () -> {
               willFlush = false;
               channel.flush();
+              count();
               if (isClosing && replies.isEmpty()) {
                 // Close only after the buffered replies have been sent.
                 channel
@@ -280,6 +380,8 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   @Override
   public void channelInactive(ChannelHandlerContext context) {
     waiting.clear();
+    replies.forEach(started -> started.isDropped = true);
+    replies.clear();
     waitingBytes = 0;
     hold(0);
     context.fireChannelInactive();

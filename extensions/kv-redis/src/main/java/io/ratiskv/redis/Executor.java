@@ -109,8 +109,8 @@ final class Executor {
     }
   }
 
-  Executor(AsyncKvClient kv, EventLoopGroup loop, long maxReplyBytes) {
-    this.budget = new ReplyBudget(maxReplyBytes);
+  Executor(AsyncKvClient kv, EventLoopGroup loop, ReplyBudget budget) {
+    this.budget = budget;
     this.kv = kv;
     this.loop = loop;
   }
@@ -266,6 +266,7 @@ final class Executor {
     if (!keys.areChanged()) {
       return completedFuture(true);
     }
+    keys.dropReadValues();
     return kv.commit(keys.transaction(true))
         .exceptionallyCompose(
             failure ->

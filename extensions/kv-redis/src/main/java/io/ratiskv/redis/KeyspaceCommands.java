@@ -6,13 +6,9 @@ import io.ratiskv.client.Entry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.Scan;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
-import java.util.concurrent.ThreadLocalRandom;
 
 /** The commands on the whole keyspace, such as SCAN and FLUSHDB. */
 final class KeyspaceCommands {
@@ -24,25 +20,10 @@ final class KeyspaceCommands {
   /** The cursor that starts a SCAN, and that is returned when the SCAN is complete. */
   private static final String END = "0";
 
-  private static final int MAX_CURSORS = 10_000;
+  /** A SCAN page ends early with the key that exceeds this size. */
+  private static final long PAGE_BYTES = 1 << 20;
 
-  /** JavaScript clients cannot represent larger integers exactly. */
-  private static final long MAX_CURSOR = 1L << 53;
-
-  /**
-   * The last key of each SCAN page, by cursor. A cursor must be a number and cannot encode a key,
-   * so this process remembers the most recent cursors.
-   */
-  private static final Map<String, byte[]> CURSORS =
-      Collections.synchronizedMap(
-          new LinkedHashMap<>() {
-            private static final long serialVersionUID = 1;
-
-            @Override
-            protected boolean removeEldestEntry(Map.Entry<String, byte[]> eldest) {
-              return size() > MAX_CURSORS;
-            }
-          });
+  private static final ScanCursors CURSORS = new ScanCursors(Runtime.getRuntime().maxMemory() / 32);
 
   private KeyspaceCommands() {}
 
@@ -73,7 +54,8 @@ final class KeyspaceCommands {
 
   private static CompletableFuture<Reply> keys(Connection connection, Call call) {
     Glob glob = new Glob(call.word(1));
-    return list(connection, Scan.of(glob.range()), glob).thenApply(page -> array(page.keys));
+    return list(connection, Scan.of(glob.range()), glob, Long.MAX_VALUE)
+        .thenApply(page -> Reply.strings(page.keys));
   }
 
   private static CompletableFuture<Reply> scan(Connection connection, Call call) {
@@ -83,7 +65,7 @@ final class KeyspaceCommands {
       throw new CommandError(
           cursor.matches("\\d{1,20}")
               ? "ERR unknown cursor: this server keeps only its last "
-                  + MAX_CURSORS
+                  + ScanCursors.MAX_CURSORS
                   + " cursors; restart with 0"
               : "ERR invalid cursor");
     }
@@ -104,28 +86,21 @@ final class KeyspaceCommands {
       return CompletableFuture.completedFuture(page(END, List.of()));
     }
     long limit = Math.min(count, MAX_COUNT);
-    return list(connection, Scan.of(glob.range()).after(after).limit(limit), glob)
+    return list(connection, Scan.of(glob.range()).after(after).limit(limit), glob, PAGE_BYTES)
         .thenApply(
             page -> {
-              String next = END;
-              if (page.listed == limit) {
-                next = Long.toString(ThreadLocalRandom.current().nextLong(1, MAX_CURSOR));
-                CURSORS.put(next, page.last);
-              }
-              return page(next, page.keys);
+              boolean hasMore = page.listed == limit || page.bytes > PAGE_BYTES;
+              return page(hasMore ? CURSORS.add(page.last) : END, page.keys);
             });
   }
 
   private static Reply page(String cursor, List<byte[]> keys) {
-    return Reply.array(List.of(Reply.text(cursor), array(keys)));
+    return Reply.array(List.of(Reply.text(cursor), Reply.strings(keys)));
   }
 
-  private static Reply array(List<byte[]> keys) {
-    return Reply.array(keys.stream().map(Reply::bytes).toList());
-  }
-
-  private static CompletableFuture<Page> list(Connection connection, Scan scan, Glob glob) {
-    Page page = new Page(glob);
+  private static CompletableFuture<Page> list(
+      Connection connection, Scan scan, Glob glob, long pageBytes) {
+    Page page = new Page(glob, pageBytes, connection.server().budget().share());
     connection.server().client().scan(scan.keysOnly()).subscribe(page);
     return page.end;
   }
@@ -135,44 +110,61 @@ final class KeyspaceCommands {
     private static final long MAX_BYTES = 64L << 20;
 
     private final Glob glob;
+    private final long pageBytes;
+    private final ReplyBudget.Share share;
     private final List<byte[]> keys = new ArrayList<>();
     private final CompletableFuture<Page> end = new CompletableFuture<>();
     private byte[] last = new byte[0];
     private long listed;
     private long bytes;
 
-    Page(Glob glob) {
+    Page(Glob glob, long pageBytes, ReplyBudget.Share share) {
       this.glob = glob;
+      this.pageBytes = pageBytes;
+      this.share = share;
     }
 
     @Override
     public void onSubscribe(Flow.Subscription scan) {
-      // Cancel the scan if the page fails early by exceeding the size limit.
+      // Cancel the scan if the page ends early at a size limit.
       var unused = end.whenComplete((result, failure) -> scan.cancel());
       scan.request(Long.MAX_VALUE);
     }
 
     @Override
     public void onNext(Entry entry) {
+      if (end.isDone()) {
+        return;
+      }
       last = entry.key();
       listed++;
-      if (glob.matches(last)) {
-        keys.add(last);
-        bytes += last.length;
+      if (!glob.matches(last)) {
+        return;
+      }
+      keys.add(last);
+      bytes += last.length;
+      try {
+        share.add(Reply.STRING_OVERHEAD_BYTES + last.length);
+      } catch (CommandError e) {
+        onError(e);
+        return;
       }
       if (bytes > MAX_BYTES) {
-        end.completeExceptionally(
-            new CommandError("ERR the matching keys exceed " + MAX_BYTES + " bytes; use SCAN"));
+        onError(new CommandError("ERR the matching keys exceed " + MAX_BYTES + " bytes; use SCAN"));
+      } else if (bytes > pageBytes) {
+        onComplete();
       }
     }
 
     @Override
     public void onError(Throwable failure) {
+      share.release();
       end.completeExceptionally(failure);
     }
 
     @Override
     public void onComplete() {
+      share.release();
       end.complete(this);
     }
   }

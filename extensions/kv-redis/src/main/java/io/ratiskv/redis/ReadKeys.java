@@ -24,12 +24,15 @@ final class ReadKeys implements Keys {
   /** Bounds the memory of buffered writes. The servers enforce a much lower limit at commit. */
   private static final long MAX_WRITTEN_BYTES = 8L * CommandReader.MAX_BYTES;
 
+  /** Replaces a value that was read. No command can write this instance. */
+  private static final byte[] DROPPED = new byte[0];
+
   private final Map<ByteBuffer, State> states = new LinkedHashMap<>();
   private final long now;
 
   private static final class State {
     private final long version;
-    private final byte @Nullable [] value;
+    private byte @Nullable [] value;
     private final long expiresAt;
 
     private final boolean isLeased;
@@ -70,6 +73,13 @@ final class ReadKeys implements Keys {
       return read != null && value != read.value;
     }
 
+    void dropReadValue() {
+      if (original().value != null) {
+        value = isWritten() ? value : DROPPED;
+        original().value = DROPPED;
+      }
+    }
+
     long writtenBytes() {
       return isWritten() && value != null ? value.length : 0;
     }
@@ -100,8 +110,8 @@ final class ReadKeys implements Keys {
       }
     }
     if (!work.writes() && !work.isMulti()) {
-      // A single read needs no budget: it awaits no commit, and its values are already in memory.
-      return work.run(this);
+      // A single read awaits no commit, so other clients' replies do not count against it.
+      return budget.limit(work.run(this));
     }
     try {
       return atomically(() -> work.run(this, budget::add));
@@ -216,6 +226,14 @@ final class ReadKeys implements Keys {
       states.putAll(before);
       throw e;
     }
+  }
+
+  /**
+   * Releases the values that were read, which no budget counts, before a commit. Afterwards only
+   * {@link #transaction} may be called.
+   */
+  void dropReadValues() {
+    states.values().forEach(State::dropReadValue);
   }
 
   boolean areChanged() {

@@ -8,7 +8,6 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -26,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -60,31 +60,45 @@ public final class RedisServer implements AutoCloseable {
   private long heldBytes;
 
   private final AsyncKvClient kv;
+  private final ReplyBudget budget;
   private final Executor executor;
+  private final BooleanSupplier admits;
+  private final Runnable onClose;
   private final Channel port;
   private long lastId;
 
   /**
    * Opens the port like {@link #start}, with an explicit memory limit.
    *
-   * @param maxHeldBytes the limit for waiting commands and unsent replies, and separately for
-   *     replies that wait for their commit
+   * @param maxHeldBytes the limit for waiting commands and unsent replies; separately for replies
+   *     that are being built or wait for their commit; and for values that are being received
    */
   RedisServer(KvClientBuilder client, InetSocketAddress address, long maxHeldBytes)
       throws IOException {
+    this(client, address, maxHeldBytes, () -> true, () -> {});
+  }
+
+  private RedisServer(
+      KvClientBuilder client,
+      InetSocketAddress address,
+      long maxHeldBytes,
+      BooleanSupplier admits,
+      Runnable onClose)
+      throws IOException {
     this.maxHeldBytes = maxHeldBytes;
+    this.admits = admits;
+    this.onClose = onClose;
+    client.maxBufferedReadBytes(Math.max(CommandReader.MAX_BYTES, maxHeldBytes));
     kv = client.callbackExecutor(loop).buildAsync();
-    executor = new Executor(kv, loop, maxHeldBytes);
+    budget = new ReplyBudget(maxHeldBytes);
+    executor = new Executor(kv, loop, budget);
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loop)
             .channel(NioServerSocketChannel.class)
             .option(ChannelOption.SO_BACKLOG, BACKLOG)
             .childOption(ChannelOption.TCP_NODELAY, true)
-            .childOption(
-                ChannelOption.WRITE_BUFFER_WATER_MARK,
-                new WriteBufferWaterMark(
-                    Connection.MAX_UNSENT_BYTES / 2, Connection.MAX_UNSENT_BYTES))
+            .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, Connection.UNSENT)
             .childHandler(
                 new ChannelInitializer<Channel>() {
                   @Override
@@ -105,22 +119,37 @@ public final class RedisServer implements AutoCloseable {
   /**
    * Starts a server that listens on the given address.
    *
-   * @param client the builder of the client for the cluster; its callback executor is replaced
+   * @param client the builder of the client for the cluster; its callback executor and its limit on
+   *     buffered reads are replaced
    * @throws IOException if the address cannot be bound
    */
   public static RedisServer start(KvClientBuilder client, InetSocketAddress address)
       throws IOException {
-    return new RedisServer(client, address, Runtime.getRuntime().maxMemory() / 8);
+    return start(client, address, () -> true, () -> {});
+  }
+
+  /**
+   * Starts a server like {@link #start(KvClientBuilder, InetSocketAddress)}, with a further limit
+   * on its connections. Both callbacks run on the server's thread, and must not block.
+   *
+   * @param admits called for each new connection; returns false to refuse it
+   * @param onClose called when an admitted connection has closed
+   */
+  public static RedisServer start(
+      KvClientBuilder client, InetSocketAddress address, BooleanSupplier admits, Runnable onClose)
+      throws IOException {
+    return new RedisServer(client, address, Runtime.getRuntime().maxMemory() / 8, admits, onClose);
   }
 
   private void connect(Channel channel) {
-    if (connections.size() >= MAX_CONNECTIONS) {
+    if (connections.size() >= MAX_CONNECTIONS || !admits.getAsBoolean()) {
       channel
           .writeAndFlush(
               ByteBufUtil.writeAscii(channel.alloc(), "-ERR max number of clients reached\r\n"))
           .addListener(ChannelFutureListener.CLOSE);
       return;
     }
+    channel.closeFuture().addListener(closed -> onClose.run());
     connections.add(channel);
     lastId++;
     channel.pipeline().addLast(new CommandReader(), new Connection(this, channel, lastId));
@@ -169,6 +198,15 @@ public final class RedisServer implements AutoCloseable {
 
   long maxHeldBytes() {
     return maxHeldBytes;
+  }
+
+  ReplyBudget budget() {
+    return budget;
+  }
+
+  /** Returns whether the connections hold half of their memory, and should buffer few replies. */
+  boolean isShortOfMemory() {
+    return heldBytes > maxHeldBytes / 2;
   }
 
   /** Adjusts the memory held by all connections. Above the limit, closes the largest connection. */

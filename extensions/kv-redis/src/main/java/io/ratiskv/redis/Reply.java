@@ -34,6 +34,9 @@ interface Reply {
   /** The approximate memory overhead of a reply, in addition to its content. */
   int OVERHEAD_BYTES = 96;
 
+  /** The approximate memory overhead of each element of {@link #strings}. */
+  int STRING_OVERHEAD_BYTES = 32;
+
   /** Returns the approximate memory in bytes that the reply holds until it is written. */
   default long size() {
     return OVERHEAD_BYTES;
@@ -93,6 +96,16 @@ interface Reply {
         (out, to) -> {
           header(out, '*', elements.size());
           elements.forEach(element -> element.write(out, to));
+        });
+  }
+
+  /** Returns an array of bulk strings. Unlike {@link #array}, it holds no object per element. */
+  static Reply strings(List<byte[]> strings) {
+    return new Sized(
+        strings.stream().mapToLong(string -> STRING_OVERHEAD_BYTES + string.length).sum(),
+        (out, to) -> {
+          header(out, '*', strings.size());
+          strings.forEach(string -> bytes(string).write(out, to));
         });
   }
 

@@ -11,6 +11,7 @@ import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.http.DataApi;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.service.security.TlsFiles;
+import io.ratiskv.statemachine.FileDescriptors;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,8 +27,12 @@ import org.jspecify.annotations.Nullable;
 record ServerPorts(@Nullable DataApi http, @Nullable RedisServer redis) {
   /** Opens the front ends that are configured. */
   static ServerPorts open(ServerConfig config, KvServer server) throws IOException {
+    FileDescriptors.Quota quota = FileDescriptors.PROCESS.quota("the Redis port");
     RedisServer redis =
-        config.redis() == null ? null : RedisServer.start(client(config), config.redis().address());
+        config.redis() == null
+            ? null
+            : RedisServer.start(
+                client(config), config.redis().address(), quota::tryAcquire, quota::release);
     DataApi http = config.http() == null ? null : new DataApi(client(config));
     if (redis != null) {
       gauge(

@@ -1,0 +1,146 @@
+package io.ratiskv.redis;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.ratiskv.client.Transaction;
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.params.ScanParams;
+import redis.clients.jedis.resps.ScanResult;
+
+/** Tests replies that exceed the memory of the port, alone or together. */
+@Slow
+class LargeRepliesTest extends RedisPort {
+  private static final InetSocketAddress ANY_PORT =
+      new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+  private static final int VALUE_BYTES = 500_000;
+
+  private static Socket connect(RedisServer port) throws IOException {
+    Socket socket = new Socket(port.address().getAddress(), port.address().getPort());
+    socket.setSoTimeout(60_000);
+    return socket;
+  }
+
+  private static Jedis jedis(RedisServer port) {
+    return new Jedis(port.address().getHostString(), port.address().getPort(), 60_000);
+  }
+
+  private static void expect(Socket socket, String reply) throws IOException {
+    byte[] bytes = reply.getBytes(US_ASCII);
+    assertThat(socket.getInputStream().readNBytes(bytes.length)).isEqualTo(bytes);
+  }
+
+  private static String value(int number) {
+    return Integer.toString(number % 3).repeat(VALUE_BYTES);
+  }
+
+  /** The small reads let each connection start as many concurrent reads as it ever does. */
+  @Test
+  void pipelinesOfLargeValuesThatExceedTheMemoryGetAllRepliesInOrder() throws IOException {
+    int gets = 60;
+    IntStream.range(0, 3).forEach(i -> kv.put("large" + i, value(i)));
+    StringBuilder pipeline = new StringBuilder("GET absent\r\n".repeat(200));
+    IntStream.range(0, gets).forEach(i -> pipeline.append("GET large" + i % 3 + "\r\n"));
+    pipeline.append("INCR done\r\n");
+    List<Socket> sockets = new ArrayList<>();
+    try (RedisServer small = new RedisServer(client(), ANY_PORT, 12 << 20)) {
+      for (int i = 0; i < 4; i++) {
+        sockets.add(connect(small));
+        sockets.get(i).getOutputStream().write(pipeline.toString().getBytes(US_ASCII));
+      }
+      for (int i = 0; i < 4; i++) {
+        expect(sockets.get(i), "$-1\r\n".repeat(200));
+        for (int get = 0; get < gets; get++) {
+          expect(sockets.get(i), "$" + VALUE_BYTES + "\r\n" + value(get) + "\r\n");
+        }
+        expect(sockets.get(i), ":");
+      }
+      assertThat(kv.get("done").valueAsString()).isEqualTo("4");
+      assertThat(small.commands()).isEqualTo(4 * (200 + gets + 1));
+    } finally {
+      for (Socket socket : sockets) {
+        socket.close();
+      }
+    }
+  }
+
+  @Test
+  void aReplyThatWasSentNoLongerCountsAgainstItsIdleConnection() throws IOException {
+    kv.put("large", value(1));
+    List<Jedis> clients = new ArrayList<>();
+    try (RedisServer small = new RedisServer(client(), ANY_PORT, 2 << 20)) {
+      for (int i = 0; i < 8; i++) {
+        clients.add(jedis(small));
+        assertThat(clients.get(i).get("large")).hasSize(VALUE_BYTES);
+      }
+      assertThat(clients).map(Jedis::ping).containsOnly("PONG");
+    } finally {
+      clients.forEach(Jedis::close);
+    }
+  }
+
+  @Test
+  void aCommandWhoseValuesExceedTheMemoryFailsAndTheConnectionContinues() throws IOException {
+    String[] keys = IntStream.range(0, 10).mapToObj(i -> "large" + i).toArray(String[]::new);
+    List.of(keys).forEach(key -> kv.put(key, value(1)));
+    try (RedisServer small = new RedisServer(client(), ANY_PORT, 2 << 20);
+        Jedis redis = jedis(small)) {
+      assertThatThrownBy(() -> redis.mget(keys)).hasMessageContaining("limit 2097152");
+      assertThatThrownBy(() -> redis.watch(keys)).hasMessageContaining("limit 2097152");
+      assertThatThrownBy(() -> redis.mget(keys[0], keys[0], keys[0], keys[0], keys[0]))
+          .hasMessageContaining("limit 2097152");
+
+      assertThat(redis.mget(keys[0], keys[1], keys[2])).hasSize(3);
+    }
+  }
+
+  @Test
+  void keysThatExceedTheMemoryAreRejectedByKeysAndListedByScan() throws IOException {
+    List<String> keys = IntStream.range(1000, 1600).mapToObj(i -> i + "k".repeat(4000)).toList();
+    for (int from = 0; from < keys.size(); from += 200) {
+      Transaction puts = new Transaction();
+      keys.subList(from, from + 200).forEach(key -> puts.put(key, ""));
+      assertThat(kv.commit(puts).applied()).isTrue();
+    }
+    try (RedisServer small = new RedisServer(client(), ANY_PORT, 2 << 20);
+        Jedis redis = jedis(small)) {
+      assertThatThrownBy(() -> redis.keys("*")).hasMessageContaining("limit 2097152");
+
+      List<String> listed = new ArrayList<>();
+      String cursor = ScanParams.SCAN_POINTER_START;
+      do {
+        ScanResult<String> page = redis.scan(cursor, new ScanParams().count(10_000));
+        listed.addAll(page.getResult());
+        cursor = page.getCursor();
+      } while (!cursor.equals(ScanParams.SCAN_POINTER_START));
+      assertThat(listed).isEqualTo(keys);
+      assertThat(redis.keys("1[0-3]*")).hasSize(400);
+    }
+  }
+
+  @Test
+  void aConnectionThatIsNotAdmittedGetsAnErrorAndAClosedOneIsReported() throws IOException {
+    Semaphore one = new Semaphore(1);
+    try (RedisServer port = RedisServer.start(client(), ANY_PORT, one::tryAcquire, one::release)) {
+      try (Jedis first = jedis(port)) {
+        assertThat(first.ping()).isEqualTo("PONG");
+        try (Socket second = connect(port)) {
+          expect(second, "-ERR max number of clients reached\r\n");
+        }
+      }
+      await().until(() -> one.availablePermits() == 1);
+    }
+  }
+}
