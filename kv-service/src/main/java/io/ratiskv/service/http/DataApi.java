@@ -38,6 +38,8 @@ public final class DataApi implements HttpData, AutoCloseable {
   private static final String VALUE = "application/octet-stream";
   private static final int MAX_STREAMS = 64;
 
+  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+  private static final Duration READ_WAIT = Duration.ofSeconds(10);
   private static final int MAX_LISTED = 1000;
 
   /** A page of a listing ends with the entry that exceeds this many characters of JSON. */
@@ -53,9 +55,13 @@ public final class DataApi implements HttpData, AutoCloseable {
           new LinkedBlockingQueue<>(),
           DaemonThreads.named("kv-http-stream"));
 
+  /** Each holds a value or a page of keys, with its copies. */
+  private final ReadMemory plainReads = new ReadMemory(HEAP_BYTES / 4, 4 << 20, READ_WAIT);
+
+  /** Each holds a page with its copies. JSON escapes can make a value six times as long. */
+  private final ReadMemory valueListings = new ReadMemory(HEAP_BYTES / 8, 32 << 20, READ_WAIT);
+
   private final Semaphore streams = new Semaphore(MAX_STREAMS);
-  private final ReadMemory memory =
-      new ReadMemory(Runtime.getRuntime().maxMemory() / 4, Duration.ofSeconds(10));
   private final AtomicLong count = new AtomicLong();
   private final KvClient kv;
 
@@ -85,7 +91,7 @@ public final class DataApi implements HttpData, AutoCloseable {
     try {
       DataRequest request = new DataRequest(call);
       if (request.key.length > 0 && request.isRead()) {
-        memory.run(ReadMemory.PLAIN_MIB, () -> call.answer(get(request)));
+        plainReads.run(() -> call.answer(get(request)));
       } else if (request.key.length > 0) {
         call.answer(new HttpWrite(kv, request).execute());
       } else if (!request.isRead()) {
@@ -93,8 +99,8 @@ public final class DataApi implements HttpData, AutoCloseable {
             request.withMethods(
                 Answer.text(405, "a write requires a key, as in PUT /kv/greeting")));
       } else if (!request.has("watch")) {
-        int mib = request.has("values") ? ReadMemory.ESCAPED_MIB : ReadMemory.PLAIN_MIB;
-        memory.run(mib, () -> call.answer(list(request)));
+        ReadMemory memory = request.has("values") ? valueListings : plainReads;
+        memory.run(() -> call.answer(list(request)));
       } else if (call.method().equals("GET")) {
         streamChanges(request);
       } else {

@@ -42,7 +42,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   /** Delays the close after an error: a client that is still sending would lose the response. */
   private static final int LINGER_SECONDS = 2;
 
-  /** A response up to this size is sent even if other clients do not read theirs. */
+  /** A body up to this size is never rejected for the memory that other clients use. */
   private static final int SMALL_BYTES = 64 << 10;
 
   private enum State {
@@ -62,6 +62,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   private @Nullable Future<?> deadline;
   private boolean hasPermit;
+
+  /** The memory reserved for the request's body; released with the permit. */
+  private long uploadBytes;
 
   HttpConnection(HttpServer server, Channel channel) {
     this.server = server;
@@ -161,10 +164,27 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (body.size() + part.readableBytes() > Limits.MAX_VALUE_BYTES) {
       return tooLarge("more");
     }
+    if (hasPermit && body.size() + part.readableBytes() > SMALL_BYTES && !reserveUpload()) {
+      return Answer.text(
+          503,
+          "not applied: the uploads in progress have reached the limit of %s bytes; retry later"
+              .formatted(HttpServer.MAX_UPLOAD_BYTES));
+    }
     if (hasPermit) {
       body.writeBytes(ByteBufUtil.getBytes(part));
     }
     return null;
+  }
+
+  /**
+   * Reserves memory for the whole body, unless that has happened. Returns false if none is left.
+   */
+  private boolean reserveUpload() {
+    if (uploadBytes == 0 && request != null && server.uploadAllowance.get() > 0) {
+      uploadBytes = HttpUtil.getContentLength(request, (long) Limits.MAX_VALUE_BYTES);
+      server.uploadAllowance.addAndGet(-uploadBytes);
+    }
+    return uploadBytes > 0;
   }
 
   private void onTimeout() {
@@ -217,6 +237,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (hasPermit) {
       hasPermit = false;
       server.permits.release();
+      server.uploadAllowance.addAndGet(uploadBytes);
+      uploadBytes = 0;
       server.connections.used(channel);
     }
   }

@@ -5,28 +5,23 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Bounds the heap that concurrent HTTP reads use to build their responses. The size of a result is
- * unknown until it has arrived, so each read reserves its worst case. Thread-safe.
+ * Bounds the heap that concurrent HTTP reads of one kind use to build their responses. The size of
+ * a result is unknown until it has arrived, so each read reserves its worst case. Thread-safe.
  */
 final class ReadMemory {
-  /** A value or a page of keys, with its copies. */
-  static final int PLAIN_MIB = 4;
-
-  /** A page with values, with its copies. JSON escapes can make a value six times as long. */
-  static final int ESCAPED_MIB = 32;
-
-  private final int limitMib;
-  private final Semaphore freeMib;
+  private final int limit;
+  private final Semaphore free;
   private final Duration timeout;
 
   /**
-   * Creates a budget. It always admits one read.
+   * Creates a budget, which admits at least one read.
    *
+   * @param readBytes the most that one read can use
    * @param timeout how long a read waits for its turn
    */
-  ReadMemory(long maxBytes, Duration timeout) {
-    this.limitMib = (int) Math.max(ESCAPED_MIB, Math.min(Integer.MAX_VALUE, maxBytes >> 20));
-    this.freeMib = new Semaphore(limitMib, true);
+  ReadMemory(long maxBytes, long readBytes, Duration timeout) {
+    this.limit = (int) Math.max(1, Math.min(Integer.MAX_VALUE, maxBytes / readBytes));
+    this.free = new Semaphore(limit, true);
     this.timeout = timeout;
   }
 
@@ -35,13 +30,13 @@ final class ReadMemory {
    *
    * @throws HttpError if that takes longer than the timeout
    */
-  void run(int mib, Runnable read) {
+  void run(Runnable read) {
     try {
-      if (!freeMib.tryAcquire(mib, timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!free.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
         throw new HttpError(
             503,
-            "not applied: other reads have reserved the limit of %s MiB of heap; retry later"
-                .formatted(limitMib));
+            "not applied: too many such reads are in progress; the heap allows %s. Retry later"
+                .formatted(limit));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -50,7 +45,7 @@ final class ReadMemory {
     try {
       read.run();
     } finally {
-      freeMib.release(mib);
+      free.release();
     }
   }
 }

@@ -102,6 +102,25 @@ class HttpServerTest {
   }
 
   @Test
+  void aLargeUploadIsRejectedWhileOtherUploadsTakeAllTheirMemory() throws IOException {
+    server.uploadAllowance.set(1);
+    String put =
+        "PUT /kv/a HTTP/1.1\r\nHost: here\r\nContent-Length: 70000\r\n\r\n" + "x".repeat(69_999);
+    try (Socket slow = connect();
+        Socket other = connect()) {
+      write(slow, put);
+      await().until(() -> server.uploadAllowance.get() < 0);
+
+      write(other, put);
+      assertThat(other.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 503");
+
+      write(slow, "x");
+      assertThat(slow.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 200");
+    }
+    await().until(() -> server.uploadAllowance.get() == 1);
+  }
+
+  @Test
   void unknownPathsAreNotFound() throws IOException {
     assertThat(ask("GET /livez HTTP/1.1")).startsWith("HTTP/1.1 200 ").endsWith("alive\n");
     assertThat(ask("GET /livez?x=1 HTTP/1.1")).endsWith("alive\n");

@@ -10,11 +10,11 @@ import org.junit.jupiter.api.Test;
 class ReadMemoryTest {
   @Test
   void aReadThatFindsNoMemoryFailsAndAFailedReadReleasesItsOwn() {
-    ReadMemory memory = new ReadMemory(1 << 20, Duration.ZERO);
+    ReadMemory memory = new ReadMemory(1 << 20, 4 << 20, Duration.ZERO);
     AtomicBoolean hasRun = new AtomicBoolean();
-    Runnable small = () -> memory.run(ReadMemory.PLAIN_MIB, () -> hasRun.set(true));
+    Runnable small = () -> memory.run(() -> hasRun.set(true));
 
-    assertThatThrownBy(() -> memory.run(ReadMemory.ESCAPED_MIB, small))
+    assertThatThrownBy(() -> memory.run(small))
         .isInstanceOfSatisfying(HttpError.class, e -> assertThat(e.answer.status()).isEqualTo(503));
     assertThat(hasRun).isFalse();
 
