@@ -68,7 +68,7 @@ class LargeRepliesTest extends RedisPort {
         expect(sockets.get(i), ":");
       }
       assertThat(kv.get("done").valueAsString()).isEqualTo("4");
-      assertThat(small.commands()).isEqualTo(4 * (200 + gets + 1));
+      assertThat(small.commands()).isEqualTo(4L * (200 + gets + 1));
     } finally {
       for (Socket socket : sockets) {
         socket.close();
