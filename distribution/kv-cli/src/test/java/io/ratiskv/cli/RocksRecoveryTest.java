@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Transaction;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.service.KvServer;
@@ -29,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,6 +47,9 @@ class RocksRecoveryTest {
   private static final List<Integer> PORTS = FreePorts.next(2);
   private static final String ENDPOINT = "127.0.0.1:" + PORTS.get(0);
   private static final String SERVERS = "a=127.0.0.1:1/127.0.0.1:2";
+
+  /** So many expiring keys that loading the state reads only the start of their index. */
+  private static final int SESSIONS = 2000;
 
   @TempDir static Path shared;
   @TempDir Path directory;
@@ -72,6 +77,16 @@ class RocksRecoveryTest {
         KvAdmin admin = KvAdmin.withTimeout(Duration.ofMinutes(1))) {
       kv.put("long", LONG_VALUE);
       kv.put("expiring", "1", Expiry.after(Duration.ofDays(1)));
+      Random random = new Random(1);
+      for (int written = 0; written < SESSIONS; written += 500) {
+        Transaction sessions = new Transaction();
+        for (int i = 0; i < 500; i++) {
+          byte[] key = new byte[40];
+          random.nextBytes(key);
+          sessions.put(key, new byte[0]).expire(key, Expiry.after(Duration.ofDays(2)));
+        }
+        assertThat(kv.commit(sessions).applied()).isTrue();
+      }
       kv.put("deleted", "1");
       kv.increment("counter", 1);
       admin.snapshot(ENDPOINT);
@@ -91,7 +106,9 @@ class RocksRecoveryTest {
 
   @Test
   void aServerAppliesTheLogAfterItsDatabaseExactlyOnce() throws IOException {
-    assertThat(SnapshotReader.check(export()).keys()).as("the keys in the database").isEqualTo(4);
+    assertThat(SnapshotReader.check(export()).keys())
+        .as("the keys in the database")
+        .isEqualTo(SESSIONS + 4);
 
     try (KvServer unused = start(data());
         KvClient kv = client()) {
@@ -119,7 +136,7 @@ class RocksRecoveryTest {
     Run verify = Run.kv("offline", "verify", data().toString());
     Run fork = fork(data());
 
-    assertThat(verify.out()).contains(": whole, ", "5 keys");
+    assertThat(verify.out()).contains(": whole, ", (SESSIONS + 5) + " keys");
     assertThat(verify.err()).contains("is intact");
     assertThat(fork.err()).contains("no server was started");
     assertThat(files(data())).isEqualTo(before);
@@ -127,27 +144,30 @@ class RocksRecoveryTest {
 
   /** An import writes the expiry index to a file of its own, which no export reads. */
   @Test
-  void aVerificationFindsACorruptionInEveryTableFile() throws IOException {
+  void aVerificationFindsACorruptionInTheKeysAndInTheExpiryIndex() throws IOException {
     Path snapshot = export();
     Path files = database().path();
     DurableFiles.deleteTree(files);
     try (Database database =
             DatabaseProvider.find().open(files, DatabaseProvider.Mode.CREATE, 1 << 20, e -> {});
         InputStream in = Files.newInputStream(snapshot)) {
-      assertThat(DiskState.importSnapshot("export", in, database).keys()).isEqualTo(4);
+      assertThat(DiskState.importSnapshot("export", in, database).keys()).isEqualTo(SESSIONS + 4);
     }
     assertThat(Run.kv("offline", "verify", data().toString()).exitCode()).isZero();
 
-    for (Path table : find(files, ".*\\.sst")) {
+    List<Path> tables =
+        find(files, ".*\\.sst").stream().filter(file -> file.toFile().length() > 50_000).toList();
+    assertThat(tables).as("the keys, and the expiry index").hasSize(2);
+    for (Path table : tables) {
       byte[] content = Files.readAllBytes(table);
-      content[0] ^= 1;
+      content[content.length / 2] ^= 1;
       Files.write(table, content);
       assertThat(Run.kv("offline", "verify", data().toString()).exitCode())
           .as("%s", table)
           .isEqualTo(7);
       assertThat(fork(data()).exitCode()).as("a fork with %s", table).isIn(0, 7);
       DurableFiles.deleteTree(directory.resolve("fork"));
-      content[0] ^= 1;
+      content[content.length / 2] ^= 1;
       Files.write(table, content);
     }
   }
@@ -184,7 +204,7 @@ class RocksRecoveryTest {
     assertThat(scratch).isEmptyDirectory();
     assertThat(fork(data()).exitCode()).isZero();
     Path forked = find(directory.resolve("fork"), "snapshot\\..*").get(0);
-    assertThat(SnapshotReader.check(forked).keys()).isEqualTo(5);
+    assertThat(SnapshotReader.check(forked).keys()).isEqualTo(SESSIONS + 5);
     assertThat(files(data())).isEqualTo(before);
   }
 
