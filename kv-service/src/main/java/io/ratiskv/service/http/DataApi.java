@@ -21,6 +21,7 @@ import io.ratiskv.service.monitor.HttpData;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.service.security.Action;
 import io.ratiskv.statemachine.DaemonThreads;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -37,9 +38,11 @@ public final class DataApi implements HttpData, AutoCloseable {
   private static final String VALUE = "application/octet-stream";
   private static final int MAX_STREAMS = 64;
 
+  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+  private static final Duration READ_WAIT = Duration.ofSeconds(10);
   private static final int MAX_LISTED = 1000;
 
-  /** A page of a listing ends with the entry that exceeds this size. */
+  /** A page of a listing ends with the entry that exceeds this many characters of JSON. */
   private static final long LISTING_BYTES = 1 << 20;
 
   /** Runs the client's callbacks, which write to the event streams and may block. */
@@ -51,6 +54,12 @@ public final class DataApi implements HttpData, AutoCloseable {
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(),
           DaemonThreads.named("kv-http-stream"));
+
+  /** Each holds a value or a page of keys, with its copies. */
+  private final ReadMemory plainReads = new ReadMemory(HEAP_BYTES / 4, 4 << 20, READ_WAIT);
+
+  /** Each holds a page with its copies. JSON escapes can make a value six times as long. */
+  private final ReadMemory valueListings = new ReadMemory(HEAP_BYTES / 8, 32 << 20, READ_WAIT);
 
   private final Semaphore streams = new Semaphore(MAX_STREAMS);
   private final AtomicLong count = new AtomicLong();
@@ -81,14 +90,17 @@ public final class DataApi implements HttpData, AutoCloseable {
     count.incrementAndGet();
     try {
       DataRequest request = new DataRequest(call);
-      if (request.key.length > 0) {
-        call.answer(request.isRead() ? get(request) : new HttpWrite(kv, request).execute());
+      if (request.key.length > 0 && request.isRead()) {
+        plainReads.run(() -> call.answer(get(request)));
+      } else if (request.key.length > 0) {
+        call.answer(new HttpWrite(kv, request).execute());
       } else if (!request.isRead()) {
         call.answer(
             request.withMethods(
                 Answer.text(405, "a write requires a key, as in PUT /kv/greeting")));
       } else if (!request.has("watch")) {
-        call.answer(list(request));
+        ReadMemory memory = request.has("values") ? valueListings : plainReads;
+        memory.run(() -> call.answer(list(request)));
       } else if (call.method().equals("GET")) {
         streamChanges(request);
       } else {
@@ -158,7 +170,7 @@ public final class DataApi implements HttpData, AutoCloseable {
     long limit = request.has("limit") ? request.number("limit", 1, MAX_LISTED) : 100;
     // One extra entry shows whether there is another page.
     Scan scan = Scan.of(range(prefix)).after(after).limit(limit + 1);
-    List<Json> entries = new ArrayList<>();
+    List<String> entries = new ArrayList<>();
     long bytes = 0;
     byte[] last = after;
     boolean isComplete = true;
@@ -170,8 +182,10 @@ public final class DataApi implements HttpData, AutoCloseable {
         } else {
           last = entry.key();
           Json json = new Json().put("key", last).put("version", entry.version());
-          entries.add(request.has("values") ? json.put("value", entry.value()) : json);
-          bytes += last.length + entry.value().length;
+          String text =
+              (request.has("values") ? json.put("value", entry.value()) : json).toString();
+          entries.add(text);
+          bytes += text.length();
         }
       }
     }

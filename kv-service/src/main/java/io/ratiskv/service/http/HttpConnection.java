@@ -42,6 +42,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   /** Delays the close after an error: a client that is still sending would lose the response. */
   private static final int LINGER_SECONDS = 2;
 
+  /** A body up to this size is never rejected for the memory that other clients use. */
+  private static final int SMALL_BYTES = 64 << 10;
+
   private enum State {
     READING,
     RESPONDING,
@@ -59,6 +62,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   private @Nullable Future<?> deadline;
   private boolean hasPermit;
+
+  /** The memory reserved for the request's body; released with the permit. */
+  private long uploadBytes;
 
   HttpConnection(HttpServer server, Channel channel) {
     this.server = server;
@@ -90,6 +96,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     } else if (part instanceof LastHttpContent && request != null) {
       // Do this before the state changes: if it throws, closing the connection releases the permit.
       NettyCall call = new NettyCall(this, request, body.toByteArray());
+      body = new ByteArrayOutputStream(0);
       state = State.RESPONDING;
       cancelDeadline();
       // Stop reading until the response is sent.
@@ -157,10 +164,27 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (body.size() + part.readableBytes() > Limits.MAX_VALUE_BYTES) {
       return tooLarge("more");
     }
+    if (hasPermit && body.size() + part.readableBytes() > SMALL_BYTES && !reserveUpload()) {
+      return Answer.text(
+          503,
+          "not applied: the uploads in progress have reached the limit of %s bytes; retry later"
+              .formatted(HttpServer.MAX_UPLOAD_BYTES));
+    }
     if (hasPermit) {
       body.writeBytes(ByteBufUtil.getBytes(part));
     }
     return null;
+  }
+
+  /**
+   * Reserves memory for the whole body, unless that has happened. Returns false if none is left.
+   */
+  private boolean reserveUpload() {
+    if (uploadBytes == 0 && request != null && server.uploadAllowance.get() > 0) {
+      uploadBytes = HttpUtil.getContentLength(request, (long) Limits.MAX_VALUE_BYTES);
+      server.uploadAllowance.addAndGet(-uploadBytes);
+    }
+    return uploadBytes > 0;
   }
 
   private void onTimeout() {
@@ -213,6 +237,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (hasPermit) {
       hasPermit = false;
       server.permits.release();
+      server.uploadAllowance.addAndGet(uploadBytes);
+      uploadBytes = 0;
       server.connections.used(channel);
     }
   }
@@ -224,13 +250,31 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     write(answer);
   }
 
+  /** Sends a response. A large one, which only reads have, becomes an error if memory is short. */
   void answer(Answer answer) {
     if (!channel.eventLoop().isShuttingDown()) {
-      channel.eventLoop().execute(() -> write(answer));
+      channel.eventLoop().execute(() -> write(fits(answer) ? answer : tooMuchUnsent()));
     }
   }
 
+  private boolean fits(Answer answer) {
+    return countedBytes(answer) == 0 || server.unsentAllowance.get() > 0;
+  }
+
+  private long countedBytes(Answer answer) {
+    return hasPermit && answer.body().length > SMALL_BYTES ? answer.body().length : 0;
+  }
+
+  private static Answer tooMuchUnsent() {
+    return Answer.text(
+        503,
+        "not applied: responses that clients have not read take a quarter of the heap's size, which"
+            + " is the limit; retry later");
+  }
+
   private void write(Answer answer) {
+    long bytes = countedBytes(answer);
+    server.unsentAllowance.addAndGet(-bytes);
     boolean keepAlive =
         state == State.RESPONDING && request != null && HttpUtil.isKeepAlive(request);
     HttpResponse response =
@@ -246,6 +290,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         .writeAndFlush(response)
         .addListener(
             sent -> {
+              server.unsentAllowance.addAndGet(bytes);
               releasePermit();
               if (state == State.CLOSING) {
                 channel.eventLoop().schedule(() -> channel.close(), LINGER_SECONDS, SECONDS);

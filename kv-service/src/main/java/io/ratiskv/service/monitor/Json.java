@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -41,7 +42,7 @@ public final class Json {
     return add(name, value.toString());
   }
 
-  /** Adds an array. Each element must be a {@link Json} or a number. */
+  /** Adds an array. Each element must be a {@link Json}, its text, or a number. */
   public Json put(String name, List<?> values) {
     return add(
         name, values.stream().map(String::valueOf).collect(Collectors.joining(",", "[", "]")));
@@ -60,7 +61,7 @@ public final class Json {
         quoted.append('\\').append(c);
       } else if (c < ' ' || c == '<' || c == '\u2028' || c == '\u2029') {
         // '<' and the line separators could break a script in which the JSON is embedded.
-        quoted.append(String.format("\\u%04x", (int) c));
+        quoted.append("\\u").append(HexFormat.of().toHexDigits(c));
       } else {
         quoted.append(c);
       }
