@@ -128,8 +128,7 @@ public final class OfflineData implements AutoCloseable {
   public Contents contents() throws IOException {
     List<LogEntryProto> members = new ArrayList<>(List.of(raft.members()));
     RaftLog log =
-        RaftLog.read(
-            raft.log(),
+        raft.readLog(
             entry -> {
               if (entry.hasConfigurationEntry()) {
                 members.add(entry);
@@ -142,8 +141,6 @@ public final class OfflineData implements AutoCloseable {
     for (SnapshotFile file : SnapshotFile.list(raft.snapshots())) {
       try {
         snapshots.add(new Snapshot(file.file(), file.check(raft.steps()), ""));
-        // The log may have later entries of a lower term. They were never committed: see
-        // Replay.apply.
         if (file.isAfter(lastTerm, lastIndex)) {
           lastTerm = file.term();
           lastIndex = file.index();
@@ -193,8 +190,7 @@ public final class OfflineData implements AutoCloseable {
    * @throws IOException if data is corrupt or missing; the message says which
    */
   public SnapshotView state() throws IOException {
-    return replay(
-        RaftLog.read(raft.log(), entry -> {}), Path.of(System.getProperty("java.io.tmpdir")));
+    return replay(raft.readLog(entry -> {}), Path.of(System.getProperty("java.io.tmpdir")));
   }
 
   /**
@@ -207,7 +203,7 @@ public final class OfflineData implements AutoCloseable {
    * @throws IOException if data is corrupt or missing; the message says which
    */
   public SnapshotSource source(Path scratch) throws IOException {
-    RaftLog log = RaftLog.read(raft.log(), entry -> {});
+    RaftLog log = raft.readLog(entry -> {});
     List<SnapshotFile> files = SnapshotFile.list(raft.snapshots());
     if (!files.isEmpty()
         && log.lastIndex() <= files.get(0).index()
@@ -236,7 +232,7 @@ public final class OfflineData implements AutoCloseable {
     OptionalLong start =
         log.entries() == 0 ? OptionalLong.empty() : OptionalLong.of(log.firstIndex());
     Replay replay = new Replay(startingState(start, scratch));
-    RaftLog.read(raft.log(), replay::apply);
+    raft.readLog(replay::apply);
     return replay.state.view(replay.term, replay.index);
   }
 
@@ -300,12 +296,9 @@ public final class OfflineData implements AutoCloseable {
       index = snapshot == null ? -1 : snapshot.index();
     }
 
-    /**
-     * Applies the next entry, unless the snapshot has it. Also skips entries with a lower term than
-     * the snapshot: they were never committed, and the leader sent a snapshot in their place.
-     */
+    /** Applies the next entry, unless the snapshot has it. */
     void apply(LogEntryProto entry) throws IOException {
-      if (entry.getIndex() <= index || entry.getTerm() < term) {
+      if (entry.getIndex() <= index) {
         return;
       }
       try {

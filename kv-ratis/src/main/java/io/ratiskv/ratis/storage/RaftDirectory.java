@@ -170,7 +170,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
    * @throws DataDirectoryException if the data is corrupt, missing or from another epoch
    */
   void prepare(Peer self, List<Peer> members, boolean imports) throws IOException {
-    SupersededLog superseded = supersededLog();
+    SupersededLog superseded = supersededLog(Files.exists(checkedMarker()));
     if (!superseded.isEmpty()) {
       check(RaftLog.read(superseded.kept(), null).lastTerm());
       superseded.delete();
@@ -198,10 +198,10 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
    * Finds the segments that the newest snapshot supersedes; none if that snapshot is corrupt.
    * Changes nothing.
    *
-   * <p>In a log of an earlier release, a later snapshot may agree with the log although an
-   * installed one did not. So no segment below the oldest snapshot is trusted there.
+   * @param isTrusted if false, the segments below the oldest snapshot count too. In a log of an
+   *     earlier release, a later snapshot may agree with the log although an installed one did not
    */
-  SupersededLog supersededLog() throws IOException {
+  SupersededLog supersededLog(boolean isTrusted) throws IOException {
     List<RaftLog.Segment> segments = RaftLog.segments(log());
     SupersededLog none = new SupersededLog(segments, 0, false);
     if (segments.isEmpty()) {
@@ -214,7 +214,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     if (ends.isEmpty()) {
       return none;
     }
-    long trustedFrom = Files.exists(checkedMarker()) ? 0 : ends.first().getIndex() + 1;
+    long trustedFrom = isTrusted ? 0 : ends.first().getIndex() + 1;
     SupersededLog found = SupersededLog.find(segments, ends.last(), trustedFrom);
     try {
       if (!found.isEmpty() && !files.isEmpty() && files.get(0).index() == ends.last().getIndex()) {
@@ -225,6 +225,11 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
       // Reported by a later check, or when the snapshot is loaded.
       return none;
     }
+  }
+
+  /** Reads and checks the log without the segments that a snapshot supersedes. Changes nothing. */
+  RaftLog readLog(RaftLog.Visitor visitor) throws IOException {
+    return RaftLog.read(supersededLog(true).kept(), visitor);
   }
 
   /** Returns the last entry in the database; empty if there is none, or it cannot be opened. */

@@ -69,14 +69,9 @@ public record RaftLog(
   /**
    * Reads and checks a log. Changes nothing.
    *
-   * @param directory the directory of the segments; it may be absent
+   * @param segments its segments, in order
    * @throws DataDirectoryException at the first corruption that a crash cannot explain
    */
-  static RaftLog read(Path directory, Visitor visitor) throws IOException {
-    return read(segments(directory), visitor);
-  }
-
-  /** Reads and checks these segments of a log, which must be in order. Changes nothing. */
   static RaftLog read(List<Segment> segments, @Nullable Visitor visitor) throws IOException {
     return read(segments, visitor, false);
   }

@@ -245,6 +245,18 @@ class OfflineDataTest {
   }
 
   @Test
+  void laterEntriesOfALogThatContradictsTheSnapshotAreIgnoredEvenWithAHigherTerm()
+      throws IOException {
+    List<LogEntryProto> stale =
+        SmallState.log(2, 9).stream().map(entry -> entry.toBuilder().setTerm(4).build()).toList();
+    Files.write(current().resolve("log_inprogress_2"), RatisSegment.of(stale).padded());
+    try (OfflineData directory = open()) {
+      assertThat(directory.contents().lastIndex()).isEqualTo(2);
+      assertThat(directory.state().index()).isEqualTo(2);
+    }
+  }
+
+  @Test
   void aServerAndAnOfflineToolCannotOpenADirectoryConcurrently() throws IOException {
     try (DataDirectory used = DataDirectory.open(n1, N1)) {
       assertThat(used.incarnation().isMember()).isTrue();
