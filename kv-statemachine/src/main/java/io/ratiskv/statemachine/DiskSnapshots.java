@@ -10,6 +10,7 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotExport;
 import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.StorageException;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -17,6 +18,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -55,6 +58,11 @@ final class DiskSnapshots implements SnapshotStorage {
 
   private final ExecutorService writer =
       Executors.newSingleThreadExecutor(DaemonThreads.named("kv-snapshot"));
+
+  /** One thread checks the disk space, while the other may be compacting. */
+  private final ScheduledExecutorService reclaiming =
+      Executors.newScheduledThreadPool(2, DaemonThreads.named("kv-reclaim"));
+
   private final SnapshotCounter counter = new SnapshotCounter();
   private final AtomicBoolean isCorrupt = new AtomicBoolean();
   private final long cacheBytes;
@@ -67,6 +75,9 @@ final class DiskSnapshots implements SnapshotStorage {
 
   /** Null while there is no open database. */
   private volatile @Nullable Opened opened;
+
+  /** Belongs to {@link #opened}, and is set before it. */
+  private volatile @Nullable SpaceReclaimer reclaimer;
 
   private volatile @Nullable SnapshotInfo latest;
 
@@ -82,7 +93,7 @@ final class DiskSnapshots implements SnapshotStorage {
   /** Guarded by {@link #applying}. */
   private SealedLog log = new SealedLog(-1);
 
-  /** Whether a seal has finished since {@link #purgeable} last returned an index. */
+  /** Whether a seal or a second has passed since {@link #purgeable} last returned an index. */
   private volatile boolean isPurgeDue;
 
   /**
@@ -111,6 +122,27 @@ final class DiskSnapshots implements SnapshotStorage {
   public void init(RaftStorage storage) throws IOException {
     files.init(storage);
     directory().deleteLeftovers();
+    var unused = reclaiming.scheduleWithFixedDelay(this::checkSpace, 1, 1, TimeUnit.SECONDS);
+  }
+
+  private void checkSpace() {
+    SpaceReclaimer now = reclaimer;
+    try {
+      if (now != null && !hasFailed) {
+        now.check();
+        isPurgeDue = true;
+      }
+    } catch (StorageException | RejectedExecutionException e) {
+      LOG.debug("the database was closed meanwhile", e);
+    } catch (RuntimeException e) {
+      // An uncaught exception would cancel the periodic task.
+      LOG.error("a check of the disk space failed", e);
+    }
+  }
+
+  private DiskSpace measureSpace() {
+    File group = files.groupDirectory().toFile();
+    return new DiskSpace(group.getUsableSpace(), group.getTotalSpace(), directory().bytes());
   }
 
   private DatabaseDirectory directory() {
@@ -179,6 +211,7 @@ final class DiskSnapshots implements SnapshotStorage {
   private SnapshotReader.Loaded open() throws IOException {
     Opened now = directory().open(DatabaseProvider.Mode.READ_WRITE, cacheBytes, this::failed);
     SnapshotReader.Loaded loaded = now.state().loaded();
+    reclaimer = new SpaceReclaimer(now, applying, this::measureSpace, reclaiming, MAX_TREE_BYTES);
     opened = now;
     log = new SealedLog(loaded.index());
     latest = loaded.index() < 0 ? null : info(TermIndex.valueOf(loaded.term(), loaded.index()));
@@ -237,6 +270,12 @@ final class DiskSnapshots implements SnapshotStorage {
   }
 
   @Override
+  public boolean isSnapshotWanted() {
+    SpaceReclaimer now = reclaimer;
+    return now != null && now.isSealWanted();
+  }
+
+  @Override
   public long maxReplayNanos() {
     return MAX_REPLAY_NANOS;
   }
@@ -265,6 +304,7 @@ final class DiskSnapshots implements SnapshotStorage {
   public void begin(
       KvState state, TermIndex applied, long logBytes, CompletableFuture<Long> request) {
     DiskState.Seal seal = state().seal(applied.getTerm(), applied.getIndex());
+    requireNonNull(reclaimer).sealBegun();
     writing = CompletableFuture.runAsync(() -> write(seal, applied, logBytes, request), writer);
   }
 
@@ -283,6 +323,7 @@ final class DiskSnapshots implements SnapshotStorage {
       } finally {
         applying.unlock();
       }
+      requireNonNull(reclaimer).sealed();
       long millis = counter.taken(beginNanos);
       LOG.info("took a snapshot at index {} in {} ms", applied.getIndex(), millis);
       request.complete(applied.getIndex());
@@ -301,18 +342,25 @@ final class DiskSnapshots implements SnapshotStorage {
     return !writing.isDone() || hasFailed || opened == null;
   }
 
-  /** Retains the log for the slowest member, up to a quarter of the data's size. */
+  /**
+   * Retains the log for the slowest member, up to a quarter of the data's size. For a follower that
+   * was sent a snapshot and still responds, only the disk limits its size.
+   */
   @Override
   public long purgeable(LogRetention retention) {
-    if (!isPurgeDue) {
+    SpaceReclaimer now = reclaimer;
+    if (!isPurgeDue || now == null) {
       return -1;
     }
     isPurgeDue = false;
     long needed = Math.min(slowestCommitIndex.getAsLong(), retention.neededIndex());
     long maxBytes = Math.max(minRetainedBytes, state().loaded().state().dataBytes() / 4);
+    long catchingUp = retention.neededByResponsive();
     applying.lock();
     try {
-      return log.purgeable(needed, maxBytes, MAX_RETAINED_ENTRIES);
+      long onDisk = now.space().maxLogBytes(log.bytes());
+      long forAll = log.limit(needed, Math.min(maxBytes, onDisk), MAX_RETAINED_ENTRIES);
+      return log.purge(Math.min(forAll, log.limit(catchingUp, onDisk, MAX_RETAINED_ENTRIES)));
     } finally {
       applying.unlock();
     }
@@ -383,6 +431,7 @@ final class DiskSnapshots implements SnapshotStorage {
   private void closeDatabase() {
     Opened now = opened;
     opened = null;
+    reclaimer = null;
     if (now != null) {
       now.close();
     }
@@ -393,6 +442,7 @@ final class DiskSnapshots implements SnapshotStorage {
   public void close() {
     awaitSeal();
     writer.shutdown();
+    reclaiming.shutdownNow();
     files.close();
     closeDatabase();
   }

@@ -5,6 +5,7 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -24,10 +25,12 @@ public final class LogRetention {
 
   private static final class Hold {
     private final LongSupplier neededIndex;
+    private final BooleanSupplier isResponsive;
     private int delayed;
 
-    Hold(LongSupplier neededIndex) {
+    Hold(LongSupplier neededIndex, BooleanSupplier isResponsive) {
       this.neededIndex = neededIndex;
+      this.isResponsive = isResponsive;
     }
   }
 
@@ -36,9 +39,20 @@ public final class LogRetention {
    *
    * @param neededIndex returns the first log index that the follower still needs, or {@link
    *     Long#MAX_VALUE} if it needs none from this server; must not block
+   * @param isResponsive returns whether the follower has responded recently; must not block
    */
-  public synchronized void hold(String follower, LongSupplier neededIndex) {
-    holds.put(follower, new Hold(neededIndex));
+  public synchronized void hold(
+      String follower, LongSupplier neededIndex, BooleanSupplier isResponsive) {
+    holds.put(follower, new Hold(neededIndex, isResponsive));
+  }
+
+  /** Like {@link #neededIndex}, without the followers that have stopped responding. */
+  synchronized long neededByResponsive() {
+    return holds.values().stream()
+        .filter(hold -> hold.isResponsive.getAsBoolean())
+        .mapToLong(hold -> hold.neededIndex.getAsLong())
+        .min()
+        .orElse(Long.MAX_VALUE);
   }
 
   /**

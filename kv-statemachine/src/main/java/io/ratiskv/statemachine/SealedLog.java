@@ -52,20 +52,34 @@ final class SealedLog {
    *
    * @param neededIndex the first entry that another member needs; retained within the two limits
    */
-  long purgeable(long neededIndex, long maxBytes, long maxEntries) {
+  long limit(long neededIndex, long maxBytes, long maxEntries) {
     Seal last = seals.getLast();
-    long purgeable = Math.min(last.index(), neededIndex - 1);
+    long limit = Math.min(last.index(), neededIndex - 1);
+    boolean isBeyondLimits = false;
+    for (Seal seal : seals) {
+      if (isBeyondLimits) {
+        limit = Math.max(limit, seal.index());
+      }
+      isBeyondLimits =
+          last.totalBytes() - seal.totalBytes() > maxBytes
+              || last.index() - seal.index() > maxEntries;
+    }
+    return limit;
+  }
+
+  /** Records that the log is purged up to an index, and returns that index. */
+  long purge(long index) {
     // The last seal before the retained entries stays, so that all of them count.
     Seal start = seals.removeFirst();
-    while (!seals.isEmpty() && seals.getFirst().index() <= purgeable) {
+    while (!seals.isEmpty() && seals.getFirst().index() <= index) {
       start = seals.removeFirst();
     }
     seals.addFirst(start);
-    while (last.totalBytes() - seals.getFirst().totalBytes() > maxBytes
-        || last.index() - seals.getFirst().index() > maxEntries) {
-      seals.removeFirst();
-      purgeable = seals.getFirst().index();
-    }
-    return purgeable;
+    return index;
+  }
+
+  /** Returns the size of the retained entries up to the last seal. */
+  long bytes() {
+    return seals.getLast().totalBytes() - seals.getFirst().totalBytes();
   }
 }

@@ -82,9 +82,11 @@ final class SnapshotScheduler {
     return earlier == null ? created : earlier;
   }
 
-  /** Returns whether a requested snapshot has not started yet. Thread-safe. */
+  /**
+   * Returns whether a snapshot that a caller or the engine wants has not started yet. Thread-safe.
+   */
   boolean isRequested() {
-    return request.get() != null;
+    return request.get() != null || storage.isSnapshotWanted();
   }
 
   /** Returns whether an idle server should take a snapshot. Thread-safe. */

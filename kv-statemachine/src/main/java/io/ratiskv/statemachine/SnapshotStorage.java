@@ -50,6 +50,11 @@ interface SnapshotStorage extends StateMachineStorage, AutoCloseable {
     return false;
   }
 
+  /** Returns whether the engine needs a snapshot to free disk space. Thread-safe. */
+  default boolean isSnapshotWanted() {
+    return false;
+  }
+
   /** Returns how much time spent in apply makes a snapshot due, because a restart repeats it. */
   default long maxReplayNanos() {
     return Long.MAX_VALUE;
@@ -70,7 +75,7 @@ interface SnapshotStorage extends StateMachineStorage, AutoCloseable {
    */
   void checkCapacity(SnapshotFile snapshot) throws IOException;
 
-  /** Returns the index up to which the log may be purged, once per finished snapshot; else -1. */
+  /** Returns the index up to which the log may be purged; -1 if that cannot have changed. */
   long purgeable(LogRetention retention);
 
   /** Returns the most entries that the log retains for another member. Thread-safe. */

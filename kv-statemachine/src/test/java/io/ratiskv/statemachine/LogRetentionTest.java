@@ -12,7 +12,7 @@ class LogRetentionTest {
   @Test
   void theLogIsRetainedUntilTheFollowerHasCaughtUp() {
     AtomicLong needed = new AtomicLong(100);
-    retention.hold("n2", needed::get);
+    retention.hold("n2", needed::get, () -> true);
 
     assertThat(retention.limit(200)).isEqualTo(99);
     needed.set(400);
@@ -21,7 +21,7 @@ class LogRetentionTest {
 
   @Test
   void aFollowerThatNeverCatchesUpDelaysABoundedNumberOfCompactions() {
-    retention.hold("n2", () -> 100);
+    retention.hold("n2", () -> 100, () -> true);
 
     for (int i = 0; i < LogRetention.MAX_DELAYED_COMPACTIONS; i++) {
       assertThat(retention.limit(200)).isEqualTo(99);
@@ -31,8 +31,8 @@ class LogRetentionTest {
 
   @Test
   void theRetainedLogIsScarceOnlyForALiveFollowerThatNeedsOverHalfOfItAndCanStillCatchUp() {
-    retention.hold("n2", () -> 100);
-    retention.hold("n3", () -> Long.MAX_VALUE);
+    retention.hold("n2", () -> 100, () -> true);
+    retention.hold("n3", () -> Long.MAX_VALUE, () -> true);
     Set<String> all = Set.of("n1", "n2", "n3");
 
     assertThat(retention.isHalfUsed(all, 600, 1_000)).isFalse();

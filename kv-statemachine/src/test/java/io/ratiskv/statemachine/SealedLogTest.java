@@ -18,15 +18,15 @@ class SealedLogTest {
 
   @Test
   void theLogIsPurgedUpToTheSlowestMemberButNeverBeyondTheLastSeal() {
-    assertThat(log.purgeable(25, NO_LIMIT, NO_LIMIT)).isEqualTo(24);
-    assertThat(log.purgeable(99, NO_LIMIT, NO_LIMIT)).isEqualTo(50);
+    assertThat(log.limit(25, NO_LIMIT, NO_LIMIT)).isEqualTo(24);
+    assertThat(log.limit(99, NO_LIMIT, NO_LIMIT)).isEqualTo(50);
   }
 
   @Test
   void aMemberThatIsDownRetainsTheLogOnlyWithinTheLimits() {
-    assertThat(log.purgeable(0, 5_000, 50)).isNegative();
-    assertThat(log.purgeable(0, 3_500, 50)).isEqualTo(20);
-    assertThat(log.purgeable(0, 3_500, 10)).isEqualTo(40);
+    assertThat(log.limit(0, 5_000, 50)).isNegative();
+    assertThat(log.limit(0, 3_500, 50)).isEqualTo(20);
+    assertThat(log.limit(0, 3_500, 10)).isEqualTo(40);
   }
 
   @Test
@@ -36,11 +36,11 @@ class SealedLogTest {
     SealedLog manyEntries = new SealedLog(0, 0);
     manyEntries.add(1_010, 200);
 
-    assertThat(manyBytes.purgeable(5, 1_100, 2_000)).isEqualTo(4);
-    assertThat(manyEntries.purgeable(5, 1_000, 500)).isEqualTo(1_010);
+    assertThat(manyBytes.limit(5, 1_100, 2_000)).isEqualTo(4);
+    assertThat(manyEntries.limit(5, 1_000, 500)).isEqualTo(1_010);
     SealedLog tooLarge = new SealedLog(0, 900);
     tooLarge.add(1_010, 200);
-    assertThat(tooLarge.purgeable(5, 1_000, 2_000)).isEqualTo(1_010);
+    assertThat(tooLarge.limit(5, 1_000, 2_000)).isEqualTo(1_010);
   }
 
   @Test

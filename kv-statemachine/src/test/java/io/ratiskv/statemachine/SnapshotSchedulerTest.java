@@ -13,6 +13,7 @@ class SnapshotSchedulerTest {
   private static final long MAX_REPLAY_NANOS = 100;
 
   private int snapshots;
+  private boolean isWanted;
 
   private final SnapshotScheduler scheduler =
       new SnapshotScheduler(
@@ -37,6 +38,16 @@ class SnapshotSchedulerTest {
     assertThat(snapshots).isEqualTo(2);
   }
 
+  @Test
+  void theEngineCanAskForASnapshotWithoutAnotherEntry() {
+    assertThat(scheduler.isRequested()).isFalse();
+    isWanted = true;
+
+    assertThat(scheduler.isRequested()).isTrue();
+    scheduler.afterEntries(new LogRetention());
+    assertThat(snapshots).isOne();
+  }
+
   private void apply(long nanos) {
     scheduler.count(1, nanos);
     scheduler.afterEntries(new LogRetention());
@@ -52,6 +63,7 @@ class SnapshotSchedulerTest {
                   case "begin" -> snapshots++;
                   case "maxReplayNanos" -> MAX_REPLAY_NANOS;
                   case "isBeingWritten" -> false;
+                  case "isSnapshotWanted" -> isWanted;
                   case "purgeable" -> -1L;
                   case "latestBytes" -> 0L;
                   default -> throw new UnsupportedOperationException(method.getName());

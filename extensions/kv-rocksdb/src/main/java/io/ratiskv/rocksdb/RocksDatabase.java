@@ -11,7 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.TickerType;
@@ -118,6 +120,39 @@ final class RocksDatabase implements Database {
   }
 
   @Override
+  public void compact() {
+    RocksDBException failure =
+        guard.<@Nullable RocksDBException>call(
+            () -> {
+              try {
+                db.compactRange(db.getDefaultColumnFamily(), null, null, settings.compaction);
+                return null;
+              } catch (RocksDBException e) {
+                return e;
+              }
+            });
+    if (failure != null) {
+      // After a cancellation or on a full disk, all data is still readable.
+      StorageException converted = guard.convert(failure);
+      throw converted.isCorruption() ? guard.report(failure) : converted;
+    }
+  }
+
+  @Override
+  public void setAutomaticCompaction(boolean isEnabled) {
+    MutableColumnFamilyOptions options =
+        MutableColumnFamilyOptions.builder().setDisableAutoCompactions(!isEnabled).build();
+    guard.run(
+        () -> {
+          try {
+            db.setOptions(options);
+          } catch (RocksDBException e) {
+            // On a full disk, the option takes effect although RocksDB cannot record it in a file.
+          }
+        });
+  }
+
+  @Override
   public Counters counters() {
     return guard.call(
         () ->
@@ -129,6 +164,8 @@ final class RocksDatabase implements Database {
 
   @Override
   public void close() {
+    // The guard waits for a compaction in progress.
+    settings.cancelCompaction();
     guard.close(
         () -> {
           db.close();

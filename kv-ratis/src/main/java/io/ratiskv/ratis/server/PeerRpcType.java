@@ -143,7 +143,9 @@ public final class PeerRpcType implements RpcType {
     public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(
         String requestId, SnapshotInfo snapshot) {
       if (getServer().getStateMachine() instanceof KvStateMachine machine) {
-        machine.retention().hold(getFollowerId().toString(), () -> neededIndex(snapshot));
+        machine
+            .retention()
+            .hold(getFollowerId().toString(), () -> neededIndex(snapshot), this::isResponsive);
         if (snapshot.getFiles().isEmpty()) {
           return chunks.of(() -> beginTransfer(machine, requestId, snapshot.getTermIndex()));
         }
@@ -182,6 +184,11 @@ public final class PeerRpcType implements RpcType {
       return isRunning()
           ? Math.max(sent.getIndex(), getFollower().getMatchIndex())
           : Long.MAX_VALUE;
+    }
+
+    /** Returns whether the follower has responded within a minute, which allows for a restart. */
+    private boolean isResponsive() {
+      return getFollower().getLastRpcResponseTime().elapsedTimeMs() < 60_000;
     }
 
     private boolean isWindowFull() {

@@ -20,6 +20,9 @@ final class ScanPages implements AutoCloseable {
   /** The approximate encoding overhead of an entry in a reply, excluding its key and value. */
   private static final int ENTRY_BYTES = 16;
 
+  /** Passing this many deleted keys takes about a millisecond. */
+  static final int DELETED_KEYS_PER_TURN = 1024;
+
   private final ScanRequest request;
   private final KeyWalk walk;
   private final long version;
@@ -31,6 +34,11 @@ final class ScanPages implements AutoCloseable {
   private final @Nullable ToLongFunction<Value> ttlMillis;
 
   private long count;
+
+  /** The reply that is being built, and the size of its entries so far. */
+  private ScanReply.Builder page;
+
+  private int bytes;
 
   /** Captures a view of the state, which must not change meanwhile. Any thread may then read it. */
   ScanPages(ScanRequest request, KvState state) {
@@ -48,6 +56,7 @@ final class ScanPages implements AutoCloseable {
     this.request = request;
     this.walk = state.walk(range, request.getDescending());
     this.version = state.version();
+    this.page = ScanReply.newBuilder().setVersion(version);
     this.state = state;
     this.initialBytes = state.heapBytes();
     this.initiallyReplacedBytes = state.replacedBytes();
@@ -65,6 +74,11 @@ final class ScanPages implements AutoCloseable {
     return Math.min(replaced, views * initialBytes) + (current == state ? 0 : state.heapBytes());
   }
 
+  /** Returns whether the disk engine has freed the view, so that no further reply can be built. */
+  boolean isRevoked() {
+    return walk.isRevoked();
+  }
+
   boolean isOnDisk() {
     return state.isOnDisk();
   }
@@ -79,10 +93,27 @@ final class ScanPages implements AutoCloseable {
    * replies until it is done, which show the client that it is making progress.
    */
   ScanReply next() {
-    ScanReply.Builder page = ScanReply.newBuilder().setVersion(count == 0 ? version : 0);
-    int bytes = 0;
+    ScanReply reply = tryNext();
+    while (reply == null) {
+      reply = tryNext();
+    }
+    return reply;
+  }
+
+  /**
+   * Like {@link #next}, but returns null after {@link #DELETED_KEYS_PER_TURN} deleted keys, so that
+   * the thread can serve other calls. The next call continues the reply.
+   */
+  @Nullable ScanReply tryNext() {
+    int maySkip = DELETED_KEYS_PER_TURN;
     while (bytes < Limits.READ_PAGE_BYTES) {
-      if ((count > 0 && count == request.getLimit()) || !walk.next()) {
+      boolean isAtLimit = count > 0 && count == request.getLimit();
+      maySkip -= isAtLimit ? 0 : walk.skipDeleted(maySkip);
+      if (maySkip == 0) {
+        walk.pause();
+        return null;
+      }
+      if (isAtLimit || !walk.next()) {
         close();
         return page.setCount(count).setDone(true).build();
       }
@@ -104,7 +135,10 @@ final class ScanPages implements AutoCloseable {
     }
     // The client may be slow to take the next page.
     walk.pause();
-    return page.build();
+    ScanReply full = page.build();
+    page = ScanReply.newBuilder();
+    bytes = 0;
+    return full;
   }
 
   /** Releases the view. Idempotent, and implied by the last page. */

@@ -73,7 +73,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     /** Null until the committer has provided the state, and after the scan is closed. */
     private @Nullable ScanPages pages;
 
-    /** Whether the scan is waiting out the throttling delay between two pages. */
+    /** Whether the scan is waiting for its next turn, or for the delay between two pages. */
     private boolean isThrottled;
 
     private Scan(ScanRequest request, ServerCallStreamObserver<ScanReply> out) {
@@ -96,7 +96,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
 
     @Override
     void proceed() {
-      if (pages == null || isThrottled) {
+      if (pages == null || isThrottled || abortIfRevoked()) {
         return;
       }
       if (!out.isReady()) {
@@ -104,8 +104,11 @@ public final class Scans extends RangeCalls<Scans.Scan> {
         return;
       }
       long begin = System.nanoTime();
-      ScanReply page = pages.next();
-      if (page.getDone()) {
+      ScanReply page = pages.tryNext();
+      if (page == null) {
+        isThrottled = true;
+        later(this::resume);
+      } else if (page.getDone()) {
         entries.addAndGet(page.getEntriesCount());
         complete(page);
       } else if (register(this)) {
@@ -117,6 +120,16 @@ public final class Scans extends RangeCalls<Scans.Scan> {
       }
     }
 
+    private boolean abortIfRevoked() {
+      if (pages != null && pages.isRevoked()) {
+        fail(
+            Status.ABORTED.withDescription(
+                "the server has no disk space left for the old values that were overwritten during"
+                    + " the scan. Read faster or scan smaller ranges"));
+      }
+      return ended;
+    }
+
     private void resume() {
       isThrottled = false;
       proceed();
@@ -124,6 +137,9 @@ public final class Scans extends RangeCalls<Scans.Scan> {
 
     @Override
     void check() {
+      if (abortIfRevoked()) {
+        return;
+      }
       if (!out.isReady() && System.nanoTime() - sentNanos >= timeout.toNanos()) {
         timeouts.incrementAndGet();
         fail(

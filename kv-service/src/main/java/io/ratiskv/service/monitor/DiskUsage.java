@@ -2,6 +2,7 @@ package io.ratiskv.service.monitor;
 
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.DiskSpace;
 import io.ratiskv.statemachine.EngineStatus;
 import io.ratiskv.statemachine.StorageConfig;
 import java.io.File;
@@ -34,13 +35,10 @@ public final class DiskUsage implements AutoCloseable {
    * @param capacity the size of the disk; 0 if it is unknown
    */
   public record Sizes(long log, long free, long capacity, EngineStatus engine) {
-    /** This much free space is enough for seals and compactions on a disk of any size. */
-    private static final long MAX_RESERVE_BYTES = 4L << 30;
-
-    /** Returns whether the rocksdb engine has less than 5 % of the disk, and 4 GiB, left. */
+    /** Returns whether the rocksdb engine has used up its disk, apart from the reserve. */
     public boolean isLow() {
       return engine.engine() == StorageConfig.Engine.ROCKSDB
-          && free < Math.min(capacity / 20, MAX_RESERVE_BYTES);
+          && new DiskSpace(free, capacity, engine.diskBytes()).isLow();
     }
 
     private static Sizes of(RatisRaft raft) {

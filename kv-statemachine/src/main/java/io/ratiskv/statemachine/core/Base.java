@@ -35,6 +35,11 @@ public interface Base {
 
   void release();
 
+  /** Returns whether the base was freed in spite of its references, so that reads fail. */
+  default boolean isRevoked() {
+    return false;
+  }
+
   /** An iterator, which keeps files open until it is closed. Not thread-safe. */
   interface Cursor extends AutoCloseable {
     /** Advances to the next row. Returns false if there is none; it must not be called again. */

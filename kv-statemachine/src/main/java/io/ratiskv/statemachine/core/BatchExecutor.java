@@ -25,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe.
  */
 final class BatchExecutor {
-  /** How many bytes of a non-numeric value are returned with the error of an increment. */
-  private static final int SHOWN_BYTES = 32;
-
   private final Store store;
   private final Expiries expiries;
   private final OperationCounts counts;
@@ -251,10 +248,7 @@ final class BatchExecutor {
     Value old = store.get(key);
     OptionalLong number = Conditions.number(old);
     if (old != null && number.isEmpty()) {
-      // A copy, because a substring would retain a long value that was read from disk.
-      ByteString shown = old.toByteString().substring(0, Math.min(old.length(), SHOWN_BYTES));
-      ByteString found = ByteString.copyFrom(shown.toByteArray());
-      return refuse(Code.NOT_A_NUMBER, old.length(), Value.MAX_NUMBER_LENGTH, found);
+      return refuse(Code.NOT_A_NUMBER, old.length(), Value.MAX_NUMBER_LENGTH, old.head());
     }
     long sum;
     try {

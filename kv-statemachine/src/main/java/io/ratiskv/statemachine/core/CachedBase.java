@@ -9,13 +9,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link Base} that keeps what was read on the heap: rows, and ranges without rows. A hot get
  * then needs no reader thread, and a repeated selector no database iterator. A base is immutable,
- * so nothing is ever invalidated. The cache starts empty after each seal, and when it is full. Long
- * values are not cached. Thread-safe.
+ * so nothing is ever invalidated. The cache starts empty after each seal, and when it is full. Of a
+ * long value, only the head is cached. Thread-safe.
  */
 final class CachedBase implements Base {
   static final long MAX_BYTES = Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 64);
@@ -40,7 +43,7 @@ final class CachedBase implements Base {
     }
   }
 
-  private final Base base;
+  private final GapBase base;
   private final AtomicLong bytes = new AtomicLong();
 
   /** The spans by their first possible row. They may overlap. */
@@ -49,7 +52,7 @@ final class CachedBase implements Base {
   private volatile boolean isRetired;
 
   CachedBase(Base base) {
-    this.base = base;
+    this.base = new GapBase(base);
   }
 
   /** Returns the base without the cache, for reads that are unlikely to be repeated. */
@@ -60,6 +63,7 @@ final class CachedBase implements Base {
   /** Empties and disables the cache, because slow readers can keep many old bases reachable. */
   void retire() {
     isRetired = true;
+    base.retire();
     spans.clear();
   }
 
@@ -94,6 +98,17 @@ final class CachedBase implements Base {
     byte[] value = base.get(row);
     add(wanted, new Span(wanted.successor(), value == null ? null : wanted, value, 0));
     return value;
+  }
+
+  /** Returns the head of the long value in a row. Calls {@code read} only if it is not cached. */
+  ByteString head(Bytes row, Supplier<ByteString> read) {
+    Span span = spanAt(row);
+    byte[] head = span == null ? null : span.valueOf(row);
+    if (head == null) {
+      head = read.get().toByteArray();
+      add(row, new Span(row.successor(), row, head, 0));
+    }
+    return UnsafeByteOperations.unsafeWrap(head);
   }
 
   /** Adds nothing to the cache, because rows that are read together are about to be written. */

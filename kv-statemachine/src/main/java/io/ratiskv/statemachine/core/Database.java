@@ -19,6 +19,15 @@ public interface Database extends AutoCloseable {
   /** Starts a bulk load of rows that do not exist yet. */
   Loader loader();
 
+  /**
+   * Rewrites all files without the rows that no base contains any longer. Blocks until that is done
+   * or the database is closed. Thread-safe.
+   */
+  default void compact() {}
+
+  /** Sets whether writes start compactions, as they do initially. Thread-safe. */
+  default void setAutomaticCompaction(boolean isEnabled) {}
+
   /** Returns the counters since the database was opened. Thread-safe. */
   default Counters counters() {
     return Counters.NONE;

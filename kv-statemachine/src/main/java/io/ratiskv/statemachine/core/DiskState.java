@@ -20,13 +20,16 @@ public final class DiskState {
   private final SnapshotReader.Loaded loaded;
 
   /** The latest snapshot. Guarded by {@code this}. */
-  private Base base;
+  private RevocableBase base;
 
   /** The base before {@link #base}, kept for long values that watches have not sent yet. */
-  private @Nullable Base previous;
+  private @Nullable RevocableBase previous;
 
   /** The changes in the history before this position may refer to {@link #previous}. */
   private long previousEnd;
+
+  /** Guarded by {@code this}. */
+  private final OldBases old = new OldBases();
 
   private boolean isSealing;
 
@@ -40,18 +43,23 @@ public final class DiskState {
    */
   public DiskState(Database database) throws IOException {
     this.database = database;
-    this.base = database.base();
-    this.layers = new Layers(base);
-    MetaRow meta = MetaRow.read(base);
+    Base latest = database.base();
+    MetaRow meta = MetaRow.read(latest);
     this.frameParts = meta.parts();
-    SnapshotView view = meta.view(base, LayerView.NO_CHANGES);
+    SnapshotView view = meta.view(latest, LayerView.NO_CHANGES);
     SnapshotSummary summary = view.summary();
+    this.base = new RevocableBase(latest, dataBytes(summary, meta.sizes()), 0);
+    this.layers = new Layers(base);
     this.store = new Store(summary.version(), layers, new DiskExpiryIndex(layers));
     store.restore(view, meta.sizes());
     SessionTable sessions = new SessionTable(summary.lastSession());
     view.sessions().forEach(sessions::add);
     KvState state = new KvState(summary, view.featureLevel(), store, sessions);
     this.loaded = new SnapshotReader.Loaded(summary.term(), summary.index(), state);
+  }
+
+  private static long dataBytes(SnapshotSummary summary, Store.ExpiringSizes sizes) {
+    return summary.bytes() + KvState.KEY_OVERHEAD_BYTES * summary.keys() + sizes.index();
   }
 
   /**
@@ -78,16 +86,63 @@ public final class DiskState {
 
   /** Starts reading the latest snapshot in the snapshot format. Thread-safe. */
   public SnapshotExport export() throws IOException {
-    Base latest;
+    RevocableBase latest;
+    Runnable end;
     synchronized (this) {
       latest = base;
       latest.retain();
+      end = latest.beginExport();
     }
     try {
       LayerView values = new LayerView(LayerView.NO_CHANGES, LayerView.NO_CHANGES, latest);
-      return new SnapshotExport(MetaRow.read(latest).view(latest, values));
+      return new SnapshotExport(MetaRow.read(latest).view(latest, values), end);
+    } catch (IOException | RuntimeException e) {
+      end.run();
+      throw e;
     } finally {
       latest.release();
+    }
+  }
+
+  /**
+   * What the database must keep, in the bytes of {@link KvState#dataBytes}.
+   *
+   * @param latestBytes the data in the latest snapshot
+   * @param largestOldBytes the data in the largest older snapshot that a reader uses; 0 for none
+   * @param pinnedBytes an upper bound on the old data that only readers keep
+   */
+  public record Kept(long latestBytes, long largestOldBytes, long pinnedBytes) {
+    public long largestBytes() {
+      return Math.max(latestBytes, largestOldBytes);
+    }
+  }
+
+  /** Returns what the database must keep, apart from the previous snapshot. Thread-safe. */
+  public synchronized Kept kept() {
+    return new Kept(base.dataBytes(), old.maxDataBytes(), old.pinnedBytes(oldestOwn()));
+  }
+
+  private synchronized RevocableBase oldestOwn() {
+    return previous == null ? base : previous;
+  }
+
+  /**
+   * Revokes the views of scans, reads and exports until the old data that they keep on disk is
+   * within a limit. Thread-safe.
+   */
+  public synchronized void limitPinned(long maxBytes) {
+    old.limit(maxBytes, oldestOwn());
+  }
+
+  /**
+   * Gives up the snapshot before the latest, so that a compaction can drop what the last seal
+   * deleted. The history loses the changes that refer to it. The rules of {@link #seal} apply.
+   */
+  public synchronized void releasePrevious() {
+    if (previous != null) {
+      store.history().evictStoredBefore(previousEnd);
+      old.add(previous);
+      previous = null;
     }
   }
 
@@ -110,7 +165,8 @@ public final class DiskState {
     private final SnapshotView view;
     private final Store.ExpiringSizes sizes;
     private final RadixNode changes;
-    private @Nullable Base written;
+    private final long replacedBytes = store.overwrittenBytes();
+    private @Nullable RevocableBase written;
 
     private Seal(SnapshotView view, Store.ExpiringSizes sizes, RadixNode changes) {
       this.view = view;
@@ -131,7 +187,7 @@ public final class DiskState {
             int oldParts = frameParts;
             frameParts = MetaRow.addTo(batch, view, sizes, oldParts);
           });
-      written = database.base();
+      written = new RevocableBase(database.base(), dataBytes(view.summary(), sizes), replacedBytes);
     }
 
     /** Replaces the sealed changes on the heap with the snapshot that {@link #write} wrote. */
@@ -140,11 +196,8 @@ public final class DiskState {
     }
   }
 
-  private synchronized void switchTo(Base next) {
-    if (previous != null) {
-      store.history().evictStoredBefore(previousEnd);
-      previous.release();
-    }
+  private synchronized void switchTo(RevocableBase next) {
+    releasePrevious();
     previous = base;
     previousEnd = store.history().end();
     base = next;

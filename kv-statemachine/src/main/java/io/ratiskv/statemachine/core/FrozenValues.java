@@ -3,8 +3,9 @@ package io.ratiskv.statemachine.core;
 /** An immutable view of all keys and values. */
 interface FrozenValues {
   /**
-   * Starts iterating over a range. With a disk engine, a walk must start before two further seals
-   * have finished; it then stays valid until it or the database is closed.
+   * Starts iterating over a range. With a disk engine, a walk must start before the next seal has
+   * finished; it then stays valid until it or the database is closed, or it is {@linkplain
+   * KeyWalk#isRevoked revoked}.
    */
   KeyWalk walk(KeyRange range, boolean descending);
 }

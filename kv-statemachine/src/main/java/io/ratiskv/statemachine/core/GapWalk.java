@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GapWalk implements KeyWalk {
   /** Passing fewer tombstones is cheaper than starting another cursor after a gap. */
-  private static final int MIN_TOMBSTONES = 32;
+  static final int MIN_TOMBSTONES = 32;
 
   private final LayerView view;
   private final Gaps gaps;
@@ -38,15 +38,14 @@ final class GapWalk implements KeyWalk {
     long tombstones = 0;
     while (position.compareTo(end) < 0) {
       if (segment == null) {
-        Bytes afterGap = gaps.endAround(position);
-        if (afterGap != null) {
-          position = afterGap;
-          tombstones += MIN_TOMBSTONES;
-          continue;
+        KeyRange stretch = gaps.firstStretch(new KeyRange(position, end), false);
+        tombstones += stretch.from().equals(position) ? 0 : MIN_TOMBSTONES;
+        if (stretch.from().equals(end)) {
+          position = end;
+          break;
         }
-        Bytes nextGap = gaps.startAfter(position);
-        segmentEnd = nextGap != null && nextGap.compareTo(end) < 0 ? nextGap : end;
-        segment = new MergedWalk(view, new KeyRange(position, segmentEnd), false, true);
+        segmentEnd = stretch.end();
+        segment = new MergedWalk(view, stretch, false, true);
       }
       boolean isFound = segment.next();
       tombstones += segment.tombstones();

@@ -1,8 +1,12 @@
 package io.ratiskv.statemachine.core;
 
+import static java.util.Objects.requireNonNull;
+
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,22 +15,25 @@ import org.jspecify.annotations.Nullable;
  * know different ones. Not thread-safe.
  */
 final class Gaps {
-  static final int MAX_GAPS = 1024;
+  /** With a heap of 256 MiB, enough for a gap after each key that a selector examines. */
+  static final long MAX_BYTES = Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 64);
 
-  /** The {@link Gap#used} of the upper part of a split gap, until a walk crosses it. */
-  private static final long UNUSED = 0;
+  /** The heap that a gap takes besides the bytes of its bounds. */
+  private static final int OVERHEAD_BYTES = 150;
 
   /**
    * The exclusive end of a gap.
    *
    * @param used the value of {@link #uses} when a walk last found or crossed the gap
+   * @param isSplit whether it is the upper part of a split gap, and no walk has crossed it since
    */
-  private record Gap(Bytes end, long used) {}
+  private record Gap(Bytes end, long used, boolean isSplit) {}
 
   /** The gaps by first row. They neither overlap nor touch. */
   private final NavigableMap<Bytes, Gap> gaps = new TreeMap<>();
 
   private long uses;
+  private long bytes;
 
   /** Returns the end of the gap that contains a row; null if there is no such gap. */
   @Nullable Bytes endAround(Bytes row) {
@@ -34,9 +41,35 @@ final class Gaps {
     return gap != null && row.compareTo(gap.getValue().end()) < 0 ? gap.getValue().end() : null;
   }
 
-  /** Returns the start of the first gap after a row; null if there is none. */
-  @Nullable Bytes startAfter(Bytes row) {
-    return gaps.higherKey(row);
+  /**
+   * Returns the part of a range that a walk must read first: from its start, or the end of the gap
+   * there, to the next gap. The result is empty if one gap covers the range.
+   *
+   * @param rows a range with both bounds
+   */
+  KeyRange firstStretch(KeyRange rows, boolean descending) {
+    Bytes from = rows.from();
+    Bytes end = rows.end();
+    if (descending) {
+      Map.Entry<Bytes, Gap> gap = gaps.lowerEntry(end);
+      if (gap != null && gap.getValue().end().compareTo(end) >= 0) {
+        end = max(from, gap.getKey());
+        gap = gaps.lowerEntry(end);
+      }
+      return new KeyRange(gap == null ? from : min(end, max(from, gap.getValue().end())), end);
+    }
+    Bytes afterGap = endAround(from);
+    from = afterGap == null ? from : min(afterGap, end);
+    Bytes nextGap = gaps.higherKey(from);
+    return new KeyRange(from, nextGap == null ? end : min(nextGap, end));
+  }
+
+  private static Bytes min(Bytes one, Bytes other) {
+    return one.compareTo(other) < 0 ? one : other;
+  }
+
+  private static Bytes max(Bytes one, Bytes other) {
+    return one.compareTo(other) < 0 ? other : one;
   }
 
   /** Records that there is no row from {@code from} up to, but not including, {@code end}. */
@@ -46,43 +79,58 @@ final class Gaps {
     for (Map.Entry<Bytes, Gap> touched = gaps.floorEntry(end);
         touched != null && touched.getValue().end().compareTo(from) >= 0;
         touched = gaps.floorEntry(end)) {
-      first = touched.getKey().compareTo(first) < 0 ? touched.getKey() : first;
-      last = touched.getValue().end().compareTo(last) > 0 ? touched.getValue().end() : last;
-      gaps.remove(touched.getKey());
+      first = min(first, touched.getKey());
+      last = max(last, touched.getValue().end());
+      remove(touched.getKey());
     }
-    put(first, last, ++uses);
+    put(first, new Gap(last, ++uses, false));
   }
 
   /**
-   * Splits the gap around a new row. If no walk has crossed the gap since it was last split, only
-   * its upper part is kept, so that a run of puts does not create a gap for each.
+   * Splits the gap around a new row. A run of puts must not create a gap for each. So if no walk
+   * has crossed the gap since it was last split, its lower part is kept only if {@code isCostly}.
    */
-  void split(Bytes row) {
+  void split(Bytes row, Predicate<KeyRange> isCostly) {
     Map.Entry<Bytes, Gap> around = gaps.floorEntry(row);
     if (around == null || row.compareTo(around.getValue().end()) >= 0) {
       return;
     }
     Gap gap = around.getValue();
-    gaps.remove(around.getKey());
-    if (gap.used() != UNUSED) {
-      put(around.getKey(), row, gap.used());
+    remove(around.getKey());
+    if (!gap.isSplit() || isCostly.test(new KeyRange(around.getKey(), row))) {
+      put(around.getKey(), new Gap(row, gap.used(), gap.isSplit()));
     }
-    put(row.successor(), gap.end(), UNUSED);
+    put(row.successor(), new Gap(gap.end(), gap.used(), true));
   }
 
   /** Adds a gap unless it is empty. At the limit, first drops the less recently used half. */
-  private void put(Bytes from, Bytes end, long used) {
-    if (from.compareTo(end) >= 0) {
+  private void put(Bytes from, Gap gap) {
+    if (from.compareTo(gap.end()) >= 0) {
       return;
     }
-    if (gaps.size() >= MAX_GAPS) {
-      long median = gaps.values().stream().mapToLong(Gap::used).sorted().toArray()[MAX_GAPS / 2];
-      gaps.values().removeIf(gap -> gap.used() <= median);
+    while (!gaps.isEmpty() && bytes + heapBytes(from, gap) > MAX_BYTES) {
+      long median = gaps.values().stream().mapToLong(Gap::used).sorted().toArray()[gaps.size() / 2];
+      List<Bytes> old =
+          gaps.entrySet().stream()
+              .filter(each -> each.getValue().used() <= median)
+              .map(Map.Entry::getKey)
+              .toList();
+      old.forEach(this::remove);
     }
-    gaps.put(from, new Gap(end, used));
+    gaps.put(from, gap);
+    bytes += heapBytes(from, gap);
   }
 
-  int size() {
-    return gaps.size();
+  private void remove(Bytes from) {
+    bytes -= heapBytes(from, requireNonNull(gaps.remove(from)));
+  }
+
+  private static long heapBytes(Bytes from, Gap gap) {
+    return OVERHEAD_BYTES + from.length() + gap.end().length();
+  }
+
+  /** Returns the estimated heap usage, in bytes. */
+  long bytes() {
+    return bytes;
   }
 }

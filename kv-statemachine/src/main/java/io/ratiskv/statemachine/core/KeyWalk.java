@@ -8,6 +8,21 @@ public interface KeyWalk extends AutoCloseable {
   /** Advances to the next key. Returns false if there is none. */
   boolean next();
 
+  /**
+   * Passes recently deleted keys that the next step would pass, so that the caller can divide that
+   * work. The current key and value are undefined afterwards.
+   *
+   * @return their number; less than {@code limit} only if no more precede the next key
+   */
+  default int skipDeleted(int limit) {
+    return 0;
+  }
+
+  /** Returns whether the view was freed to bound the disk usage, so that the walk cannot finish. */
+  default boolean isRevoked() {
+    return false;
+  }
+
   /** Returns the current key. */
   Bytes key();
 

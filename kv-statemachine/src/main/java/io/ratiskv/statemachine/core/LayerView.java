@@ -43,7 +43,7 @@ record LayerView(RadixNode active, RadixNode sealed, Base base) implements Froze
       return value;
     }
     return RadixTree.get(sealed, row) instanceof RowChange lower
-        ? value.storedIn(onBase(row, requireNonNull(lower.now))::toByteString)
+        ? value.storedIn(onBase(row, requireNonNull(lower.now)).asSource())
         : onBase(row, value);
   }
 
@@ -56,7 +56,7 @@ record LayerView(RadixNode active, RadixNode sealed, Base base) implements Froze
     return value == null || !Rows.isLong(value)
         ? value
         : Value.stored(
-            value.version(), value.length(), value.expiry(), onBase(row, value)::toByteString);
+            value.version(), value.length(), value.expiry(), onBase(row, value).asSource());
   }
 
   private Value onBase(Bytes row, Value value) {

@@ -139,8 +139,20 @@ final class Layers implements Values {
     }
     activeBytes = activeBytes + growth;
     if (now != null && (old == null || old.now == null)) {
-      gaps.split(row);
+      gaps.split(row, this::hasManyChanges);
     }
+  }
+
+  /** Returns whether the trees have so many tombstones in an empty range that it is worth a gap. */
+  private boolean hasManyChanges(KeyRange rows) {
+    int needed = GapWalk.MIN_TOMBSTONES / MergedWalk.TREE_TOMBSTONE_WEIGHT;
+    for (RadixNode tree : List.of(active.root(), sealed)) {
+      RadixWalk walk = new RadixWalk(tree, rows, false);
+      while (needed > 0 && walk.next()) {
+        needed--;
+      }
+    }
+    return needed == 0;
   }
 
   @Override

@@ -1,9 +1,14 @@
 package io.ratiskv.statemachine.core;
 
+import static java.util.Objects.requireNonNull;
+
 import org.jspecify.annotations.Nullable;
 
 /** Iterates over a range of rows in all layers of a {@link LayerView}, and retains its base. */
 final class MergedWalk implements KeyWalk {
+  /** A tombstone in a tree hides a row that is read, so it counts as this many of the base. */
+  static final int TREE_TOMBSTONE_WEIGHT = 4;
+
   private final LayerView view;
   private final boolean descending;
   private final boolean countsTombstones;
@@ -40,13 +45,17 @@ final class MergedWalk implements KeyWalk {
       this.row = walk.next() ? walk.key() : null;
     }
 
-    /** Returns the tree's change of a row and advances, if that row is next; otherwise null. */
+    /** Returns the tree's change of a row, if that row is next; otherwise null. */
+    @Nullable RowChange peek(Bytes wanted) {
+      return row != null && wanted.equals(row) ? (RowChange) walk.value() : null;
+    }
+
+    /** Like {@link #peek}, and advances past the row. */
     @Nullable RowChange take(Bytes wanted) {
-      if (row == null || !wanted.equals(row)) {
-        return null;
+      RowChange change = peek(wanted);
+      if (change != null) {
+        row = walk.next() ? walk.key() : null;
       }
-      RowChange change = (RowChange) walk.value();
-      row = walk.next() ? walk.key() : null;
       return change;
     }
   }
@@ -86,8 +95,30 @@ final class MergedWalk implements KeyWalk {
       if (value != null) {
         return true;
       }
-      tombstones++;
+      tombstones += TREE_TOMBSTONE_WEIGHT;
     }
+  }
+
+  @Override
+  public int skipDeleted(int limit) {
+    int skipped = 0;
+    while (skipped < limit && !isClosed && (active.row != null || sealed.row != null)) {
+      readBase();
+      Bytes next = requireNonNull(earlier(earlier(active.row, sealed.row), baseRow));
+      RowChange change = active.peek(next);
+      change = change == null ? sealed.peek(next) : change;
+      if (change == null || change.now != null) {
+        break;
+      }
+      var unused = take(next);
+      skipped++;
+    }
+    return skipped;
+  }
+
+  @Override
+  public boolean isRevoked() {
+    return view.base().isRevoked();
   }
 
   /** Moves all layers past a row, and returns its value in the top one that has it. */

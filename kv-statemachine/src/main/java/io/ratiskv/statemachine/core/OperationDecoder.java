@@ -62,13 +62,19 @@ public final class OperationDecoder {
    * @return the {@link WorkSteps} of the operations
    */
   public static int check(ByteString operations, int featureLevel) throws MalformedException {
+    return check(operations, featureLevel, false);
+  }
+
+  /** Like {@link #check(ByteString, int)}, with the additional steps of a disk engine. */
+  public static int check(ByteString operations, int featureLevel, boolean isOnDisk)
+      throws MalformedException {
     OperationDecoder decoder = new OperationDecoder(operations, FeatureLevel.NEWEST);
     List<Operation> decoded = decoder.batch();
     if (decoder.needed > featureLevel) {
       throw new MalformedException(
           Code.FEATURE_LEVEL_TOO_LOW, "feature level of the cluster", featureLevel, decoder.needed);
     }
-    return WorkSteps.of(decoded);
+    return WorkSteps.of(decoded) + (isOnDisk ? WorkBudget.stepsOnDisk(decoded) : 0);
   }
 
   /**

@@ -139,16 +139,23 @@ final class Rows {
     return expiry == null ? value : value.withExpiry(expiry);
   }
 
-  /** Returns a function that reads the long value of a data row, which has this length. */
-  static Supplier<ByteString> reader(Bytes dataRow, int length, Base base) {
-    return () -> {
-      byte[] bytes = base.get(longValue(dataRow));
-      if (bytes == null || bytes.length != length) {
-        throw base.corrupt(
-            "expected a value of %s bytes in the database, found %s"
-                .formatted(length, bytes == null ? "none" : bytes.length + " bytes"));
-      }
-      return UnsafeByteOperations.unsafeWrap(bytes);
-    };
+  /** Returns the source of the long value of a data row, which has this length. */
+  static Value.Source reader(Bytes dataRow, int length, Base base) {
+    Supplier<ByteString> head = () -> Value.headOf(read(dataRow, length, base));
+    return new Value.Source(
+        () -> read(dataRow, length, base),
+        base instanceof CachedBase cached
+            ? () -> cached.head(Bytes.wrap(longValue(dataRow)), head)
+            : head);
+  }
+
+  private static ByteString read(Bytes dataRow, int length, Base base) {
+    byte[] bytes = base.get(longValue(dataRow));
+    if (bytes == null || bytes.length != length) {
+      throw base.corrupt(
+          "expected a value of %s bytes in the database, found %s"
+              .formatted(length, bytes == null ? "none" : bytes.length + " bytes"));
+    }
+    return UnsafeByteOperations.unsafeWrap(bytes);
   }
 }

@@ -13,19 +13,22 @@ import java.util.Objects;
  * thread-safe.
  */
 public final class SnapshotExport extends InputStream {
-  /** After this many sections, the walk releases the files that compactions have replaced. */
-  private static final int SECTIONS_PER_PAUSE = 256;
+  /** After this many bytes, the walk releases the files that compactions have replaced. */
+  private static final int BYTES_PER_PAUSE = 4 << 20;
 
   private final SnapshotSummary summary;
   private final ByteArrayOutputStream written = new ByteArrayOutputStream();
   private final SnapshotWriter writer = new SnapshotWriter(written);
   private final Iterator<Session> sessions;
   private final KeyWalk walk;
+  private final Runnable onClose;
   private ByteBuffer unread = ByteBuffer.allocate(0);
-  private long sections;
+  private long bytesSincePause;
   private boolean isComplete;
+  private boolean isClosed;
 
-  SnapshotExport(SnapshotView view) throws IOException {
+  SnapshotExport(SnapshotView view, Runnable onClose) throws IOException {
+    this.onClose = onClose;
     summary = view.summary();
     sessions = writer.beforeSessions(view);
     walk = view.values().walk(KeyRange.ALL, false);
@@ -66,7 +69,9 @@ public final class SnapshotExport extends InputStream {
         isComplete = true;
       }
     }
-    if (++sections % SECTIONS_PER_PAUSE == 0) {
+    bytesSincePause += written.size();
+    if (bytesSincePause >= BYTES_PER_PAUSE) {
+      bytesSincePause = 0;
       walk.pause();
     }
     unread = ByteBuffer.wrap(written.toByteArray());
@@ -76,6 +81,10 @@ public final class SnapshotExport extends InputStream {
 
   @Override
   public void close() {
-    walk.close();
+    if (!isClosed) {
+      isClosed = true;
+      walk.close();
+      onClose.run();
+    }
   }
 }

@@ -305,6 +305,11 @@ final class Store {
     return leasedBytes;
   }
 
+  /** Returns the total size of the keys and values that were overwritten or deleted. */
+  long overwrittenBytes() {
+    return replacedBytes;
+  }
+
   long replacedBytes() {
     return replacedBytes + values.evictedBytes();
   }

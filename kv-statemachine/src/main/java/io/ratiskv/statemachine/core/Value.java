@@ -33,6 +33,9 @@ public class Value extends RadixTree.Branch {
   /** The length of "-9223372036854775808". */
   static final int MAX_NUMBER_LENGTH = 20;
 
+  /** How many bytes of a non-numeric value are returned with the error of an increment. */
+  private static final int HEAD_BYTES = 32;
+
   private static final int MAX_CHUNK_BYTES = 32 << 10;
 
   /** Up to this length an append copies the value, because chunks would cost more memory. */
@@ -62,7 +65,10 @@ public class Value extends RadixTree.Branch {
   private record Chunks(
       byte[][] full, int lastUsed, int length, boolean isAppended, @Nullable Stored stored) {}
 
-  private record Stored(int length, Supplier<ByteString> reader) {}
+  private record Stored(int length, Source reader) {}
+
+  /** Reads the stored bytes of a value, of which there are more than {@link #HEAD_BYTES}. */
+  record Source(Supplier<ByteString> all, Supplier<ByteString> head) {}
 
   /** A value with a TTL or a lease. */
   private static final class Expiring extends Value {
@@ -92,14 +98,13 @@ public class Value extends RadixTree.Branch {
   }
 
   /** Creates a long value, all of whose bytes are stored. */
-  static Value stored(
-      long version, int length, @Nullable Expiry expiry, Supplier<ByteString> reader) {
+  static Value stored(long version, int length, @Nullable Expiry expiry, Source reader) {
     Chunks chunks = new Chunks(NO_CHUNKS, 0, length, false, new Stored(length, reader));
     return create(version, Bytes.NONE, Bytes.NONE, chunks, expiry);
   }
 
   /** Returns the same value, with another source for its stored bytes. */
-  Value storedIn(Supplier<ByteString> reader) {
+  Value storedIn(Source reader) {
     Chunks old = chunks();
     Stored stored = new Stored(storedLength(), reader);
     Chunks same = new Chunks(old.full, old.lastUsed, old.length, old.isAppended, stored);
@@ -243,7 +248,23 @@ public class Value extends RadixTree.Branch {
    */
   public ByteString toByteString() {
     Stored stored = chunks == null ? null : chunks.stored;
-    return stored == null ? heapPart() : stored.reader.get().concat(heapPart());
+    return stored == null ? heapPart() : stored.reader.all().get().concat(heapPart());
+  }
+
+  /** Returns the first {@link #HEAD_BYTES}, or fewer. Repeated calls do not read from disk. */
+  ByteString head() {
+    Stored stored = chunks == null ? null : chunks.stored;
+    return stored == null ? headOf(heapPart()) : stored.reader.head().get();
+  }
+
+  /** Returns a copy of the head, because a substring would retain the whole value. */
+  static ByteString headOf(ByteString all) {
+    return ByteString.copyFrom(all.substring(0, Math.min(all.size(), HEAD_BYTES)).toByteArray());
+  }
+
+  /** Returns this value as the stored bytes of another. */
+  Source asSource() {
+    return new Source(this::toByteString, this::head);
   }
 
   /** Returns the bytes after the stored ones, without copying them. */

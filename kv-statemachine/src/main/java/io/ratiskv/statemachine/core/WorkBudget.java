@@ -2,6 +2,9 @@ package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.protocol.v1.Transaction;
+import java.util.List;
 
 /**
  * Counts the work that depends on the stored data: selectors, range deletions and closing leases.
@@ -16,6 +19,8 @@ final class WorkBudget {
 
   private static final int KEY_BYTES_PER_UNIT = 16;
 
+  private static final int DISK_READS_PER_STEP = 16;
+
   private boolean isEnforced;
   private long maxEntryWork;
   private long entryWork;
@@ -28,6 +33,20 @@ final class WorkBudget {
   private int deletedAtomically;
 
   private int examined;
+
+  /**
+   * Returns the work steps that a leader with a disk engine adds to those of a batch, because each
+   * operation and condition may wait for the disk. They decide only when the batch is scheduled.
+   */
+  static int stepsOnDisk(List<Operation> batch) {
+    int reads = 0;
+    for (Operation operation : batch) {
+      Transaction parts = operation.getTransaction();
+      int branch = Math.max(parts.getThenCount(), parts.getOtherwiseCount());
+      reads += Math.max(1, parts.getWhenCount() + branch);
+    }
+    return reads / DISK_READS_PER_STEP;
+  }
 
   /** Starts an entry with the work limit that it carries; 0 stands for the default. */
   void beginEntry(int featureLevel, int maxWork) {

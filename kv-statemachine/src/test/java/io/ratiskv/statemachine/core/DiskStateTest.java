@@ -228,12 +228,13 @@ class DiskStateTest {
   }
 
   @Test
-  void theNumberOfGapsIsBoundedAndTheLatestAreKept() {
+  void theSizeOfAllGapsIsBoundedAndTheLatestAreKept() {
     Gaps gaps = new Gaps();
-    for (int i = 0; i < 3 * Gaps.MAX_GAPS; i++) {
-      gaps.add(Bytes.utf8(job(i) + "a"), Bytes.utf8(job(i) + "b"));
-      assertThat(gaps.size()).isLessThanOrEqualTo(Gaps.MAX_GAPS);
-      assertThat(gaps.endAround(Bytes.utf8(job(i / 100 * 100) + "a"))).isNotNull();
+    String padding = "x".repeat(4_000);
+    for (int i = 0; i < 3 * Gaps.MAX_BYTES / 8_000; i++) {
+      gaps.add(Bytes.utf8(job(i) + padding + "a"), Bytes.utf8(job(i) + padding + "b"));
+      assertThat(gaps.bytes()).isBetween(8_000L, Gaps.MAX_BYTES);
+      assertThat(gaps.endAround(Bytes.utf8(job(i / 100 * 100) + padding + "a"))).isNotNull();
     }
   }
 

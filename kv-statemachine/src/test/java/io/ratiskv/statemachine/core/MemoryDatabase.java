@@ -17,6 +17,7 @@ final class MemoryDatabase implements Database {
   int openBases;
   int openCursors;
   long passedTombstones;
+  long passedRows;
   long longValueReads;
 
   /** Makes every read fail. */
@@ -123,6 +124,7 @@ final class MemoryDatabase implements Database {
           for (tombstones = 0; all.hasNext(); tombstones++, passedTombstones++) {
             current = all.next();
             if (current.getValue().isPresent()) {
+              passedRows++;
               return true;
             }
           }

@@ -1,0 +1,77 @@
+package io.ratiskv.service.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.v1.Command;
+import io.ratiskv.protocol.v1.LogEntry;
+import io.ratiskv.protocol.v1.OpenSession;
+import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.protocol.v1.Operations;
+import io.ratiskv.protocol.v1.ScanReply;
+import io.ratiskv.protocol.v1.ScanRequest;
+import io.ratiskv.statemachine.core.DiskState;
+import io.ratiskv.statemachine.core.EntryListener;
+import io.ratiskv.statemachine.core.KvState;
+import java.io.IOException;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.Test;
+
+/** Tests that a scan over many recently deleted keys does not occupy the thread of all scans. */
+class ScanTurnsTest {
+  private final DiskState disk = new PointDatabase().emptyState();
+  private final KvState state = disk.loaded().state();
+  private long index;
+
+  ScanTurnsTest() throws IOException {}
+
+  @Test
+  void aReplyIsBuiltInSeveralTurnsAndLosesNoEntry() {
+    apply(
+        Command.newBuilder()
+            .setOpen(OpenSession.newBuilder().setNonce(ByteString.copyFrom(new byte[16]))));
+    int keys = 2 * ScanPages.DELETED_KEYS_PER_TURN + 10;
+    write(Operation.Kind.PUT, 0, keys);
+    var unused = disk.seal(1, index);
+    write(Operation.Kind.DELETE, 1, keys - 1);
+
+    try (ScanPages pages = new ScanPages(ScanRequest.getDefaultInstance(), state)) {
+      assertThat(pages.tryNext()).isNull();
+      assertThat(pages.tryNext()).isNull();
+      ScanReply reply = pages.tryNext();
+
+      assertThat(reply.getDone()).isTrue();
+      assertThat(reply.getVersion()).isEqualTo(state.version());
+      assertThat(reply.getEntriesList())
+          .map(entry -> entry.getKey())
+          .containsExactly(key(0), key(keys - 1));
+    }
+  }
+
+  private static ByteString key(int number) {
+    return ByteString.copyFromUtf8("k" + (100_000 + number));
+  }
+
+  private void write(Operation.Kind kind, int from, int end) {
+    for (int first = from; first < end; first += 1_000) {
+      Operations.Builder operations = Operations.newBuilder();
+      for (int i = first; i < Math.min(end, first + 1_000); i++) {
+        operations.addOperation(Operation.newBuilder().setKind(kind).setKey(key(i)));
+      }
+      Command.Builder command = Command.newBuilder();
+      command
+          .getBatchBuilder()
+          .setSession(1)
+          .setSequence(index)
+          .setFirstUnanswered(index)
+          .setOperations(operations.build().toByteString());
+      apply(command);
+    }
+  }
+
+  private void apply(Command.Builder command) {
+    LogEntry entry =
+        LogEntry.newBuilder().setFeatureLevel(FeatureLevel.NEWEST).addCommands(command).build();
+    state.apply(1, ++index, entry.toByteArray(), EntryListener.NONE);
+  }
+}

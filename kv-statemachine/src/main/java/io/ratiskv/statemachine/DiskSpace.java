@@ -1,0 +1,55 @@
+package io.ratiskv.statemachine;
+
+/**
+ * The space of a disk engine at one moment, in bytes, and the rules that divide it.
+ *
+ * @param capacity the size of the disk; 0 if it is unknown
+ * @param database the size of the database's files
+ */
+public record DiskSpace(long free, long capacity, long database) {
+  /** This much free space is enough for seals and compactions on a disk of any size. */
+  private static final long MAX_RESERVE_BYTES = 4L << 30;
+
+  /** About the most that one step of a compaction writes before it deletes its input. */
+  public static final long COMPACTION_BYTES = 512L << 20;
+
+  /** What the log and a seal may write during a compaction. */
+  private static final long MARGIN_BYTES = 8L << 20;
+
+  /** What readers may keep beyond one copy of the data. */
+  private static final long EXTRA_PINNED_BYTES = 256L << 20;
+
+  /**
+   * Returns whether the data must not grow. The reserve is 5 % of the disk, up to 4 GiB, but at
+   * least the size of the database, up to 1 GiB: deleted data is freed by rewriting the rest.
+   */
+  public boolean isLow() {
+    long forCompaction = Math.min(database, 2 * COMPACTION_BYTES);
+    return capacity > 0
+        && free < Math.max(Math.min(capacity / 20, MAX_RESERVE_BYTES), forCompaction);
+  }
+
+  /** Returns whether a compaction that keeps at most this many bytes cannot fill the disk. */
+  boolean canCompact(long keptBytes) {
+    return capacity == 0 || free >= Math.min(keptBytes, COMPACTION_BYTES) + MARGIN_BYTES;
+  }
+
+  /** Returns how much old data all readers together may keep, given the size of the data. */
+  long maxPinnedBytes(long dataBytes) {
+    return Math.min(dataBytes + EXTRA_PINNED_BYTES, isLow() ? free / 2 : Long.MAX_VALUE);
+  }
+
+  /** Returns how large a log of this size may become: half of the space that is open to it. */
+  long maxLogBytes(long logBytes) {
+    return capacity == 0 ? Long.MAX_VALUE : (logBytes + free) / 2;
+  }
+
+  /**
+   * Returns the {@code max-data} for which a disk is sized: {@code 3 × max-data + 1 GiB}.
+   *
+   * @param bytes the space that the server uses or can use
+   */
+  public static long maxDataBytes(long bytes) {
+    return Math.max(0, bytes - (1L << 30)) / 3;
+  }
+}

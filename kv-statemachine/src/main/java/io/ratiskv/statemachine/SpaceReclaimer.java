@@ -1,0 +1,186 @@
+package io.ratiskv.statemachine;
+
+import io.ratiskv.statemachine.core.Database;
+import io.ratiskv.statemachine.core.DiskState;
+import io.ratiskv.statemachine.core.StorageException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.Lock;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Frees the disk space of data that a database no longer needs. RocksDB compacts only as it is
+ * written to, so data that has shrunk needs three more steps: a seal, the release of the previous
+ * base, and a compaction. This class also bounds what readers keep, and starts no compaction that
+ * could fill the disk. Thread-safe.
+ */
+final class SpaceReclaimer {
+  private static final Logger LOG = LoggerFactory.getLogger(SpaceReclaimer.class);
+
+  /** The checks from a shrinkage to its seal, and from there to the compaction; for watches. */
+  static final int CHECKS_PER_STEP = 3;
+
+  private final Database database;
+  private final DiskState state;
+  private final Lock applying;
+  private final Supplier<DiskSpace> measure;
+  private final Executor compactions;
+  private final long sealBytes;
+
+  private volatile DiskSpace space;
+  private volatile boolean isSealWanted;
+
+  /** The most data that the files may still hold. Guarded by this, as are all fields below. */
+  private long peakBytes;
+
+  /** The consecutive checks that found a compaction worthwhile. */
+  private int dueChecks;
+
+  /** The checks during the last compaction, less those since. It runs half the time at most. */
+  private int busyChecks;
+
+  private boolean isCompacting;
+  private boolean isAutomatic = true;
+  private boolean wasLow;
+  private boolean hasSealed;
+  private boolean hasWarned;
+
+  /**
+   * Creates an instance for an open database.
+   *
+   * @param applying the lock that excludes all use of the state
+   * @param compactions runs one task at a time, which may take hours
+   * @param sealBytes about the most that a seal writes
+   */
+  SpaceReclaimer(
+      DatabaseDirectory.Opened opened,
+      Lock applying,
+      Supplier<DiskSpace> measure,
+      Executor compactions,
+      long sealBytes) {
+    this.database = opened.database();
+    this.state = opened.state();
+    this.applying = applying;
+    this.measure = measure;
+    this.compactions = compactions;
+    this.sealBytes = sealBytes;
+    this.space = measure.get();
+    // A restart loses the peak. Files of up to twice the data can also be normal.
+    long data = state.kept().latestBytes();
+    this.peakBytes = space.database() > 2 * data ? space.database() : data;
+  }
+
+  /** Returns the last measurement. Never blocks. */
+  DiskSpace space() {
+    return space;
+  }
+
+  /** Returns whether deletions wait for a seal. Never blocks. */
+  boolean isSealWanted() {
+    return isSealWanted;
+  }
+
+  /** Records that a seal has begun. Never blocks. */
+  void sealBegun() {
+    isSealWanted = false;
+  }
+
+  /** Records a finished seal. The caller must not hold the apply lock. */
+  synchronized void sealed() {
+    hasSealed = true;
+    peakBytes = Math.max(peakBytes, state.kept().latestBytes());
+    limitPinned();
+  }
+
+  private DiskState.Kept limitPinned() {
+    state.limitPinned(space.maxPinnedBytes(state.kept().largestBytes()));
+    return state.kept();
+  }
+
+  /**
+   * Takes the next step, if one is due. Call it once per second, without the apply lock.
+   *
+   * @throws StorageException if the database is closed
+   */
+  void check() {
+    // Outside the lock, which a seal needs.
+    space = measure.get();
+    step(space);
+  }
+
+  private synchronized void step(DiskSpace now) {
+    if (isAutomatic != now.canCompact(now.database() + sealBytes)) {
+      isAutomatic = !isAutomatic;
+      database.setAutomaticCompaction(isAutomatic);
+    }
+    if (now.isLow() && !wasLow) {
+      peakBytes = Math.max(peakBytes, now.database());
+    }
+    wasLow = now.isLow();
+    busyChecks = isCompacting ? busyChecks + 1 : Math.max(0, busyChecks - 1);
+
+    DiskState.Kept kept = limitPinned();
+    long live = state.loaded().state().dataBytes();
+    long worthwhile =
+        now.isLow() ? Math.max(1 << 20, peakBytes / 100) : Math.max(8 << 20, peakBytes / 10);
+    long needed = Math.max(Math.min(live, kept.latestBytes()), kept.largestOldBytes());
+    // Without automatic compactions, overwritten data needs this one too.
+    boolean isOverdue = !isAutomatic && hasSealed;
+    dueChecks = isOverdue || peakBytes - needed >= worthwhile ? dueChecks + 1 : 0;
+    isSealWanted = dueChecks >= CHECKS_PER_STEP && kept.latestBytes() - live >= worthwhile / 2;
+
+    if (dueChecks >= 2 * CHECKS_PER_STEP && !isCompacting && busyChecks == 0) {
+      releasePrevious();
+      kept = limitPinned();
+      if (isOverdue || peakBytes - kept.largestBytes() >= worthwhile / 2) {
+        compactIfItFits(now, kept);
+      }
+    }
+  }
+
+  private void releasePrevious() {
+    applying.lock();
+    try {
+      state.releasePrevious();
+    } finally {
+      applying.unlock();
+    }
+  }
+
+  private void compactIfItFits(DiskSpace now, DiskState.Kept kept) {
+    long keptBytes = Math.min(now.database(), kept.latestBytes() + kept.pinnedBytes());
+    if (now.canCompact(keptBytes)) {
+      peakBytes = kept.largestBytes();
+      dueChecks = 0;
+      hasSealed = false;
+      hasWarned = false;
+      isCompacting = true;
+      compactions.execute(() -> compact(now.database()));
+    } else if (!hasWarned) {
+      hasWarned = true;
+      LOG.warn(
+          "cannot reclaim disk space: a compaction may write {} MiB, but only {} MiB are free. Free"
+              + " disk space or delete more keys",
+          Math.min(keptBytes, DiskSpace.COMPACTION_BYTES) >> 20,
+          now.free() >> 20);
+    }
+  }
+
+  private void compact(long bytesBefore) {
+    try {
+      database.compact();
+      LOG.info(
+          "compacted the database from {} MiB to {} MiB",
+          bytesBefore >> 20,
+          measure.get().database() >> 20);
+    } catch (StorageException e) {
+      // The database itself reports a failure that the server cannot survive.
+      LOG.info("a compaction ended early: {}", e.getMessage());
+    } finally {
+      synchronized (this) {
+        isCompacting = false;
+      }
+    }
+  }
+}

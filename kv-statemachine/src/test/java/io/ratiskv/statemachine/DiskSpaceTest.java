@@ -1,0 +1,33 @@
+package io.ratiskv.statemachine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class DiskSpaceTest {
+  private static final long MIB = 1 << 20;
+  private static final long GIB = 1 << 30;
+
+  @Test
+  void aSmallDiskIsLowWhileItStillHasSpaceForACompaction() {
+    assertThat(new DiskSpace(400 * MIB, GIB, 400 * MIB).isLow()).isFalse();
+    assertThat(new DiskSpace(399 * MIB, GIB, 400 * MIB).isLow()).isTrue();
+    assertThat(new DiskSpace(399 * MIB, GIB, 400 * MIB).canCompact(300 * MIB)).isTrue();
+    assertThat(new DiskSpace(GIB, 10 * GIB, 8 * GIB).isLow()).isFalse();
+    assertThat(new DiskSpace(GIB - 1, 10 * GIB, 8 * GIB).isLow()).isTrue();
+    assertThat(new DiskSpace(GIB - 1, 10 * GIB, 8 * GIB).canCompact(8 * GIB)).isTrue();
+  }
+
+  @Test
+  void readersMayKeepOneCopyOfTheDataUnlessTheDiskIsLow() {
+    assertThat(new DiskSpace(50 * GIB, 100 * GIB, GIB).maxPinnedBytes(GIB))
+        .isEqualTo(GIB + 256 * MIB);
+    assertThat(new DiskSpace(GIB, 100 * GIB, GIB).maxPinnedBytes(GIB)).isEqualTo(GIB / 2);
+  }
+
+  @Test
+  void theLogMayTakeHalfOfTheSpaceThatIsOpenToIt() {
+    assertThat(new DiskSpace(9 * GIB, 100 * GIB, GIB).maxLogBytes(GIB)).isEqualTo(5 * GIB);
+    assertThat(new DiskSpace(4 * GIB, 100 * GIB, GIB).maxLogBytes(6 * GIB)).isEqualTo(5 * GIB);
+  }
+}
