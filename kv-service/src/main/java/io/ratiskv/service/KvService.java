@@ -13,6 +13,7 @@ import io.ratiskv.ratis.server.Snapshots;
 import io.ratiskv.ratis.server.StalledCommit;
 import io.ratiskv.ratis.server.UnreachablePeers;
 import io.ratiskv.service.admin.AdminHandler;
+import io.ratiskv.service.admin.DefaultDataLimit;
 import io.ratiskv.service.admin.FeatureLevelUpgrade;
 import io.ratiskv.service.admin.Membership;
 import io.ratiskv.service.admin.ReplicatedParameters;
@@ -73,6 +74,7 @@ public final class KvService implements AutoCloseable {
   private final Watches watches;
   private final LeadershipTransfer leadershipTransfer;
   private final DiskUsage disk;
+  private final DefaultDataLimit defaultLimit;
   private final StatusReport status;
   private final Server server;
   private final InetSocketAddress address;
@@ -146,6 +148,16 @@ public final class KvService implements AutoCloseable {
     Snapshots snapshots = new Snapshots(raft);
     ReplicatedParameters parameters = new ReplicatedParameters(committer);
     PeerAdminClient others = new PeerAdminClient(outgoing);
+    defaultLimit =
+        new DefaultDataLimit(
+            limits,
+            raft.logDirectory().resolveSibling("data-limit"),
+            disk::sizes,
+            () ->
+                raft.isMember()
+                    ? others.otherStates(self, raft.endpoints())
+                    : List.of(Optional.empty()),
+            committer.dataLimit()::setDerived);
     AdminHandler admin =
         new AdminHandler(
             status,
@@ -153,7 +165,7 @@ public final class KvService implements AutoCloseable {
             snapshots,
             new Membership(raft, parameters),
             leadershipTransfer,
-            self,
+            () -> defaultLimit.addTo(self),
             others::status);
     FeatureLevelUpgrade featureLevel =
         new FeatureLevelUpgrade(
@@ -202,6 +214,7 @@ public final class KvService implements AutoCloseable {
     }
     committer.dataLimit().update(disk.sizes().isLow());
     committer.start(fatal);
+    defaultLimit.start();
     var unused =
         checkExecutor.scheduleWithFixedDelay(
             this::check, PERIOD.toMillis(), PERIOD.toMillis(), TimeUnit.MILLISECONDS);
@@ -297,6 +310,7 @@ public final class KvService implements AutoCloseable {
   }
 
   private void closeParts() {
+    defaultLimit.close();
     disk.close();
     readIndex.close();
     scans.close();

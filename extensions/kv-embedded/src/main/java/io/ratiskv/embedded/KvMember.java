@@ -210,7 +210,7 @@ public final class KvMember implements AutoCloseable {
     private static ServiceLimits defaultLimits() {
       ServiceLimits share = ServiceLimits.forEachOf(SHARES_OF_HEAP);
       long twelfth = Runtime.getRuntime().maxMemory() / HEAP_PER_DATA;
-      return share.withDataBytes(Math.max(share.dataBytes(), twelfth));
+      return share.withDefaultDataBytes(Math.max(share.dataBytes(), twelfth));
     }
 
     /** Sets the cluster name. Members and clients of another cluster are rejected. Default: kv. */
@@ -242,8 +242,8 @@ public final class KvMember implements AutoCloseable {
 
     /**
      * Sets {@code max-data}, the size limit of the store: keys, values, and 100 bytes per key. Use
-     * the same value on all members. Default: a twelfth of the heap, or more if the heap is large,
-     * with either {@link #engine}.
+     * the same value on all members. Default: a twelfth of the heap, or more if the heap is large;
+     * derived from the smallest disk once all members use the rocksdb {@link #engine}.
      */
     public Builder maxData(long bytes) {
       limits = limits.withDataBytes(bytes);

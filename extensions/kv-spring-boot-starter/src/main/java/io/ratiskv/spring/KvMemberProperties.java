@@ -14,7 +14,7 @@ import org.springframework.util.unit.DataSize;
  * @param members All members, as ID=HOST:PORT, ID=HOST:PORT, ...
  * @param data Data directory.
  * @param maxData Size limit of the store, the same for all members. The default is a twelfth of the
- *     heap, with either engine.
+ *     heap, or derived from the smallest disk once all members use the rocksdb engine.
  * @param engine Storage engine: "memory", or "rocksdb", which keeps the data on disk and needs the
  *     dependency io.ratiskv:kv-rocksdb.
  * @param diskCache Size of the rocksdb engine's cache, outside the heap. The default is 256MB.

@@ -43,6 +43,13 @@ public final class Refusals {
         : failure(code, refusal.getActual(), refusal.getLimit(), otherwise);
   }
 
+  /** Like {@link #failure(OperationRefusal)}, for a leader that reports a nearly full disk. */
+  public static Failure onFullDisk(OperationRefusal refusal) {
+    return refusal.getCode() == Code.DATA_TOO_LARGE
+        ? limit(LimitMessages.DISK, refusal.getActual(), refusal.getLimit())
+        : failure(refusal);
+  }
+
   private static Failure failure(Code code, long actual, long limit, Failure otherwise) {
     return switch (code) {
       case WRONG_CLUSTER -> new Failure(Kind.WRONG_CLUSTER, otherwise.text());

@@ -44,7 +44,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
   private final Snapshots snapshots;
   private final Membership membership;
   private final LeadershipTransfer leadershipTransfer;
-  private final BootstrapState bootstrapState;
+  private final Supplier<BootstrapState> bootstrapState;
   private final OtherMembers others;
   private final Backups backups = new Backups();
 
@@ -54,7 +54,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
       Snapshots snapshots,
       Membership membership,
       LeadershipTransfer leadershipTransfer,
-      BootstrapState bootstrapState,
+      Supplier<BootstrapState> bootstrapState,
       Function<String, ServerStatus> statusAt) {
     this.status = status;
     this.parameters = parameters;
@@ -166,7 +166,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
   @Override
   public void getBootstrapState(
       GetBootstrapStateRequest request, StreamObserver<BootstrapState> out) {
-    out.onNext(bootstrapState);
+    out.onNext(bootstrapState.get());
     out.onCompleted();
   }
 

@@ -16,7 +16,9 @@ import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.Credentials;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -75,6 +77,34 @@ public final class PeerAdminClient {
     } catch (StatusRuntimeException e) {
       return 0;
     }
+  }
+
+  /**
+   * Returns the bootstrap states of all members but {@code self}. An element is empty if that
+   * member does not respond, has not started yet, or a different server responds at its address.
+   *
+   * @param endpoints the members' client endpoints, by id
+   */
+  public List<Optional<BootstrapState>> otherStates(
+      BootstrapState self, Map<String, String> endpoints) {
+    List<Optional<BootstrapState>> states = new ArrayList<>();
+    for (Map.Entry<String, String> member : endpoints.entrySet()) {
+      if (member.getKey().equals(self.getServer())) {
+        continue;
+      }
+      try {
+        BootstrapState reply = bootstrapState(member.getValue());
+        // Only a server that still waits for its first start lists its configured members.
+        boolean isThatMember =
+            reply.getMembersCount() == 0
+                && reply.getCluster().equals(self.getCluster())
+                && reply.getServer().equals(member.getKey());
+        states.add(isThatMember ? Optional.of(reply) : Optional.empty());
+      } catch (StatusRuntimeException e) {
+        states.add(Optional.empty());
+      }
+    }
+    return states;
   }
 
   /** Returns the highest feature level that a server supports. The oldest servers report none. */

@@ -12,18 +12,26 @@ import io.ratiskv.service.client.RequestMetrics.Outcome;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
 import io.ratiskv.statemachine.core.Reply;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 
 /**
  * A client's write request. An exception while sending the response closes the client's stream.
  *
+ * @param isDiskFull returns whether a nearly full disk has lowered the data limit
  * @param arrivedNanos the arrival time, from {@link System#nanoTime}
  */
-record ClientWrite(ClientStream stream, Command command, int steps, int bytes, long arrivedNanos)
+record ClientWrite(
+    ClientStream stream,
+    Command command,
+    int steps,
+    BooleanSupplier isDiskFull,
+    int bytes,
+    long arrivedNanos)
     implements Request.Write {
-  ClientWrite(ClientStream stream, Command command, int steps) {
-    this(stream, command, steps, command.getSerializedSize(), System.nanoTime());
+  ClientWrite(ClientStream stream, Command command, int steps, BooleanSupplier isDiskFull) {
+    this(stream, command, steps, isDiskFull, command.getSerializedSize(), System.nanoTime());
   }
 
   @Override
@@ -72,6 +80,7 @@ record ClientWrite(ClientStream stream, Command command, int steps, int bytes, l
               .setSession(applied.session())
               .setSequence(applied.sequence())
               .setDuplicate(applied.duplicate())
+              .setDiskFull(isDiskFull.getAsBoolean())
               .setUnknownFields(result(applied.result())));
     } else if (reply instanceof Reply.Opened opened) {
       message.setOpened(

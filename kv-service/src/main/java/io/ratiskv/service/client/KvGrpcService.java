@@ -26,6 +26,7 @@ import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.core.EntryDecoder;
+import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.MalformedException;
 import io.ratiskv.statemachine.core.OperationDecoder;
 import java.util.Set;
@@ -215,7 +216,13 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       } catch (MalformedException e) {
         refusal = Refusals.of(e);
       }
-      enqueue(new ClientWrite(stream, command.setPrincipal(access.id()).build(), steps), refusal);
+      enqueue(
+          new ClientWrite(
+              stream,
+              command.setPrincipal(access.id()).build(),
+              steps,
+              committer.dataLimit()::isDiskFull),
+          refusal);
     }
 
     /** Validates a command, and returns its {@link Request#steps}. */
@@ -223,8 +230,9 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       if (command.hasBatch()) {
         Batch batch = command.getBatch();
         EntryDecoder.checkSequenceNumbers(batch.getSequence(), batch.getFirstUnanswered());
+        KvState state = committer.raft().state();
         return OperationDecoder.check(
-            batch.getOperations(), committer.raft().state().featureLevel());
+            batch.getOperations(), state.featureLevel(), state.isOnDisk());
       } else if (command.hasOpen()) {
         EntryDecoder.checkNonce(command.getOpen().getNonce().size());
       } else if (command.hasFence()) {

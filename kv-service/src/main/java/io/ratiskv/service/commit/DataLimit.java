@@ -35,8 +35,11 @@ public final class DataLimit {
 
   private static final Logger LOG = LoggerFactory.getLogger(DataLimit.class);
 
-  private final long configured;
+  private final long setting;
   private final Raft raft;
+
+  /** {@link #setting}, or the higher default that the members' disks allow. */
+  private volatile long configured;
 
   /** The limit while the disk is nearly full; otherwise {@link Long#MAX_VALUE}. */
   private volatile long diskLimit = Long.MAX_VALUE;
@@ -45,6 +48,7 @@ public final class DataLimit {
   private final AtomicLong reserved = new AtomicLong();
 
   DataLimit(long limit, Raft raft) {
+    this.setting = limit;
     this.configured = limit;
     this.raft = raft;
   }
@@ -54,9 +58,19 @@ public final class DataLimit {
     return Math.min(configured, diskLimit);
   }
 
-  /** Returns the {@code max-data} setting in bytes. */
+  /** Returns the {@code max-data} setting, or its current default, in bytes. */
   public long configuredBytes() {
     return configured;
+  }
+
+  /** Sets the default that the members' disks allow, which applies if it is higher; 0 for none. */
+  public void setDerived(long bytes) {
+    configured = Math.max(setting, bytes);
+  }
+
+  /** Returns whether the limit is lowered because the disk is nearly full. */
+  public boolean isDiskFull() {
+    return diskLimit < configured;
   }
 
   /** Stops or allows the growth of the data. Call it periodically, from one thread. */

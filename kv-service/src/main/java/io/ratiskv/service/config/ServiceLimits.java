@@ -13,6 +13,8 @@ package io.ratiskv.service.config;
  * @param watches the maximum number of open watches of all clients; more are rejected
  * @param dataBytes the maximum data size, as counted by {@link
  *     io.ratiskv.statemachine.core.KvState#dataBytes}; writes that would exceed it are rejected
+ * @param isDataDefault whether {@code dataBytes} is a default for the heap, which the disks replace
+ *     once all members use the rocksdb engine
  */
 public record ServiceLimits(
     int pendingRequests,
@@ -21,7 +23,8 @@ public record ServiceLimits(
     int entriesInFlight,
     int scans,
     int watches,
-    long dataBytes) {
+    long dataBytes,
+    boolean isDataDefault) {
   private static final long PENDING_BYTES = 64L << 20;
 
   /** The floor of the computed data limit, for very small heaps. */
@@ -46,12 +49,45 @@ public record ServiceLimits(
     long pendingBytes = Math.min(PENDING_BYTES, heap / 16);
     long dataBytes = Math.max((heap - (1L << 30)) / 2, (heap - (64L << 20)) / 3);
     return new ServiceLimits(
-        16_384, pendingBytes, 64, 32, 100, 20_000, Math.max(MIN_DATA_BYTES, dataBytes));
+        16_384, pendingBytes, 64, 32, 100, 20_000, Math.max(MIN_DATA_BYTES, dataBytes), true);
   }
 
   public ServiceLimits withDataBytes(long bytes) {
     return new ServiceLimits(
         pendingRequests, pendingBytes, streamRequests, entriesInFlight, scans, watches, bytes);
+  }
+
+  /** Like {@link #withDataBytes}, for a limit that is still only a default. */
+  public ServiceLimits withDefaultDataBytes(long bytes) {
+    return new ServiceLimits(
+        pendingRequests,
+        pendingBytes,
+        streamRequests,
+        entriesInFlight,
+        scans,
+        watches,
+        bytes,
+        true);
+  }
+
+  /** Creates limits with a fixed data limit. */
+  public ServiceLimits(
+      int pendingRequests,
+      long pendingBytes,
+      int streamRequests,
+      int entriesInFlight,
+      int scans,
+      int watches,
+      long dataBytes) {
+    this(
+        pendingRequests,
+        pendingBytes,
+        streamRequests,
+        entriesInFlight,
+        scans,
+        watches,
+        dataBytes,
+        false);
   }
 
   public ServiceLimits {

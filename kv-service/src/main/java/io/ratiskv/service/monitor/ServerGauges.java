@@ -132,7 +132,7 @@ public record ServerGauges(
         "ratiskv_data_bytes",
         "Size of the data in bytes, including the overhead per key.",
         state.dataBytes(),
-        limits.dataBytes());
+        server.committer().dataLimit().configuredBytes());
     out.add(
         "ratiskv_feature_level",
         "The cluster's feature level. It rises when all servers run a newer version.",

@@ -75,7 +75,7 @@ public final class FakeClient {
 
   private Request write(Command.Builder command) {
     Command built = command.build();
-    return new ClientWrite(stream, built, 0);
+    return new ClientWrite(stream, built, 0, () -> false);
   }
 
   public Request read(long id, String key) {

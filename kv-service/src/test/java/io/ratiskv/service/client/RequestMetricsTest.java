@@ -59,6 +59,9 @@ class RequestMetricsTest {
 
   private ClientWrite batch() {
     return new ClientWrite(
-        stream, Command.newBuilder().setBatch(Batch.newBuilder().setSession(1)).build(), 0);
+        stream,
+        Command.newBuilder().setBatch(Batch.newBuilder().setSession(1)).build(),
+        0,
+        () -> false);
   }
 }

@@ -94,7 +94,8 @@ class WatchTest {
                     .build()
                     .toByteString());
     committer.offer(
-        new ClientWrite(client.stream(), Command.newBuilder().setBatch(batch).build(), 0));
+        new ClientWrite(
+            client.stream(), Command.newBuilder().setBatch(batch).build(), 0, () -> false));
     raft.apply(raft.next());
   }
 

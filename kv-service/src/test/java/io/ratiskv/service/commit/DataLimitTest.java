@@ -136,6 +136,21 @@ class DataLimitTest {
   }
 
   @Test
+  void theDefaultFromTheDisksAppliesOnlyIfItIsHigherAndYieldsToAFullDisk() {
+    limit.setDerived(500);
+    assertThat(limit.bytes()).isEqualTo(1_000);
+    limit.setDerived(5_000);
+    assertThat(limit.bytes()).isEqualTo(5_000);
+    assertThat(limit.isDiskFull()).isFalse();
+
+    limit.update(true);
+
+    assertThat(limit.bytes()).isOne();
+    assertThat(limit.isDiskFull()).isTrue();
+    assertThat(limit.configuredBytes()).isEqualTo(5_000);
+  }
+
+  @Test
   void aLeaderWithANearlyFullDiskStampsALimitThatDoesNotFollowTheDataUpwards() throws Exception {
     Committer committer = raft.committer();
     committer.start(raft);

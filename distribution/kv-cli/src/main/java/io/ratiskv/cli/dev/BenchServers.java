@@ -53,7 +53,6 @@ final class BenchServers implements AutoCloseable {
     } catch (IOException e) {
       throw new CommandException(ExitCode.NOT_STARTED, "cannot create the data directory: " + e, e);
     }
-    storage.noteDefaultLimit(shell, cluster.servers().get(0));
     servers = new ChildServers(shell, cluster);
     // Clean up even after Ctrl-C.
     Runtime.getRuntime().addShutdownHook(new Thread(this::close, "kv-stop"));

@@ -73,7 +73,6 @@ public final class DevCommand implements Callable<Integer> {
     Path directory = data == null ? Path.of(port == PORT ? "kv-data" : "kv-data-" + port) : data;
     DevCluster cluster = cluster(directory.toAbsolutePath().normalize());
     ServerLog.useInfoLevel();
-    storage.noteDefaultLimit(shell, cluster.servers().get(0));
     shell.note("Starting three servers ... (a busy machine may need a minute)");
     return Foreground.run(shell, start(cluster, startNanos));
   }

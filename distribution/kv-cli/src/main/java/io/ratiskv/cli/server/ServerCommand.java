@@ -83,7 +83,6 @@ public final class ServerCommand implements Callable<Integer> {
 
   /** Starts a server, and prints where it listens. */
   static LocalServers start(Shell shell, ServerOptions options, ServerConfig config) {
-    options.storage.noteDefaultLimit(shell, config);
     LocalServers server = LocalServers.start(shell, options, List.of(config));
     Member self = config.self();
     String others =

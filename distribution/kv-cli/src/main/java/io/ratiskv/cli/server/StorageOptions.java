@@ -3,9 +3,7 @@ package io.ratiskv.cli.server;
 import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
-import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.SizeConverter;
-import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.StorageConfig;
 import java.util.List;
@@ -20,9 +18,8 @@ public final class StorageOptions {
       paramLabel = "ENGINE",
       defaultValue = "memory",
       description =
-          "Storage engine: memory keeps all data on the heap; rocksdb keeps it on disk. To store"
-              + " more than the heap allows, also set --max-data. A server converts its data"
-              + " directory when the engine changes. Default: ${DEFAULT-VALUE}.")
+          "Storage engine: memory keeps all data on the heap; rocksdb keeps it on disk. A"
+              + " server converts its data directory when the engine changes. Default: ${DEFAULT-VALUE}.")
   String engine = StorageConfig.DEFAULT.engine().toString();
 
   @Option(
@@ -42,7 +39,8 @@ public final class StorageOptions {
       description =
           "Maximum data size, such as 4GiB, counting keys, values and 100 bytes per key. The"
               + " leader rejects writes that would exceed its limit, so use the same value on all"
-              + " servers. Default: derived from the heap size (-Xmx), with either engine.")
+              + " servers. Default: derived from the heap size (-Xmx), or from the smallest disk"
+              + " once all servers use rocksdb.")
   @Nullable Long maxData;
 
   /**
@@ -68,16 +66,6 @@ public final class StorageOptions {
       return new StorageConfig(StorageConfig.Engine.parse(engine), diskCache);
     } catch (IllegalArgumentException e) {
       throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()), e);
-    }
-  }
-
-  /** Tells the user if the disk engine runs with a data limit that is meant for the heap. */
-  public void noteDefaultLimit(Shell shell, ServerConfig config) {
-    if (config.storage().isOnDisk() && maxData == null) {
-      shell.note(
-          "max-data is not set, so the heap size limits the store to "
-              + (config.limits().dataBytes() >> 20)
-              + " MiB. Once all servers use the rocksdb engine, set max-data to store more.");
     }
   }
 

@@ -54,7 +54,6 @@ class BenchCommandTest {
 
     await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> hasDatabase(data));
     assertThat(run.get().exitCode()).as(run.get().err()).isZero();
-    assertThat(run.get().err()).contains("set max-data to store more");
   }
 
   private static boolean hasDatabase(Path data) throws IOException {

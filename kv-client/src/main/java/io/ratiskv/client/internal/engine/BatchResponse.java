@@ -14,14 +14,16 @@ import org.jspecify.annotations.Nullable;
 public final class BatchResponse {
   /** The response for a batch that was fenced before it arrived, and so will never be applied. */
   static final BatchResponse FENCED =
-      new BatchResponse(BatchResult.newBuilder().setFenced(true).build());
+      new BatchResponse(BatchResult.newBuilder().setFenced(true).build(), false);
 
   private final BatchResult result;
+  private final boolean isDiskFull;
   private final Map<Integer, OperationRefusal> refusals = new HashMap<>();
   private final Map<Integer, TransactionResult> transactions = new HashMap<>();
 
-  BatchResponse(BatchResult result) {
+  BatchResponse(BatchResult result, boolean isDiskFull) {
     this.result = result;
+    this.isDiskFull = isDiskFull;
     result.getRefusalsList().forEach(refusal -> refusals.put(refusal.getPosition(), refusal));
     result.getTransactionsList().forEach(each -> transactions.put(each.getPosition(), each));
   }
@@ -43,7 +45,10 @@ public final class BatchResponse {
           Kind.FENCED, "another client resolved this request, so it will never be applied");
     }
     OperationRefusal refusal = refusals.get(position);
-    return refusal == null ? null : Refusals.failure(refusal);
+    if (refusal == null) {
+      return null;
+    }
+    return isDiskFull ? Refusals.onFullDisk(refusal) : Refusals.failure(refusal);
   }
 
   /** Returns the version assigned to the write, even if it changed nothing. */

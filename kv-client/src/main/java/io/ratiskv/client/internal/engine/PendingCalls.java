@@ -136,7 +136,7 @@ final class PendingCalls {
         BatchReply reply = message.getApplied();
         onResponse(
             new BatchId(from.epoch(), reply.getSession(), reply.getSequence()),
-            new BatchResponse(reply.getResult()),
+            new BatchResponse(reply.getResult(), reply.getDiskFull()),
             from);
       }
       case FENCED -> {

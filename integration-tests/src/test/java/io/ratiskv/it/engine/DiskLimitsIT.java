@@ -1,0 +1,110 @@
+package io.ratiskv.it.engine;
+
+import static io.ratiskv.statemachine.StorageConfig.Engine.MEMORY;
+import static io.ratiskv.statemachine.StorageConfig.Engine.ROCKSDB;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.LimitExceededException;
+import io.ratiskv.it.Eventually;
+import io.ratiskv.it.process.SmallDisks;
+import io.ratiskv.it.process.Tool;
+import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.statemachine.StorageConfig.Engine;
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the limits that follow from the disks of servers on RocksDB. */
+@Slow
+class DiskLimitsIT {
+  private static final int MIB = 1 << 20;
+  private static final ServiceLimits SMALL_HEAP = ServiceLimits.DEFAULT.withDefaultDataBytes(MIB);
+
+  @TempDir Path directory;
+
+  @Test
+  void theDefaultDataLimitFollowsTheDisksOnceAllMembersUseRocksdbAndStaysWhileOneIsDown()
+      throws Exception {
+    try (Servers servers = new Servers(directory, Servers.members(3))) {
+      servers.bootstrap(ROCKSDB, ROCKSDB, MEMORY);
+      restart(servers, 0, ROCKSDB);
+      restart(servers, 1, ROCKSDB);
+      servers.elect(0);
+      try (KvClient kv = servers.client().build()) {
+        assertThatThrownBy(() -> kv.put("a", new byte[MIB]))
+            .isInstanceOf(LimitExceededException.class);
+
+        restart(servers, 2, ROCKSDB);
+        Eventually.until(
+            "all servers have derived the limit",
+            () -> limit(servers, 0) > MIB && limit(servers, 1) > MIB && limit(servers, 2) > MIB);
+        long derived = limit(servers, 0);
+        servers.stop(2);
+        restart(servers, 0, ROCKSDB);
+        restart(servers, 1, ROCKSDB);
+
+        kv.put("a", new byte[MIB]);
+        assertThat(limit(servers, 0)).isEqualTo(limit(servers, 1)).isEqualTo(derived);
+      }
+    }
+  }
+
+  private static void restart(Servers servers, int server, Engine engine) throws IOException {
+    servers.kill(server);
+    servers.start(server, servers.config(server, engine).limits(SMALL_HEAP));
+  }
+
+  private static long limit(Servers servers, int server) {
+    return servers.status(server).data().sizeLimit();
+  }
+
+  @Test
+  void aNearlyFullDiskIsReportedAsSuchAndDeletingKeysEndsIt() throws IOException {
+    Tool.TMPFS.require();
+    try (SmallDisks disks = new SmallDisks();
+        Servers servers = new Servers(disks.mount("disk", 256), Servers.members(1))) {
+      servers.start(0, ROCKSDB);
+      try (KvClient kv = servers.client().build()) {
+        byte[] value = new byte[MIB];
+        new Random(1).nextBytes(value);
+        for (int i = 0; i < 30; i++) {
+          kv.put("k" + i, value);
+        }
+        servers.admin.snapshot(servers.endpoint(0));
+        servers.stop(0);
+        disks.fill("disk");
+        disks.free("disk", 20 * MIB);
+        servers.start(0, ROCKSDB);
+        servers.awaitCurrent(0);
+        assertThatThrownBy(() -> kv.put("new", value))
+            .isInstanceOf(LimitExceededException.class)
+            .hasMessageContaining("the leader's disk is nearly full");
+
+        kv.deleteRange(KeyRange.of("k0", "k9"));
+
+        Eventually.until(
+            "the space is free again",
+            () ->
+                servers.status(0).storage().diskBytes() < 3 * MIB
+                    && !servers.status(0).storage().diskLow());
+        Eventually.until("a put succeeds", () -> tryPut(kv, value));
+        assertThat(servers.halts).isEmpty();
+      }
+    }
+  }
+
+  private static boolean tryPut(KvClient kv, byte[] value) {
+    try {
+      kv.put("new", value);
+      return true;
+    } catch (LimitExceededException e) {
+      return false;
+    }
+  }
+}

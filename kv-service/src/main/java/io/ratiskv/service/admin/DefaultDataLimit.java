@@ -1,0 +1,189 @@
+package io.ratiskv.service.admin;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.ratiskv.protocol.v1.BootstrapState;
+import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.monitor.DiskUsage;
+import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.DiskSpace;
+import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.StorageConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Derives the default of {@code max-data} from the smallest disk, once all members use the rocksdb
+ * engine. Any server may become the leader, so each asks all others, and keeps the result in a
+ * file. While a member does not respond, the limit cannot rise, and falls only to what another
+ * member has learned. Thread-safe.
+ */
+public final class DefaultDataLimit implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(DefaultDataLimit.class);
+  private static final long UNKNOWN = -1;
+
+  /** The members are asked every second until the limit is derived, and then this often. */
+  private static final int SETTLED_PERIOD_SECONDS = 5;
+
+  private final ServiceLimits limits;
+  private final Path file;
+  private final Supplier<DiskUsage.Sizes> disk;
+  private final Supplier<List<Optional<BootstrapState>>> others;
+  private final LongConsumer listener;
+  private final boolean isDerived;
+  private final ScheduledExecutorService polling =
+      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-data-limit"));
+
+  /** How much data this server can hold; 0 with the memory engine. */
+  private volatile long ownBytes;
+
+  /** The least {@link #ownBytes} of all members, or {@link #UNKNOWN}. */
+  private volatile long clusterBytes = UNKNOWN;
+
+  /** The content of the file. Guarded by this, as is the next field. */
+  private String saved = "";
+
+  private boolean isClosed;
+
+  /** Used only by the polling thread. */
+  private long seconds;
+
+  /**
+   * Reads the file, and reports the limit in it.
+   *
+   * @param others asks the other members, with an empty element for each that does not respond; may
+   *     block for seconds
+   * @param listener receives the limit in bytes, or 0 while it cannot be derived from the disks
+   */
+  public DefaultDataLimit(
+      ServiceLimits limits,
+      Path file,
+      Supplier<DiskUsage.Sizes> disk,
+      Supplier<List<Optional<BootstrapState>>> others,
+      LongConsumer listener) {
+    this.limits = limits;
+    this.file = file;
+    this.disk = disk;
+    this.others = others;
+    this.listener = listener;
+    boolean isOnDisk = disk.get().engine().engine() == StorageConfig.Engine.ROCKSDB;
+    this.isDerived = isOnDisk && limits.isDataDefault();
+    if (isDerived) {
+      load();
+      measure();
+      listener.accept(Math.max(0, clusterBytes));
+    } else {
+      ownBytes = isOnDisk ? limits.dataBytes() : 0;
+    }
+  }
+
+  private synchronized void load() {
+    try {
+      saved = Files.readString(file, US_ASCII);
+      if (saved.matches("\\d{1,18} (-1|\\d{1,18})\n")) {
+        String[] numbers = saved.strip().split(" ", -1);
+        ownBytes = Long.parseLong(numbers[0]);
+        clusterBytes = Long.parseLong(numbers[1]);
+      }
+    } catch (NoSuchFileException e) {
+      LOG.debug("the default of max-data was never derived", e);
+    } catch (IOException e) {
+      LOG.warn("cannot read {}; deriving the default of max-data again: {}", file, e.toString());
+    }
+  }
+
+  /** Follows the disk only if it has shrunk or has much more space, so that the limit is steady. */
+  private void measure() {
+    DiskUsage.Sizes sizes = disk.get();
+    long now = DiskSpace.maxDataBytes(sizes.free() + sizes.log() + sizes.engine().diskBytes());
+    boolean hasShrunk = sizes.capacity() > 0 && ownBytes > DiskSpace.maxDataBytes(sizes.capacity());
+    if (hasShrunk || now > ownBytes + ownBytes / 4) {
+      ownBytes = now >> 20 << 20;
+    }
+  }
+
+  /** Starts asking the other members, unless the limit is set or the engine is another. */
+  public void start() {
+    if (isDerived) {
+      var unused = polling.scheduleWithFixedDelay(this::poll, 0, 1, TimeUnit.SECONDS);
+    }
+  }
+
+  private void poll() {
+    try {
+      if (seconds++ % SETTLED_PERIOD_SECONDS == 0 || clusterBytes <= 0) {
+        update();
+      }
+    } catch (RuntimeException e) {
+      // An uncaught exception would cancel the periodic task.
+      LOG.warn("cannot derive the default of max-data; it keeps its value", e);
+    }
+  }
+
+  void update() {
+    measure();
+    List<Optional<BootstrapState>> replies = others.get();
+    long least = ownBytes;
+    long learned = clusterBytes == UNKNOWN ? Long.MAX_VALUE : clusterBytes;
+    for (BootstrapState other : replies.stream().flatMap(Optional::stream).toList()) {
+      least = Math.min(least, other.getOwnDataLimit());
+      learned =
+          other.hasClusterDataLimit() ? Math.min(learned, other.getClusterDataLimit()) : learned;
+    }
+    if (replies.stream().allMatch(Optional::isPresent)) {
+      set(least);
+    } else {
+      set(learned == Long.MAX_VALUE && least > 0 ? UNKNOWN : Math.min(least, learned));
+    }
+  }
+
+  private synchronized void set(long bytes) {
+    if (isClosed) {
+      return;
+    }
+    long inEffect = Math.max(bytes, limits.dataBytes());
+    if (inEffect != Math.max(clusterBytes, limits.dataBytes())) {
+      LOG.info(
+          "max-data is now {} MiB, derived from {}",
+          inEffect >> 20,
+          bytes > limits.dataBytes() ? "the smallest disk of the members" : "the heap");
+    }
+    clusterBytes = bytes;
+    listener.accept(Math.max(0, bytes));
+    String content = ownBytes + " " + bytes + "\n";
+    if (!content.equals(saved)) {
+      try {
+        Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
+        DurableFiles.replace(file, temporary, content.getBytes(US_ASCII));
+        saved = content;
+      } catch (IOException e) {
+        LOG.debug("cannot write {}; the next update retries", file, e);
+      }
+    }
+  }
+
+  /** Adds what the other members need to know to this server's bootstrap state. Never blocks. */
+  public BootstrapState addTo(BootstrapState state) {
+    BootstrapState.Builder added = state.toBuilder().setOwnDataLimit(ownBytes);
+    long cluster = clusterBytes;
+    return (cluster == UNKNOWN ? added : added.setClusterDataLimit(cluster)).build();
+  }
+
+  /** Stops asking. The file is not written afterwards. */
+  @Override
+  public synchronized void close() {
+    isClosed = true;
+    polling.shutdownNow();
+  }
+}

@@ -1,0 +1,166 @@
+package io.ratiskv.service.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.protocol.v1.BootstrapState;
+import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.monitor.DiskUsage;
+import io.ratiskv.statemachine.EngineStatus;
+import io.ratiskv.statemachine.StorageConfig.Engine;
+import io.ratiskv.statemachine.core.Database;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests three servers whose disks allow 10, 20 and 30 GiB of data. */
+class DefaultDataLimitTest {
+  private static final long GIB = 1 << 30;
+
+  @TempDir Path directory;
+  private final Server n1 = new Server("n1", 31 * GIB);
+  private final Server n2 = new Server("n2", 61 * GIB);
+  private final Server n3 = new Server("n3", 91 * GIB);
+  private final List<Server> servers = List.of(n1, n2, n3);
+
+  private final class Server {
+    final String id;
+    long free;
+    long capacity;
+    Engine engine = Engine.ROCKSDB;
+    ServiceLimits limits = ServiceLimits.DEFAULT;
+    boolean isOldRelease;
+    DefaultDataLimit running;
+    long derived;
+
+    Server(String id, long free) {
+      this.id = id;
+      this.free = free;
+      this.capacity = free;
+    }
+
+    void start() {
+      stop();
+      EngineStatus status = new EngineStatus(engine, 0, Database.Counters.NONE, 0);
+      running =
+          new DefaultDataLimit(
+              limits,
+              directory.resolve(id),
+              () -> new DiskUsage.Sizes(0, free, capacity, status),
+              () -> servers.stream().filter(each -> !each.id.equals(id)).map(Server::ask).toList(),
+              bytes -> derived = bytes);
+    }
+
+    void stop() {
+      if (running != null) {
+        running.close();
+      }
+      running = null;
+      derived = 0;
+    }
+
+    Optional<BootstrapState> ask() {
+      BootstrapState bare = BootstrapState.getDefaultInstance();
+      return Optional.ofNullable(running).map(limit -> isOldRelease ? bare : limit.addTo(bare));
+    }
+  }
+
+  @BeforeEach
+  void start() {
+    servers.forEach(Server::start);
+  }
+
+  /** Lets these servers ask the others, and returns their limits in GiB. */
+  private static List<Long> update(Server... asking) {
+    List.of(asking).forEach(server -> server.running.update());
+    return List.of(asking).stream().map(server -> server.derived / GIB).toList();
+  }
+
+  @Test
+  void theSmallestDiskDecidesOnceAllMembersHaveResponded() {
+    n3.stop();
+    assertThat(update(n1, n2)).containsOnly(0L);
+
+    n3.start();
+
+    assertThat(update(n1, n2, n3)).containsOnly(10L);
+  }
+
+  @Test
+  void aMemberWithTheMemoryEngineOrAnOlderReleaseKeepsTheDefaultOfTheHeapEvenWhileItIsDown() {
+    assertThat(update(n1, n2, n3)).containsOnly(10L);
+    n3.engine = Engine.MEMORY;
+    n3.start();
+    assertThat(update(n1, n2)).containsOnly(0L);
+    n3.stop();
+    assertThat(update(n1, n2)).containsOnly(0L);
+
+    n3.engine = Engine.ROCKSDB;
+    n3.isOldRelease = true;
+    n3.start();
+
+    assertThat(update(n1, n2)).containsOnly(0L);
+  }
+
+  @Test
+  void theLimitSurvivesARestartOfAllServersWhileOneStaysDown() {
+    update(n1, n2, n3);
+    n1.stop();
+    n2.start();
+    n3.start();
+
+    assertThat(n2.derived).isEqualTo(10 * GIB);
+    assertThat(update(n2, n3)).containsOnly(10L);
+  }
+
+  @Test
+  void aServerWithoutItsFileLearnsTheLimitFromAnother() throws IOException {
+    update(n1, n2, n3);
+    n1.stop();
+    Files.writeString(directory.resolve("n3"), "garbage");
+    n3.start();
+
+    assertThat(update(n2, n3)).containsOnly(10L);
+  }
+
+  @Test
+  void aServerThatMissedAChangeToTheMemoryEngineLearnsItFromAnother() {
+    update(n1, n2, n3);
+    n1.stop();
+    n3.engine = Engine.MEMORY;
+    n3.start();
+    update(n2);
+    n3.stop();
+    n1.start();
+
+    assertThat(update(n1, n2)).containsOnly(0L);
+  }
+
+  @Test
+  void theLimitFollowsTheSizeOfADiskButNotItsOtherFiles() {
+    n1.free = 4 * GIB;
+    n1.capacity = 100 * GIB;
+    assertThat(update(n1, n2, n3)).containsOnly(10L);
+
+    n1.free = 46 * GIB;
+    assertThat(update(n1, n2, n3)).containsOnly(15L);
+
+    n1.free = 7 * GIB;
+    n1.capacity = 7 * GIB;
+    assertThat(update(n1, n2, n3)).containsOnly(2L);
+  }
+
+  @Test
+  void aConfiguredLimitIsNotReplacedAndBoundsTheDefaultOfTheOthers() {
+    update(n1, n2, n3);
+    n3.limits = ServiceLimits.DEFAULT.withDataBytes(5 * GIB);
+    n3.start();
+
+    assertThat(n3.derived).isZero();
+    assertThat(update(n1, n2)).containsOnly(5L);
+  }
+}
