@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
@@ -121,21 +120,19 @@ final class RocksDatabase implements Database {
 
   @Override
   public void compact() {
-    RocksDBException failure =
-        guard.<@Nullable RocksDBException>call(
-            () -> {
-              try {
-                db.compactRange(db.getDefaultColumnFamily(), null, null, settings.compaction);
-                return null;
-              } catch (RocksDBException e) {
-                return e;
-              }
-            });
-    if (failure != null) {
-      // After a cancellation or on a full disk, all data is still readable.
-      StorageException converted = guard.convert(failure);
-      throw converted.isCorruption() ? guard.report(failure) : converted;
-    }
+    guard.run(
+        () -> {
+          try {
+            db.compactRange(db.getDefaultColumnFamily(), null, null, settings.compaction);
+          } catch (RocksDBException e) {
+            // After a cancellation or on a full disk, all data is still readable: do not report it.
+            StorageException converted = guard.convert(e);
+            if (!converted.isCorruption()) {
+              throw converted;
+            }
+            throw e;
+          }
+        });
   }
 
   @Override

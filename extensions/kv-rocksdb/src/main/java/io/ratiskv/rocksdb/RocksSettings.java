@@ -46,11 +46,14 @@ final class RocksSettings implements AutoCloseable {
           TOMBSTONE_WINDOW, TOMBSTONE_WINDOW / 2, /* deletion_ratio= */ 0);
   final Options options = newOptions();
 
-  /** For a compaction of all files. The last level too may hold rows that a base once needed. */
+  /**
+   * For a compaction of all files. The last level too may hold rows that a base once needed, even
+   * in files that an automatic compaction finishes meanwhile.
+   */
   final CompactRangeOptions compaction =
       new CompactRangeOptions()
           .setExclusiveManualCompaction(false)
-          .setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+          .setBottommostLevelCompaction(BottommostLevelCompaction.kForce);
 
   /** Only counters: without histograms, RocksDB does not read the clock for each call. */
   final Statistics statistics = new Statistics(EnumSet.allOf(HistogramType.class));
