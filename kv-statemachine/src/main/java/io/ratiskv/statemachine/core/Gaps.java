@@ -126,7 +126,7 @@ final class Gaps {
   }
 
   private static long heapBytes(Bytes from, Gap gap) {
-    return OVERHEAD_BYTES + from.length() + gap.end().length();
+    return (long) OVERHEAD_BYTES + from.length() + gap.end().length();
   }
 
   /** Returns the estimated heap usage, in bytes. */
