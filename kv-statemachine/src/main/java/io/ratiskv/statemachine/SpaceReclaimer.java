@@ -41,7 +41,7 @@ final class SpaceReclaimer {
   private int busyChecks;
 
   private boolean isCompacting;
-  private boolean isAutomatic = true;
+  private boolean isAutomatic;
   private boolean wasLow;
   private boolean hasSealed;
   private boolean hasWarned;
@@ -151,12 +151,13 @@ final class SpaceReclaimer {
   private void compactIfItFits(DiskSpace now, DiskState.Kept kept) {
     long keptBytes = Math.min(now.database(), kept.latestBytes() + kept.pinnedBytes());
     if (now.canCompact(keptBytes)) {
+      long oldPeak = peakBytes;
       peakBytes = kept.largestBytes();
       dueChecks = 0;
       hasSealed = false;
       hasWarned = false;
       isCompacting = true;
-      compactions.execute(() -> compact(now.database()));
+      compactions.execute(() -> compact(now.database(), oldPeak));
     } else if (!hasWarned) {
       hasWarned = true;
       LOG.warn(
@@ -167,7 +168,7 @@ final class SpaceReclaimer {
     }
   }
 
-  private void compact(long bytesBefore) {
+  private void compact(long bytesBefore, long oldPeak) {
     try {
       database.compact();
       LOG.info(
@@ -177,6 +178,9 @@ final class SpaceReclaimer {
     } catch (StorageException e) {
       // The database itself reports a failure that the server cannot survive.
       LOG.info("a compaction ended early: {}", e.getMessage());
+      synchronized (this) {
+        peakBytes = Math.max(peakBytes, oldPeak);
+      }
     } finally {
       synchronized (this) {
         isCompacting = false;

@@ -68,6 +68,8 @@ final class RocksSettings implements AutoCloseable {
     options
         .setCreateIfMissing(creates)
         .setErrorIfExists(creates)
+        // A compaction at startup could fill the disk, and RocksDB would then refuse others.
+        .setDisableAutoCompactions(!creates)
         .setStatistics(statistics)
         .setMergeOperator(append)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)

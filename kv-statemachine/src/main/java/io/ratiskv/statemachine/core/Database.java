@@ -25,7 +25,7 @@ public interface Database extends AutoCloseable {
    */
   default void compact() {}
 
-  /** Sets whether writes start compactions, as they do initially. Thread-safe. */
+  /** Sets whether writes start compactions; initially only in a new database. Thread-safe. */
   default void setAutomaticCompaction(boolean isEnabled) {}
 
   /** Returns the counters since the database was opened. Thread-safe. */
