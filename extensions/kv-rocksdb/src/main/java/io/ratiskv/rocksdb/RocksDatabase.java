@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.TickerType;
@@ -122,6 +123,37 @@ final class RocksDatabase implements Database {
   }
 
   @Override
+  public void compact() {
+    guard.run(
+        () -> {
+          try {
+            db.compactRange(db.getDefaultColumnFamily(), null, null, settings.compaction);
+          } catch (RocksDBException e) {
+            // After a cancellation or on a full disk, all data is still readable: do not report it.
+            StorageException converted = guard.convert(e);
+            if (!converted.isCorruption()) {
+              throw converted;
+            }
+            throw e;
+          }
+        });
+  }
+
+  @Override
+  public void setAutomaticCompaction(boolean isEnabled) {
+    MutableColumnFamilyOptions options =
+        MutableColumnFamilyOptions.builder().setDisableAutoCompactions(!isEnabled).build();
+    guard.run(
+        () -> {
+          try {
+            db.setOptions(options);
+          } catch (RocksDBException e) {
+            // On a full disk, the option takes effect although RocksDB cannot record it in a file.
+          }
+        });
+  }
+
+  @Override
   public Counters counters() {
     return guard.call(
         () ->
@@ -133,6 +165,8 @@ final class RocksDatabase implements Database {
 
   @Override
   public void close() {
+    // The guard waits for a compaction in progress.
+    settings.cancelCompaction();
     guard.close(
         () -> {
           db.close();
