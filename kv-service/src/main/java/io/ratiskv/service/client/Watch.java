@@ -1,5 +1,9 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.statemachine.core.WatchedRanges;
+import io.ratiskv.statemachine.core.WatchCursor;
+import io.ratiskv.statemachine.core.KeyRange;
+import io.ratiskv.statemachine.core.Bytes;
 import io.ratiskv.protocol.v1.Change;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
@@ -12,39 +16,43 @@ import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.statemachine.core.ChangeHistory;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Value;
-import java.util.List;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watch. It has no queue: if its client is slow, the watch keeps its position in the change
- * history and resumes there when the client is ready. If the history has discarded that position,
- * the watch resends the full state, or fails if the client asked only for changes.
+ * One watch. It sends the changes at its {@link WatchCursor} as fast as its client reads them. If
+ * it has lost its position, it resends the full state, or fails if the client asked only for
+ * changes.
  */
 final class Watch extends RangeCalls.Call<WatchReply> {
   /** The approximate size of a reply; a single large value may exceed it. */
   private static final int REPLY_BYTES = 32 << 10;
 
+  /** The most replies that a watch sends before it yields the shared thread to the others. */
+  private static final int REPLIES_PER_TURN = 8;
+
   private final Watches watches;
   private final Authorizer access;
+  private final KeyRange keys;
   private final boolean withPrevious;
 
-  private enum Step {
-    /** Waiting for the committer to confirm leadership and provide the state. */
-    AWAITING_STATE,
-    /** Sending the initial state, or changes that other watches have already received. */
-    CATCHING_UP,
-    /** Caught up: receives new changes as {@link Watches} dispatches them. */
-    CURRENT
-  }
+  /** Null while the watch waits for the committer to confirm leadership and provide the state. */
+  private @Nullable Source source;
 
-  private Step step = Step.AWAITING_STATE;
+  private record Source(ChangeHistory history, WatchCursor cursor) {}
+
+  /** Whether the client is due a reply with the version, even if there are no changes. */
+  private boolean isProgressDue;
+
+  /** Whether the last reply ended inside an operation. */
+  private boolean isInOperation;
+
+  private boolean isTurnScheduled;
 
   /** The unsent pages of the initial state; null unless the state is being sent. */
   private @Nullable ScanPages pages;
 
-  /** The position in the change history before which all changes were sent to the client. */
+  /** The position in the change history after the last change that was sent. */
   private long position;
 
   /** The version up to which the client is current, once any initial state has been sent. */
@@ -53,7 +61,6 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   /** The cluster epoch that the client's version belongs to. */
   private long epoch;
 
-  private long clusterEpoch;
   private WatchRequest.Start start;
   private AccessRules rules;
 
@@ -74,74 +81,109 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     this.watches = watches;
     this.access = access;
     this.rules = access.rules();
+    this.keys = new KeyRange(Bytes.copyOf(request.getFrom()), Bytes.copyOf(request.getEnd()));
     this.withPrevious = request.getWithPrevious();
     this.version = request.getAfterVersion();
     this.epoch = request.getEpoch();
     this.start = request.getStart();
   }
 
-  boolean matches(ByteString key) {
-    var order = ByteString.unsignedLexicographicalComparator();
-    return order.compare(key, range.getFrom()) >= 0
-        && (range.getEnd().isEmpty() || order.compare(key, range.getEnd()) < 0);
-  }
-
   @Override
   public void serve(KvState state) {
     ChangeHistory history = state.history();
+    long now = state.version();
     if (start == WatchRequest.Start.NEXT_CHANGE) {
       start = WatchRequest.Start.CHANGES;
-      version = state.version();
+      version = now;
       epoch = state.clusterEpoch();
     }
     boolean isStateWanted = start == WatchRequest.Start.STATE;
     boolean resumes = (version > 0 || !isStateWanted) && epoch == state.clusterEpoch();
-    long next = resumes ? history.after(version) : ChangeHistory.UNKNOWN;
-    if (next != ChangeHistory.UNKNOWN) {
-      later(() -> begin(state, next, version, null));
-    } else if (isStateWanted) {
+    long after = resumes ? version : WatchedRanges.NO_VERSION;
+    // Only the watch thread knows whether the range still has what the history has evicted.
+    ScanPages found =
+        isStateWanted && !history.covers(after, keys) ? new ScanPages(range, state) : null;
+    WatchCursor cursor =
+        history
+            .watched()
+            .open(keys, withPrevious, after, watches.heapBudget / 2, () -> run(this::proceed));
+    Source opened = new Source(history, cursor);
+    Runnable begin = () -> begin(opened, state.clusterEpoch(), now, found);
+    watches.thread.execute(() -> watches.follow(history));
+    if (found == null) {
+      later(begin);
+    } else {
+      later(found, begin);
+    }
+    watches.thread.execute(
+        () -> {
+          if (ended) {
+            close(opened);
+          }
+        });
+  }
+
+  private void begin(Source opened, long clusterEpoch, long now, @Nullable ScanPages found) {
+    if (!watches.register(this)) {
+      return;
+    }
+    if (opened.cursor.isResumed()) {
+      closeView();
+    } else if (found != null) {
       if (version > 0) {
         watches.restarts.incrementAndGet();
       }
-      ScanPages found = new ScanPages(range, state);
-      long end = history.end();
-      long now = state.version();
-      later(found, () -> begin(state, end, now, found));
-    } else {
-      refused(
+      pages = found;
+      version = now;
+      epoch = clusterEpoch;
+      position = 0;
+      isInOperation = false;
+    } else if (!opened.cursor.isLost()) {
+      end(
           Refusals.of(
               Code.CHANGES_FORGOTTEN,
               "the change history no longer reaches back to the requested position"));
+      return;
     }
-  }
-
-  private void begin(KvState state, long next, long known, @Nullable ScanPages found) {
-    if (watches.follow(this, state.history())) {
-      step = Step.CATCHING_UP;
-      position = next;
-      version = known;
-      pages = found;
-      clusterEpoch = state.clusterEpoch();
-      sentNanos = System.nanoTime();
-      proceed();
-    }
+    source = opened;
+    isProgressDue = true;
+    sentNanos = System.nanoTime();
+    proceed();
   }
 
   @Override
   void proceed() {
-    ChangeHistory history = watches.history;
-    if (step != Step.CATCHING_UP || history == null || !out.isReady()) {
-      return;
+    for (int i = 0; i < REPLIES_PER_TURN; i++) {
+      if (source == null || !out.isReady() || !sendNext(source)) {
+        return;
+      }
     }
+    if (!isTurnScheduled) {
+      isTurnScheduled = true;
+      later(
+          () -> {
+            isTurnScheduled = false;
+            proceed();
+          });
+    }
+  }
+
+  /** Sends the next reply. Returns false if there is none. */
+  private boolean sendNext(Source from) {
     if (pages != null) {
       sendState(pages);
+    } else if (from.cursor.isLost()) {
+      restart();
+    } else if (peek(from.cursor) != null) {
+      sendChanges(from);
+    } else if (isProgressDue) {
+      isProgressDue = false;
+      version = from.history.watched().version();
+      send(WatchReply.newBuilder().setVersion(version));
     } else {
-      catchUp(history);
+      return false;
     }
-    if (step == Step.CATCHING_UP) {
-      // Yield the shared thread to other watches before continuing.
-      later(this::proceed);
-    }
+    return true;
   }
 
   private void sendState(ScanPages from) {
@@ -156,76 +198,46 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     send(reply);
   }
 
-  private void catchUp(ChangeHistory history) {
-    ChangeHistory.Slice slice = history.from(position);
-    if (slice == null) {
-      step = Step.AWAITING_STATE;
-      Refusal.Builder refusal = watches.committer.offer(this);
-      if (refusal != null) {
-        end(refusal);
-      }
-      return;
-    }
-    List<ChangeHistory.Change> missed =
-        slice.changes().stream().filter(each -> matches(each.key().toByteString())).toList();
-    if (send(missed, slice) && position >= watches.position) {
-      step = Step.CURRENT;
-      if (missed.isEmpty()) {
-        sendProgress();
-      }
+  /** Starts again after the last complete version, which the change history may still cover. */
+  private void restart() {
+    source = null;
+    Refusal.Builder refusal = watches.committer.offer(this);
+    if (refusal != null) {
+      end(refusal);
     }
   }
 
-  /** Sends new changes in this watch's range, if the watch is caught up. */
-  void changed(List<ChangeHistory.Change> changes, ChangeHistory.Slice slice) {
-    if (step == Step.CURRENT) {
-      // While catching up, this watch may have read past the shared position.
-      List<ChangeHistory.Change> unsent =
-          changes.stream().filter(each -> each.position() >= position).toList();
-      if (!unsent.isEmpty() && !send(unsent, slice)) {
-        step = Step.CATCHING_UP;
-      }
+  /** Returns the next unsent change. After a restart, the first ones may have been sent. */
+  private ChangeHistory.@Nullable Change peek(WatchCursor cursor) {
+    ChangeHistory.Change next = cursor.peek();
+    while (next != null && next.position() < position) {
+      cursor.advance();
+      next = cursor.peek();
     }
+    return next;
   }
 
-  /** Returns to catching up, because the history discarded changes before they were dispatched. */
-  void missed() {
-    if (step == Step.CURRENT) {
-      step = Step.CATCHING_UP;
-      proceed();
-    }
-  }
-
-  /** Sends changes while the client is ready. Returns whether all were sent. */
-  private boolean send(List<ChangeHistory.Change> changes, ChangeHistory.Slice slice) {
-    int next = 0;
-    while (next < changes.size()) {
-      if (!out.isReady()) {
-        position = changes.get(next).position();
-        return false;
+  private void sendChanges(Source from) {
+    WatchReply.Builder reply = WatchReply.newBuilder();
+    boolean finishesOperation = isInOperation;
+    long bytes = 0;
+    ChangeHistory.Change next = from.cursor.peek();
+    while (next != null && bytes < REPLY_BYTES && (isInOperation || !finishesOperation)) {
+      ChangeHistory.Change last = next;
+      Change change = change(last);
+      reply.addChanges(change);
+      bytes += change.getSerializedSize();
+      position = last.position() + 1;
+      from.cursor.advance();
+      next = from.cursor.peek();
+      isInOperation = next != null && next.version() == last.version();
+      if (!isInOperation) {
+        version = next == null ? from.history.watched().version() : last.version();
       }
-      WatchReply.Builder reply = WatchReply.newBuilder();
-      ChangeHistory.Change last;
-      long bytes = 0;
-      do {
-        last = changes.get(next);
-        Change change = change(last);
-        reply.addChanges(change);
-        bytes += change.getSerializedSize();
-        next++;
-      } while (next < changes.size() && bytes < REPLY_BYTES);
-      if (next == changes.size()) {
-        version = slice.version();
-        reply.setVersion(version);
-      } else if (changes.get(next).version() > last.version()) {
-        version = last.version();
-        reply.setVersion(version);
-      }
-      watches.changes.addAndGet(reply.getChangesCount());
-      send(reply);
     }
-    position = slice.end();
-    return true;
+    isProgressDue = false;
+    watches.changes.addAndGet(reply.getChangesCount());
+    send(isInOperation ? reply : reply.setVersion(version));
   }
 
   private Change change(ChangeHistory.Change from) {
@@ -237,20 +249,15 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     } else {
       change.setValue(value.toByteString());
     }
-    Value previous = withPrevious ? from.previous() : null;
+    Value previous = from.previous();
     if (previous != null) {
       change.setPreviousVersion(previous.version()).setPreviousValue(previous.toByteString());
     }
     return change.build();
   }
 
-  private void sendProgress() {
-    version = Math.max(version, watches.version);
-    send(WatchReply.newBuilder().setVersion(version));
-  }
-
   private void send(WatchReply.Builder reply) {
-    send(reply.setEpoch(clusterEpoch).build());
+    send(reply.setEpoch(epoch).build());
   }
 
   @Override
@@ -265,8 +272,12 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     }
     long progressNanos = watches.progress.toNanos();
     long silentNanos = System.nanoTime() - sentNanos;
-    if (step == Step.CURRENT && silentNanos >= progressNanos && out.isReady()) {
-      sendProgress();
+    if (source != null && pages == null) {
+      // With an older version than the history covers, the client could not resume elsewhere.
+      if (silentNanos >= progressNanos || !source.history.covers(version, keys)) {
+        isProgressDue = true;
+        proceed();
+      }
     } else if (pages != null && silentNanos >= 4 * progressNanos) {
       // Unsent state pages retain overwritten values, so a stalled client must not keep them.
       end(
@@ -290,7 +301,14 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   @Override
   void end() {
     pages = null;
-    watches.ended(this);
+    if (source != null) {
+      close(source);
+      source = null;
+    }
     super.end();
+  }
+
+  private static void close(Source opened) {
+    opened.history.watched().close(opened.cursor, System.nanoTime());
   }
 }

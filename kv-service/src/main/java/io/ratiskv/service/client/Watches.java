@@ -1,5 +1,6 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.statemachine.core.WatchedRanges;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
@@ -7,30 +8,21 @@ import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.statemachine.core.ChangeHistory;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the watches of all clients. One thread reads each change once from the {@link
- * ChangeHistory}, and sends it to the matching watches. The only cost to the apply thread is waking
- * that thread, unless it polls under heavy load. The public methods are thread-safe.
+ * Serves the watches of all clients. One thread sorts each change into the {@link WatchedRanges},
+ * and sends it to their watches. The apply thread only hands it the changes and wakes it, unless it
+ * polls under heavy load. The public methods are thread-safe.
  */
 public final class Watches extends RangeCalls<Watch> {
   /**
    * The default interval at which an idle watch is sent the server's current version. A watch is
-   * closed if its client stops reading the initial state for four intervals.
+   * closed if its client stops reading the initial state for four intervals, and a change is kept
+   * for a watch for as long.
    */
   public static final Duration PROGRESS = Duration.ofSeconds(15);
 
@@ -44,17 +36,11 @@ public final class Watches extends RangeCalls<Watch> {
   final AtomicLong changes = new AtomicLong();
   final AtomicLong restarts = new AtomicLong();
 
-  /** The open watches by key prefix. Confined to the watch thread, as are all fields below. */
-  private final Index<Watch> index = new Index<>();
+  /** The history that all open watches read. Confined to the watch thread, as are those below. */
+  private @Nullable ChangeHistory history;
 
-  /** The change history that all open watches read. */
-  @Nullable ChangeHistory history;
-
-  /** The position in the history before which all changes were dispatched to the watches. */
-  long position;
-
-  /** The store's version at {@link #position}. */
-  long version;
+  /** The most heap that the data has used, in bytes. */
+  private long peakHeapBytes;
 
   private boolean isPollScheduled;
 
@@ -79,64 +65,45 @@ public final class Watches extends RangeCalls<Watch> {
     }
   }
 
-  /**
-   * Subscribes a new or restarted watch to a change history. Called only by the watch thread.
-   *
-   * @return false if the watch was closed instead
-   */
-  boolean follow(Watch watch, ChangeHistory of) {
+  /** Places a new cursor of a change history. Called only by the watch thread. */
+  void follow(ChangeHistory of) {
     if (of != history) {
       // A snapshot install replaced the history, so this server was a follower in between.
-      endAll(committer.raft().notLeader());
-    }
-    if (open.isEmpty()) {
+      closeAll();
       history = of;
-      position = of.end();
-      version = 0;
     }
-    if (watch.ended || !register(watch)) {
-      return false;
-    }
-    index.add(watch.range.getFrom(), watch.range.getEnd(), watch);
     dispatch();
-    return true;
   }
 
-  void ended(Watch watch) {
-    index.remove(watch.range.getFrom(), watch.range.getEnd(), watch);
+  private void closeAll() {
+    endAll(committer.raft().notLeader());
+    if (history != null) {
+      history.watched().clear();
+    }
   }
 
-  /** Reads the next changes from the history, and sends them to the matching watches. */
+  /** Sends the new changes to the watches, and arranges to run again when there are more. */
   private void dispatch() {
     ChangeHistory from = history;
-    if (from == null || open.isEmpty()) {
+    if (from == null || !from.watched().isActive()) {
       return;
     }
-    ChangeHistory.Slice slice = from.from(position);
-    if (slice == null) {
-      position = from.end();
-      open.forEach(watch -> watch.run(watch::missed));
-      dispatch();
-      return;
-    }
-    Map<Watch, List<ChangeHistory.Change>> changesByWatch = new LinkedHashMap<>();
-    for (ChangeHistory.Change change : slice.changes()) {
-      ByteString key = change.key().toByteString();
-      for (Watch watch : index.candidates(key)) {
-        if (watch.matches(key)) {
-          changesByWatch.computeIfAbsent(watch, first -> new ArrayList<>()).add(change);
-        }
-      }
-    }
-    position = slice.end();
-    version = slice.version();
-    changesByWatch.forEach((watch, found) -> watch.run(() -> watch.changed(found, slice)));
-    if (slice.changes().size() < POLL_CHANGES) {
-      from.await(position, () -> thread.execute(this::dispatch));
+    if (from.watched().dispatch(System.nanoTime(), this::freeHeapBytes) < POLL_CHANGES) {
+      from.await(from.watched().position(), () -> thread.execute(this::dispatch));
     } else if (!isPollScheduled) {
       isPollScheduled = true;
       var unused = thread.schedule(this::pollAgain, POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
+  }
+
+  /**
+   * Returns the heap that unsent changes may use: about a quarter of it, plus what deletions
+   * have freed. The old values of a deletion therefore fit however large they are.
+   */
+  private long freeHeapBytes() {
+    long used = committer.raft().state().heapBytes();
+    peakHeapBytes = Math.max(peakHeapBytes, used);
+    return heapBudget / 2 + peakHeapBytes - used;
   }
 
   private void pollAgain() {
@@ -147,9 +114,12 @@ public final class Watches extends RangeCalls<Watch> {
   @Override
   void check() {
     if (!committer.raft().isLeader() || committer.raft().state().history() != history) {
-      endAll(committer.raft().notLeader());
+      closeAll();
     }
     dispatch();
+    if (history != null) {
+      history.watched().expire(System.nanoTime() - 4 * progress.toNanos());
+    }
     super.check();
   }
 
@@ -158,62 +128,8 @@ public final class Watches extends RangeCalls<Watch> {
     return changes.get();
   }
 
-  /** Returns how often a watch resent the full state because the history lacked its position. */
+  /** Returns how often a watch resent the full state because it had lost its position. */
   public long restarts() {
     return restarts.get();
-  }
-
-  /**
-   * Finds the watches that may match a key without visiting all watches. Each watch is indexed by
-   * the prefix that all keys in its range share. Not thread-safe.
-   *
-   * @param <W> the watch type
-   */
-  static final class Index<W> {
-    /** The watches by prefix length, then by prefix. */
-    private final NavigableMap<Integer, Map<ByteString, Set<W>>> watches = new TreeMap<>();
-
-    void add(ByteString from, ByteString end, W watch) {
-      ByteString prefix = prefix(from, end);
-      watches
-          .computeIfAbsent(prefix.size(), length -> new HashMap<>())
-          .computeIfAbsent(prefix, each -> new LinkedHashSet<>())
-          .add(watch);
-    }
-
-    void remove(ByteString from, ByteString end, W watch) {
-      ByteString prefix = prefix(from, end);
-      watches.computeIfPresent(
-          prefix.size(),
-          (length, ofLength) -> {
-            ofLength.computeIfPresent(
-                prefix, (each, same) -> same.remove(watch) && same.isEmpty() ? null : same);
-            return ofLength.isEmpty() ? null : ofLength;
-          });
-    }
-
-    /** Returns all watches whose range contains the key, and possibly a few others. */
-    List<W> candidates(ByteString key) {
-      List<W> found = new ArrayList<>();
-      watches
-          .headMap(key.size(), true)
-          .forEach(
-              (length, ofLength) ->
-                  found.addAll(ofLength.getOrDefault(key.substring(0, length), Set.of())));
-      return found;
-    }
-
-    private static ByteString prefix(ByteString from, ByteString end) {
-      int shared = 0;
-      int most = Math.min(from.size(), end.size());
-      while (shared < most && from.byteAt(shared) == end.byteAt(shared)) {
-        shared++;
-      }
-      boolean isPrefix =
-          shared + 1 == from.size()
-              && shared + 1 == end.size()
-              && from.byteAt(shared) + 1 == end.byteAt(shared);
-      return isPrefix ? from : from.substring(0, shared);
-    }
   }
 }

@@ -1,5 +1,6 @@
 package io.ratiskv.service.client;
 
+import java.util.concurrent.TimeUnit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -119,13 +120,13 @@ class WatchTest {
   private FakeCall<WatchReply> begin(WatchRequest.Builder request) throws InterruptedException {
     FakeCall<WatchReply> call = call(request);
     raft.nextLeadershipCheck().accept(0);
-    await().until(() -> hasProgress(call));
+    await().until(() -> isCurrent(call));
     return call;
   }
 
-  private static boolean hasProgress(FakeCall<WatchReply> call) {
+  private boolean isCurrent(FakeCall<WatchReply> call) {
     return call.sent().stream()
-        .anyMatch(reply -> !reply.getIsState() && reply.getChangesCount() == 0);
+        .anyMatch(reply -> !reply.getIsState() && reply.getVersion() == raft.state().version());
   }
 
   /** Returns the events received, such as "state b/1=2", "4 b/1=x" (put) and "5 b/1" (delete). */
@@ -273,23 +274,113 @@ class WatchTest {
   }
 
   @Test
-  void aClientThatFallsBehindTheHistoryReceivesTheFullStateAgain() throws Exception {
+  void aClientThatFallsTooFarBehindReceivesTheFullStateAgain() throws Exception {
     FakeCall<WatchReply> slow = begin(range().setAfterVersion(3));
     slow.setReady(false);
     write(put("b/1", "missed"));
-    for (int i = 0; i < 20; i++) {
-      write(put("a", "x".repeat(1 << 20)));
+    for (int i = 0; i < 64; i++) {
+      write(put("b/2", "x".repeat(1 << 20)));
     }
     write(put("b/2", "last"));
+    awaitDispatch();
 
     slow.setReady(true);
     raft.nextLeadershipCheck().accept(0);
     awaitEvents(slow, "state b/1=missed", "state b/2=last");
     assertThat(watches.restarts()).isEqualTo(1);
     write(put("b/2", "next"));
-    awaitEvents(slow, "state b/1=missed", "state b/2=last", "26 b/2=next");
+    awaitEvents(slow, "state b/1=missed", "state b/2=last", "70 b/2=next");
 
     awaitEvents(begin(range().setAfterVersion(3)), "state b/1=missed", "state b/2=next");
+  }
+
+  private void awaitDispatch() throws Exception {
+    watches.thread.submit(watches::check).get();
+  }
+
+  /** Writes more than the change history holds. */
+  private void flood(String prefix) throws InterruptedException {
+    for (int i = 0; i < 6; i++) {
+      write(put(prefix + i, "x".repeat(1 << 20)));
+    }
+  }
+
+  private static Operation deleteRange(String from, String end) {
+    return Operation.newBuilder()
+        .setKind(Operation.Kind.DELETE_RANGE)
+        .setKey(ByteString.copyFromUtf8(from))
+        .setEnd(ByteString.copyFromUtf8(end))
+        .build();
+  }
+
+  private static WatchRequest.Builder changesAfter(long version) {
+    return range().setStart(WatchRequest.Start.CHANGES).setAfterVersion(version);
+  }
+
+  @Test
+  void aWatchReceivesAnEntryThatIsLargerThanTheHistory() throws Exception {
+    flood("b/large");
+    FakeCall<WatchReply> call = begin(changesAfter(9).setWithPrevious(true));
+
+    write(deleteRange("b/", "b0"));
+
+    await().untilAsserted(() -> assertThat(previous(call)).hasSize(8).contains("4 large", "9 large"));
+  }
+
+  @Test
+  void changesOutsideItsRangeDoNotCountAgainstASlowWatch() throws Exception {
+    FakeCall<WatchReply> slow = begin(changesAfter(3));
+    slow.setReady(false);
+    write(put("b/1", "x"));
+    flood("a");
+    write(deleteRange("a", "b"));
+    awaitDispatch();
+
+    slow.setReady(true);
+
+    awaitEvents(slow, "4 b/1=x");
+  }
+
+  @Test
+  void aWatchThatItsClientSuspendsResumesBeyondTheHistory() throws Exception {
+    FakeCall<WatchReply> quick = begin(changesAfter(3));
+    begin(changesAfter(3)).cancel();
+    await().until(() -> watches.open() == 1);
+    flood("b/large");
+    await().until(() -> events(quick).size() == 6);
+
+    FakeCall<WatchReply> resumed = call(changesAfter(3));
+    raft.nextLeadershipCheck().accept(0);
+
+    awaitEvents(resumed, events(quick).toArray(String[]::new));
+  }
+
+  @Test
+  void aWatchResumesOnAServerThatHasEvictedOnlyChangesOfOtherPrefixes() throws Exception {
+    flood("a");
+    write(put("b/1", "x"));
+    FakeCall<WatchReply> resumed = call(changesAfter(3));
+    raft.nextLeadershipCheck().accept(0);
+
+    awaitEvents(resumed, "10 b/1=x");
+  }
+
+  @Test
+  void aChangesOnlyWatchFailsIfAChangeHasWaitedTooLongAndLeftTheHistory() throws Exception {
+    watches.close();
+    watches = watches(committer, 2, Duration.ofMillis(2));
+    FakeCall<WatchReply> slow = begin(changesAfter(3));
+    slow.setReady(false);
+    write(put("b/1", "x"));
+    flood("a");
+    awaitDispatch();
+    watches.thread.schedule(watches::check, 10, TimeUnit.MILLISECONDS).get();
+
+    slow.setReady(true);
+    raft.nextLeadershipCheck().accept(0);
+
+    assertThat(refusal(slow).getCode()).isEqualTo(Code.CHANGES_FORGOTTEN);
+    assertThat(events(slow)).isEmpty();
   }
 
   @Test

@@ -5,8 +5,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest changes to the store, in order, bounded in bytes. Watches read them. Changes have
- * consecutive positions, which are meaningful only within one history.
+ * The latest changes to the store, in order, bounded in bytes. Every server keeps them, so that a
+ * watch can resume there. Open watches receive all changes through {@link #watched}, however large.
+ * Changes have consecutive positions, which are meaningful only within one history.
  *
  * <p>The applying thread writes; it publishes the changes of a batch together. Any thread may call
  * the public methods, which hold a lock for a short time.
@@ -15,9 +16,6 @@ public final class ChangeHistory {
   /** The size limit, which is enough for the largest value plus the value that it replaces. */
   static final long MAX_BYTES = 4 << 20;
 
-  /** Returned by {@link #after} for a version that the history does not cover. */
-  public static final long UNKNOWN = -1;
-
   /**
    * The bytes counted for each change besides its key and values. The real overhead is a quarter of
    * this. It is overstated because many small changes keep replaced values alive for longer, and
@@ -25,8 +23,14 @@ public final class ChangeHistory {
    */
   private static final int CHANGE_BYTES = 512;
 
-  /** After this many changes, a slice ends at the next operation boundary. */
-  private static final int SLICE_CHANGES = 1000;
+  /** The heap that a change takes besides its key and values, in bytes. */
+  private static final int CHANGE_HEAP_BYTES = 160;
+
+  private final ChangeInbox inbox = new ChangeInbox();
+  private final WatchedRanges watched;
+
+  /** The version at which the history began. */
+  private final long start;
 
   /** The changes that are not published yet. Used only by the applying thread. */
   private final List<Change> unpublished = new ArrayList<>();
@@ -52,6 +56,12 @@ public final class ChangeHistory {
   /** The history contains every change after this version. */
   private long since;
 
+  /** Null until a change is evicted. */
+  private @Nullable EvictedPrefixes evicted;
+
+  /** The position after the changes whose base was last retired. */
+  private long retiredEnd;
+
   private long version;
   private long bytes;
   private @Nullable Runnable waiting;
@@ -71,18 +81,40 @@ public final class ChangeHistory {
       @Nullable Value value,
       @Nullable Value previous,
       boolean isExpired,
-      long bytes) {}
+      long bytes) {
+    Change withoutPrevious() {
+      return previous == null
+          ? this
+          : new Change(position, version, key, value, null, isExpired, bytes - replacedBytes());
+    }
 
-  /**
-   * Consecutive changes. A slice never ends inside a transaction.
-   *
-   * @param end the position after the last change
-   * @param version the version up to which the changes are complete
-   */
-  public record Slice(List<Change> changes, long end, long version) {}
+    /** Returns the length of the previous value; 0 if the new one shares its bytes. */
+    private int replacedBytes() {
+      return previous == null || (value != null && value.isAppended()) ? 0 : previous.length();
+    }
+
+    /** Returns the length of the key and the new value, or of only what an append added. */
+    long writtenBytes() {
+      return bytes - CHANGE_BYTES - replacedBytes();
+    }
+
+    /** Returns an estimate of the heap that the change retains, in bytes. */
+    long heapBytes() {
+      int stored = previous == null ? 0 : previous.storedLength();
+      return CHANGE_HEAP_BYTES + writtenBytes() + Math.max(0, replacedBytes() - stored);
+    }
+
+    /** Returns whether a value has bytes that are read from a base of the disk engine. */
+    boolean isStored() {
+      return (value != null && value.storedLength() > 0)
+          || (previous != null && previous.storedLength() > 0);
+    }
+  }
 
   /** Creates a history of the changes after a version. */
   ChangeHistory(long version) {
+    this.start = version;
+    this.watched = new WatchedRanges(this, inbox);
     this.since = version;
     this.version = version;
   }
@@ -100,9 +132,10 @@ public final class ChangeHistory {
         new Change(end + unpublished.size(), ofVersion, key, now, old, isExpired, kept));
     unpublishedBytes += kept;
     // A disk engine reads the old values, and one batch may delete more of them than the heap
-    // holds.
-    while (unpublishedBytes > MAX_BYTES) {
+    // holds. Watches need them all, which the batch's work limit bounds.
+    while (unpublishedBytes > MAX_BYTES && !inbox.isOpen()) {
       Change oldest = unpublished.get(dropped);
+      remember(oldest);
       unpublished.set(
           dropped++,
           new Change(
@@ -113,6 +146,9 @@ public final class ChangeHistory {
 
   /** Makes the changes up to a version visible to other threads. */
   void publish(long upTo) {
+    if (inbox.isOpen()) {
+      inbox.add(unpublished, upTo);
+    }
     Runnable woken = null;
     synchronized (this) {
       version = upTo;
@@ -147,24 +183,32 @@ public final class ChangeHistory {
     first++;
     bytes -= oldest.bytes();
     since = oldest.version();
+    remember(oldest);
+  }
+
+  private synchronized void remember(Change change) {
+    if (evicted == null) {
+      evicted = new EvictedPrefixes();
+    }
+    evicted.add(change.key(), change.version());
   }
 
   /**
-   * Evicts the changes up to the last one before {@code position} that has a value with stored
-   * bytes, because those bytes will no longer be readable.
+   * Releases a base that a seal has replaced, as soon as no watch needs it. Only the changes before
+   * {@code position} may have bytes stored in it; those are evicted, with all earlier ones.
    */
-  synchronized void evictStoredBefore(long position) {
+  synchronized void retire(Base base, long position) {
     long last = position - 1;
-    while (last >= first && !isStored(at(last).value()) && !isStored(at(last).previous())) {
+    while (last >= first && !at(last).isStored()) {
       last--;
     }
     while (first <= last) {
       evictOldest();
     }
-  }
-
-  private static boolean isStored(@Nullable Value value) {
-    return value != null && value.storedLength() > 0;
+    if (!inbox.add(new ChangeInbox.OldBase(base, retiredEnd, position))) {
+      base.release();
+    }
+    retiredEnd = position;
   }
 
   private int index(long position) {
@@ -189,39 +233,43 @@ public final class ChangeHistory {
     return bytes;
   }
 
-  /** Returns the position of the first change after a version, or {@link #UNKNOWN}. */
-  public synchronized long after(long known) {
-    if (known < since || known > version) {
-      return UNKNOWN;
-    }
-    long low = first;
-    long high = end;
-    while (low < high) {
-      long middle = (low + high) >>> 1;
-      if (at(middle).version() > known) {
-        high = middle;
-      } else {
-        low = middle + 1;
-      }
-    }
-    return low;
+  /** Returns the version up to which the changes are published. */
+  synchronized long version() {
+    return version;
+  }
+
+  /** Returns the changes that open watches have yet to send. */
+  public WatchedRanges watched() {
+    return watched;
   }
 
   /**
-   * Returns the next changes, starting at a position; null if that position was already evicted.
+   * Returns whether the history has all changes of a range after a version. It may return false
+   * although it has them, but only if it has evicted some later change.
    */
-  public synchronized @Nullable Slice from(long position) {
-    if (position < first) {
+  public synchronized boolean covers(long known, KeyRange range) {
+    return known >= start
+        && known <= version
+        && (known >= since || (evicted != null && known >= evicted.latest(range.prefix())));
+  }
+
+  /**
+   * Returns all changes after a version that the history has, also those outside a range; null
+   * unless it {@linkplain #covers covers} that range.
+   */
+  synchronized @Nullable List<Change> changesAfter(long known, KeyRange range) {
+    if (!covers(known, range)) {
       return null;
     }
-    List<Change> changes = new ArrayList<>();
-    long next = position;
-    while (next < end
-        && (changes.size() < SLICE_CHANGES || at(next).version() == at(next - 1).version())) {
-      changes.add(at(next));
-      next++;
+    long from = end;
+    while (from > first && at(from - 1).version() > known) {
+      from--;
     }
-    return new Slice(changes, next, next == end ? version : at(next - 1).version());
+    List<Change> changes = new ArrayList<>();
+    for (; from < end; from++) {
+      changes.add(at(from));
+    }
+    return changes;
   }
 
   /**

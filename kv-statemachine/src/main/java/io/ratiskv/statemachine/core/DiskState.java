@@ -142,8 +142,7 @@ public final class DiskState {
 
   private synchronized void switchTo(Base next) {
     if (previous != null) {
-      store.history().evictStoredBefore(previousEnd);
-      previous.release();
+      store.history().retire(previous, previousEnd);
     }
     previous = base;
     previousEnd = store.history().end();

@@ -1,5 +1,7 @@
 package io.ratiskv.statemachine.core;
 
+import java.util.Arrays;
+
 /**
  * A half-open range of keys.
  *
@@ -12,5 +14,18 @@ public record KeyRange(Bytes from, Bytes end) {
   /** Returns whether a key that is not below {@code from} is in the range. */
   boolean reaches(Bytes key) {
     return end.length() == 0 || key.compareTo(end) < 0;
+  }
+
+  boolean contains(Bytes key) {
+    return key.compareTo(from) >= 0 && reaches(key);
+  }
+
+  /** Returns a prefix that all keys of the range share. */
+  Bytes prefix() {
+    if (end.length() > 0 && end.equals(from.prefixEnd(from.length()))) {
+      return from;
+    }
+    int shared = Arrays.mismatch(from.array(), end.array());
+    return shared < 0 ? from : from.head(shared);
   }
 }

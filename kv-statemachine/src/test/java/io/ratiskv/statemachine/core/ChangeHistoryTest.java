@@ -13,7 +13,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.protocol.Limits;
 import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -27,13 +26,7 @@ class ChangeHistoryTest {
    * Returns the changes after a version as text, such as "2 key=value", or "2 key" for a deletion.
    */
   private static List<String> after(ChangeHistory history, long version) {
-    List<String> found = new ArrayList<>();
-    ChangeHistory.Slice slice = history.from(history.after(version));
-    while (slice != null && !slice.changes().isEmpty()) {
-      slice.changes().forEach(change -> found.add(text(change)));
-      slice = history.from(slice.end());
-    }
-    return found;
+    return history.changesAfter(version, KeyRange.ALL).stream().map(ChangeHistoryTest::text).toList();
   }
 
   private static String text(ChangeHistory.Change change) {
@@ -61,7 +54,7 @@ class ChangeHistoryTest {
 
     assertThat(reference.get()).isNull();
     changes.publish(6);
-    assertThat(changes.after(2)).isEqualTo(ChangeHistory.UNKNOWN);
+    assertThat(changes.covers(2, KeyRange.ALL)).isFalse();
     assertThat(after(changes, 3)).containsExactly("4 k2", "5 k3", "6 k4");
   }
 
@@ -74,7 +67,7 @@ class ChangeHistoryTest {
         .containsExactly("1 a=1", "2 a=12", "4 n=7", "5 b=x", "6 a", "6 b");
     assertThat(after(history, 2)).containsExactly("4 n=7", "5 b=x", "6 a", "6 b");
     assertThat(after(history, 6)).isEmpty();
-    assertThat(history.after(7)).as("a version to come").isEqualTo(ChangeHistory.UNKNOWN);
+    assertThat(history.covers(7, KeyRange.ALL)).as("a version to come").isFalse();
   }
 
   @Test
@@ -94,10 +87,11 @@ class ChangeHistoryTest {
     }
     assertThat(history.bytes())
         .isBetween(ChangeHistory.MAX_BYTES - (1 << 20), ChangeHistory.MAX_BYTES);
-    assertThat(history.after(16)).isEqualTo(ChangeHistory.UNKNOWN);
-    assertThat(history.from(0)).isNull();
-    assertThat(history.after(17)).isEqualTo(17);
-    assertThat(history.from(17).version()).isEqualTo(20);
+    assertThat(history.covers(16, KeyRange.ALL)).isFalse();
+    assertThat(history.changesAfter(0, KeyRange.ALL)).isNull();
+    assertThat(history.changesAfter(17, KeyRange.ALL))
+        .extracting(ChangeHistory.Change::version)
+        .containsExactly(18L, 19L, 20L);
   }
 
   @Test
@@ -113,7 +107,7 @@ class ChangeHistoryTest {
   @Test
   void aChangeIncludesThePreviousValue() {
     client.send(put("k", "1"), append("k", "2"), put("k", "3"), delete("k"));
-    assertThat(history.from(0).changes())
+    assertThat(history.changesAfter(0, KeyRange.ALL))
         .extracting(change -> change.previous() == null ? null : change.previous().version())
         .containsExactly(null, 1L, 2L, 3L);
     long before = history.bytes();
@@ -123,22 +117,25 @@ class ChangeHistoryTest {
   }
 
   @Test
-  void aSliceOfTheHistoryNeverEndsInsideATransaction() {
-    for (int i = 0; i < 999; i++) {
-      client.send(put("k" + i, ""));
+  void theHistoryCoversAPrefixUntilItEvictsAChangeUnderThatPrefix() {
+    KeyRange orders = new KeyRange(Bytes.utf8("shop/orders/"), Bytes.utf8("shop/orders0"));
+    client.send(put("shop/orders/1", "paid"));
+    for (int i = 0; i < 10_000; i++) {
+      client.send(put("shop/cache/" + i, ""));
     }
-    client.send(all(put("a", ""), put("b", ""), put("c", "")), put("d", ""));
-    ChangeHistory.Slice slice = history.from(0);
-    assertThat(slice.changes()).hasSize(1002);
-    assertThat(slice.version()).isEqualTo(1000);
-    assertThat(history.from(slice.end()).changes()).hasSize(1);
+    client.send(put("shop/orders/2", "paid"));
+
+    assertThat(history.covers(0, orders)).isFalse();
+    assertThat(history.covers(1, KeyRange.ALL)).isFalse();
+    assertThat(history.covers(1, new KeyRange(Bytes.utf8("shop/a"), Bytes.utf8("shop/d")))).isFalse();
+    assertThat(history.changesAfter(1, orders)).last().extracting(ChangeHistoryTest::text).isEqualTo("10002 shop/orders/2=paid");
   }
 
   @Test
   void theHistoryOfARestoredStateStartsAtTheSnapshot() throws Exception {
     client.send(put("a", "1"), put("b", "2"));
     ChangeHistory restored = Replica.restored(replica.snapshot()).state().history();
-    assertThat(restored.after(1)).isEqualTo(ChangeHistory.UNKNOWN);
+    assertThat(restored.covers(1, KeyRange.ALL)).isFalse();
     assertThat(after(restored, 2)).isEmpty();
     assertThat(restored.bytes()).isZero();
   }

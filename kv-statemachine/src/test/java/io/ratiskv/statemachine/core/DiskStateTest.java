@@ -241,17 +241,17 @@ class DiskStateTest {
   void theHistoryEvictsAStoredValueBeforeItBecomesUnreadable() throws IOException {
     client.send(put("a", LONG));
     disk.seal();
-    long deletion = state.history().end();
+    long before = state.version();
     client.send(delete("a"));
     client.send(put("b", "short"));
 
     disk.seal();
-    assertThat(state.history().from(deletion).changes().get(0).previous().toByteArray())
+    assertThat(state.history().changesAfter(before, KeyRange.ALL).get(0).previous().toByteArray())
         .hasSize(LONG.length());
 
     disk.seal();
-    assertThat(state.history().from(deletion)).isNull();
-    assertThat(state.history().from(deletion + 1).changes()).hasSize(1);
+    assertThat(state.history().changesAfter(before, KeyRange.ALL)).isNull();
+    assertThat(state.history().changesAfter(before + 1, KeyRange.ALL)).hasSize(1);
   }
 
   @Test

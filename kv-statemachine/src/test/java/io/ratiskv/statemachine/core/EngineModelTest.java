@@ -181,12 +181,11 @@ class EngineModelTest {
     private void apply(byte[] entry) {
       KvState expected = memory.state();
       KvState actual = disk.replica().state();
-      long expectedFrom = expected.history().end();
-      long actualFrom = actual.history().end();
+      long from = expected.version();
       log.add(entry);
       assertThat(disk.replica().apply(entry)).isEqualTo(memory.apply(entry));
       assertThat(counts(actual)).isEqualTo(counts(expected));
-      assertThat(changes(actual, actualFrom)).isEqualTo(changes(expected, expectedFrom));
+      assertThat(changes(actual, from)).isEqualTo(changes(expected, from));
     }
 
     private List<Operation> operations() {
@@ -254,10 +253,10 @@ class EngineModelTest {
     }
 
     private static List<Object> changes(KvState state, long from) {
-      ChangeHistory.Slice slice = state.history().from(from);
+      List<ChangeHistory.Change> changes = state.history().changesAfter(from, KeyRange.ALL);
       List<Object> all = new ArrayList<>();
       for (ChangeHistory.Change each :
-          slice == null ? List.<ChangeHistory.Change>of() : slice.changes()) {
+          changes == null ? List.<ChangeHistory.Change>of() : changes) {
         all.addAll(List.of(each.key(), describe(each.value()), describe(each.previous())));
       }
       return all;

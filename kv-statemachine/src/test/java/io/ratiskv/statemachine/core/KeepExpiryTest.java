@@ -65,10 +65,10 @@ class KeepExpiryTest {
     client.send(open(7, 100), open(8, 100), put("a", ""), put("b", ""), put("c", ""), put("d", ""));
     client.send(expire("a", 100), expire("b", 100), attach("c", 7), attach("d", 8));
     ChangeHistory history = replica.state().history();
-    long start = history.end();
+    long start = history.version();
     client.send(delete("a"), close(7));
     replica.tick(100);
-    assertThat(requireNonNull(history.from(start)).changes())
+    assertThat(requireNonNull(history.changesAfter(start, KeyRange.ALL)))
         .extracting(change -> change.key().toByteString().toStringUtf8() + " " + change.isExpired())
         .containsExactly("a false", "c false", "d true", "b true");
   }

@@ -54,7 +54,7 @@ class KeyExpiryTest {
     replica.tick(1_030);
     assertThat(state.version()).isEqualTo(6);
     ChangeHistory history = state.history();
-    assertThat(history.from(history.after(5)).changes())
+    assertThat(history.changesAfter(5, KeyRange.ALL))
         .extracting(change -> change.version() + StoreTest.hex(change.key()))
         .containsExactly("662", "661"); // version 6, then the key in hex
   }

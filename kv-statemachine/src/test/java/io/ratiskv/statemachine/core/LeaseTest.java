@@ -88,7 +88,7 @@ class LeaseTest {
         open(LEASE, 100), put("a", ""), attach("a", LEASE), put("b", ""), attach("b", LEASE));
     assertThat(alice.number(close(LEASE))).isEqualTo(2);
     assertThat(state.version()).isEqualTo(6);
-    assertThat(state.history().from(state.history().after(5)).changes()).hasSize(2);
+    assertThat(state.history().changesAfter(5, KeyRange.ALL)).hasSize(2);
     assertThat(state.keys()).isZero();
     assertThat(state.nextExpiryMillis()).isEqualTo(Long.MAX_VALUE);
     assertThat(alice.number(close(LEASE))).as("no such lease").isZero();

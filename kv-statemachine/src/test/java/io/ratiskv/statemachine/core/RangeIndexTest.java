@@ -1,20 +1,19 @@
-package io.ratiskv.service.client;
+package io.ratiskv.statemachine.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
-class WatchIndexTest {
-  private final Watches.Index<String> index = new Watches.Index<>();
+class RangeIndexTest {
+  private final RangeIndex<String> index = new RangeIndex<>();
 
   private void add(String from, String end) {
-    index.add(ByteString.copyFromUtf8(from), ByteString.copyFromUtf8(end), from + " to " + end);
+    index.add(new KeyRange(Bytes.utf8(from), Bytes.utf8(end)), from + " to " + end);
   }
 
   private List<String> candidates(String key) {
-    return index.candidates(ByteString.copyFromUtf8(key));
+    return index.candidates(Bytes.utf8(key));
   }
 
   @Test
@@ -43,7 +42,7 @@ class WatchIndexTest {
   void aRemovedWatchIsNotFound() {
     add("b/", "b0");
     add("c/", "c0");
-    index.remove(ByteString.copyFromUtf8("b/"), ByteString.copyFromUtf8("b0"), "b/ to b0");
+    index.remove(new KeyRange(Bytes.utf8("b/"), Bytes.utf8("b0")), "b/ to b0");
     assertThat(candidates("b/1")).isEmpty();
     assertThat(candidates("c/1")).hasSize(1);
   }
