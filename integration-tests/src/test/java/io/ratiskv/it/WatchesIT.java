@@ -13,6 +13,7 @@ import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -58,6 +59,60 @@ class WatchesIT {
           .isEqualTo(IntStream.rangeClosed(1, 4 * INCREMENTS).mapToObj(Integer::toString).toList());
       assertThat(heard.states).as("the state came only once").containsExactly(0);
       assertThat(watch.version()).isPositive();
+    }
+  }
+
+  @Test
+  void watchesMissNothingWhenEntriesExceedTheHistoryOnEitherEngine() throws IOException {
+    AtomicInteger deleted = new AtomicInteger();
+    Heard idle = new Heard();
+    WatchListener counter =
+        new WatchListener() {
+          @Override
+          public void state(List<Entry> entries) {
+            idle.states.add(entries.size());
+          }
+
+          @Override
+          public void changed(List<Change> changes) {
+            changes.stream()
+                .filter(change -> change.deleted() && change.previous().value().length == 20_000)
+                .forEach(change -> deleted.incrementAndGet());
+          }
+        };
+    try (KvClient kv = cluster.client();
+        Watch orders = kv.watch(KeyRange.prefix("orders/"), idle);
+        Watch sessions = kv.watchWithPrevious(KeyRange.prefix("sessions/"), counter)) {
+      Eventually.until("both states", () -> idle.states.size() == 2);
+      int expected = 0;
+      for (String leader : cluster.ids()) {
+        Eventually.until(
+            leader + " leads", () -> cluster.leader().equals(leader) || transferTo(leader));
+        long last = kv.put("orders/1", leader).version();
+        Eventually.until("the order", () -> orders.version() >= last);
+        for (int i = 0; i < 300; i++) {
+          var unused = kv.async().put("sessions/" + i, new byte[20_000]);
+        }
+        long filled = kv.put("sessions/300", new byte[20_000]).version();
+        Eventually.until("the puts", () -> sessions.version() >= filled);
+        cluster.snapshot(leader);
+
+        assertThat(kv.deleteRange(KeyRange.prefix("sessions/"))).isEqualTo(301);
+
+        expected += 301;
+        int all = expected;
+        Eventually.until("the deletions", () -> deleted.get() == all);
+      }
+      assertThat(idle.values).containsExactlyElementsOf(cluster.ids());
+      assertThat(idle.states).as("no watch started again").containsExactly(0, 0);
+    }
+  }
+
+  private boolean transferTo(String next) {
+    try {
+      return cluster.transferLeadership(cluster.leader(), next, Eventually.TIMEOUT);
+    } catch (IOException e) {
+      return false;
     }
   }
 

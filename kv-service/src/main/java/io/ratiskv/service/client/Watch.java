@@ -1,9 +1,5 @@
 package io.ratiskv.service.client;
 
-import io.ratiskv.statemachine.core.WatchedRanges;
-import io.ratiskv.statemachine.core.WatchCursor;
-import io.ratiskv.statemachine.core.KeyRange;
-import io.ratiskv.statemachine.core.Bytes;
 import io.ratiskv.protocol.v1.Change;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
@@ -13,9 +9,13 @@ import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.security.AccessRules;
+import io.ratiskv.statemachine.core.Bytes;
 import io.ratiskv.statemachine.core.ChangeHistory;
+import io.ratiskv.statemachine.core.KeyRange;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Value;
+import io.ratiskv.statemachine.core.WatchCursor;
+import io.ratiskv.statemachine.core.WatchedRanges;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 

@@ -1,12 +1,12 @@
 package io.ratiskv.service.client;
 
-import io.ratiskv.statemachine.core.WatchedRanges;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.statemachine.core.ChangeHistory;
+import io.ratiskv.statemachine.core.WatchedRanges;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -97,8 +97,8 @@ public final class Watches extends RangeCalls<Watch> {
   }
 
   /**
-   * Returns the heap that unsent changes may use: about a quarter of it, plus what deletions
-   * have freed. The old values of a deletion therefore fit however large they are.
+   * Returns the heap that unsent changes may use: about a quarter of it, plus what deletions have
+   * freed. The old values of a deletion therefore fit however large they are.
    */
   private long freeHeapBytes() {
     long used = committer.raft().state().heapBytes();

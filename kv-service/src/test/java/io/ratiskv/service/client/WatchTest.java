@@ -1,6 +1,5 @@
 package io.ratiskv.service.client;
 
-import java.util.concurrent.TimeUnit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -26,6 +25,7 @@ import io.ratiskv.statemachine.core.KvState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -324,7 +324,8 @@ class WatchTest {
 
     write(deleteRange("b/", "b0"));
 
-    await().untilAsserted(() -> assertThat(previous(call)).hasSize(8).contains("4 large", "9 large"));
+    await()
+        .untilAsserted(() -> assertThat(previous(call)).hasSize(8).contains("4 large", "9 large"));
   }
 
   @Test

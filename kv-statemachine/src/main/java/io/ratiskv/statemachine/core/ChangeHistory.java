@@ -59,8 +59,11 @@ public final class ChangeHistory {
   /** Null until a change is evicted. */
   private @Nullable EvictedPrefixes evicted;
 
-  /** The position after the changes whose base was last retired. */
-  private long retiredEnd;
+  /** The base that the last seal replaced, until {@link #evictStoredBefore} gives it up. */
+  private ChangeInbox.@Nullable OldBase replaced;
+
+  /** The position of the first change since the last seal. */
+  private long sealedEnd;
 
   private long version;
   private long bytes;
@@ -193,11 +196,18 @@ public final class ChangeHistory {
     evicted.add(change.key(), change.version());
   }
 
+  /** Records that a seal has replaced a base. Later changes have no bytes stored in it. */
+  synchronized void replaced(Base base) {
+    replaced = new ChangeInbox.OldBase(base, sealedEnd, end);
+    sealedEnd = end;
+  }
+
   /**
-   * Releases a base that a seal has replaced, as soon as no watch needs it. Only the changes before
-   * {@code position} may have bytes stored in it; those are evicted, with all earlier ones.
+   * Evicts the changes up to the last one before {@code position} that has a value with stored
+   * bytes, because the caller is about to release the {@link #replaced} base. Open watches take
+   * their own reference to it.
    */
-  synchronized void retire(Base base, long position) {
+  synchronized void evictStoredBefore(long position) {
     long last = position - 1;
     while (last >= first && !at(last).isStored()) {
       last--;
@@ -205,10 +215,10 @@ public final class ChangeHistory {
     while (first <= last) {
       evictOldest();
     }
-    if (!inbox.add(new ChangeInbox.OldBase(base, retiredEnd, position))) {
-      base.release();
+    if (replaced != null) {
+      inbox.add(replaced);
+      replaced = null;
     }
-    retiredEnd = position;
   }
 
   private int index(long position) {

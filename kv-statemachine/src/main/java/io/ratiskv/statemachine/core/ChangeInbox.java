@@ -10,7 +10,7 @@ import java.util.List;
  */
 final class ChangeInbox {
   /**
-   * A base of the disk engine that a seal has replaced. Its owner must release it.
+   * A base of the disk engine that a seal has replaced. Whoever takes it must release it.
    *
    * @param from the position of the first change that may have bytes stored in it
    * @param end the position after the last such change
@@ -83,9 +83,12 @@ final class ChangeInbox {
     }
   }
 
-  /** Takes over a base. Returns false, and leaves it to the caller, if the inbox is closed. */
-  synchronized boolean add(OldBase base) {
-    return isOpen && waiting.bases.add(base);
+  /** Adds a new reference to a base, if the inbox is open. */
+  synchronized void add(OldBase old) {
+    if (isOpen) {
+      old.base.retain();
+      waiting.bases.add(old);
+    }
   }
 
   synchronized Delivery take() {

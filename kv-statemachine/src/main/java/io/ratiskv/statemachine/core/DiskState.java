@@ -142,10 +142,12 @@ public final class DiskState {
 
   private synchronized void switchTo(Base next) {
     if (previous != null) {
-      store.history().retire(previous, previousEnd);
+      store.history().evictStoredBefore(previousEnd);
+      previous.release();
     }
     previous = base;
     previousEnd = store.history().end();
+    store.history().replaced(base);
     base = next;
     layers.finishSeal(next);
     isSealing = false;

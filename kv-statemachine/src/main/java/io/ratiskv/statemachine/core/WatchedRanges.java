@@ -1,6 +1,5 @@
 package io.ratiskv.statemachine.core;
 
-import java.util.function.LongSupplier;
 import io.ratiskv.statemachine.core.ChangeHistory.Change;
 import io.ratiskv.statemachine.core.ChangeInbox.OldBase;
 import io.ratiskv.statemachine.core.RangeHistory.Shared;
@@ -12,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**

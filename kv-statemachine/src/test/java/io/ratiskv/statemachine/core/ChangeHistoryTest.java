@@ -26,7 +26,9 @@ class ChangeHistoryTest {
    * Returns the changes after a version as text, such as "2 key=value", or "2 key" for a deletion.
    */
   private static List<String> after(ChangeHistory history, long version) {
-    return history.changesAfter(version, KeyRange.ALL).stream().map(ChangeHistoryTest::text).toList();
+    return history.changesAfter(version, KeyRange.ALL).stream()
+        .map(ChangeHistoryTest::text)
+        .toList();
   }
 
   private static String text(ChangeHistory.Change change) {
@@ -127,8 +129,12 @@ class ChangeHistoryTest {
 
     assertThat(history.covers(0, orders)).isFalse();
     assertThat(history.covers(1, KeyRange.ALL)).isFalse();
-    assertThat(history.covers(1, new KeyRange(Bytes.utf8("shop/a"), Bytes.utf8("shop/d")))).isFalse();
-    assertThat(history.changesAfter(1, orders)).last().extracting(ChangeHistoryTest::text).isEqualTo("10002 shop/orders/2=paid");
+    assertThat(history.covers(1, new KeyRange(Bytes.utf8("shop/a"), Bytes.utf8("shop/d"))))
+        .isFalse();
+    assertThat(history.changesAfter(1, orders))
+        .last()
+        .extracting(ChangeHistoryTest::text)
+        .isEqualTo("10002 shop/orders/2=paid");
   }
 
   @Test

@@ -29,7 +29,9 @@ class ShownValuesTest {
     assertThat(ClientSession.result(reply).getTransactions(0).getValues(0).getValue())
         .as("the reply has the value")
         .isEqualTo(state.get(Bytes.utf8("k")).toByteString());
-    assertThat(List.of(reply, state.get(Bytes.utf8("k")), state.history().changesAfter(0, KeyRange.ALL)))
+    assertThat(
+            List.of(
+                reply, state.get(Bytes.utf8("k")), state.history().changesAfter(0, KeyRange.ALL)))
         .extracting(Object::toString)
         .noneMatch(text -> text.contains(SECRET));
   }

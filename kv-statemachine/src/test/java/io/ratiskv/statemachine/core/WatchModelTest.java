@@ -1,10 +1,5 @@
 package io.ratiskv.statemachine.core;
 
-import io.ratiskv.testing.Slow;
-import java.io.UncheckedIOException;
-import java.util.Comparator;
-import java.util.Objects;
-import java.util.function.Function;
 import static io.ratiskv.statemachine.core.Entries.ALICE;
 import static io.ratiskv.statemachine.core.Entries.append;
 import static io.ratiskv.statemachine.core.Entries.put;
@@ -15,12 +10,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.statemachine.core.ChangeHistory.Change;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
