@@ -22,7 +22,7 @@ import reactor.core.scheduler.Schedulers;
  * KvSessionRepository}. No method blocks; results arrive on Reactor's parallel scheduler.
  * Thread-safe.
  */
-record KvReactiveSessionRepository(AsyncKvClient kv, SessionFormat format)
+record KvReactiveSessionRepository(AsyncKvClient kv, SessionFormat format, SessionOrder order)
     implements ReactiveSessionRepository<KvSession>,
         ReactiveFindByIndexNameSessionRepository<KvSession> {
   /**
@@ -30,6 +30,10 @@ record KvReactiveSessionRepository(AsyncKvClient kv, SessionFormat format)
    * the error response, which would otherwise wait for a second timeout.
    */
   private static final Duration OUTAGE_MEMORY = Duration.ofSeconds(1);
+
+  KvReactiveSessionRepository(AsyncKvClient kv, SessionFormat format) {
+    this(kv, format, new SessionOrder());
+  }
 
   @Override
   public Mono<KvSession> createSession() {
@@ -53,26 +57,29 @@ record KvReactiveSessionRepository(AsyncKvClient kv, SessionFormat format)
 
   @Override
   public Mono<Void> save(KvSession session) {
-    return Mono.defer(
-        () -> {
-          Throwable outage = session.outageWithin(OUTAGE_MEMORY);
-          if (outage != null) {
-            return Mono.error(outage);
-          }
-          Mono<Void> saving =
-              session.needsWrite()
-                  ? write(session)
-                  : session.needsRenewal() ? renew(session) : Mono.empty();
-          return saving.doOnError(SessionFormat::isOutage, session::recordOutage);
-        });
+    return Mono.defer(() -> order.save(session, () -> saveNow(session)));
+  }
+
+  private Mono<Void> saveNow(KvSession session) {
+    Throwable outage = session.outageWithin(OUTAGE_MEMORY);
+    if (outage != null) {
+      return Mono.error(outage);
+    }
+    Mono<Void> saving =
+        session.needsWrite()
+            ? write(session)
+            : session.needsRenewal() ? renew(session) : Mono.empty();
+    return saving.doOnError(SessionFormat::isOutage, session::recordOutage);
   }
 
   private Mono<Void> write(KvSession session) {
     SessionFormat.Write write = format.write(session);
     return commit(write.transaction())
         .filter(result -> !write.complete(result))
-        .flatMap(conflict -> get(session.stored().id()))
+        .flatMapIterable(conflict -> session.storedIds())
+        .concatMap(this::get)
         .mapNotNull(format::read)
+        .next()
         .flatMap(
             theirs -> {
               session.merge(theirs);
@@ -91,8 +98,12 @@ record KvReactiveSessionRepository(AsyncKvClient kv, SessionFormat format)
   @Override
   public Mono<Void> deleteById(String id) {
     return format.isPossibleId(id)
-        ? get(id).flatMap(found -> commit(format.deletion(id, found))).then()
+        ? Mono.defer(() -> order.delete(id, this::deleteNow))
         : Mono.empty();
+  }
+
+  private Mono<Void> deleteNow(String id) {
+    return get(id).flatMap(found -> commit(format.deletion(id, found))).then();
   }
 
   @Override

@@ -3,14 +3,18 @@ package io.ratiskv.spring;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.session.MapSession;
 import org.springframework.session.Session;
 
-/** A web session as one request sees it, with that request's changes. Not thread-safe. */
+/** A web session as one request sees it, with that request's changes. Thread-safe. */
 final class KvSession implements Session {
   /**
    * The identity of the session as stored in the cluster.
@@ -25,7 +29,13 @@ final class KvSession implements Session {
   /** The attributes that this request changed; a null value marks a removed attribute. */
   private final Map<String, @Nullable Object> changes = new HashMap<>();
 
+  /** Orders the saves of the blocking repository. */
+  final ReentrantLock saving = new ReentrantLock();
+
   private Stored stored;
+
+  /** The ids of writes since the last confirmed one. A write that failed may have been applied. */
+  private final Set<String> unconfirmedIds = new LinkedHashSet<>();
 
   /** Counts changes, because a reactive request can make more while a write is in flight. */
   private long revision;
@@ -42,29 +52,39 @@ final class KvSession implements Session {
     this.revision = stored.version() == 0 ? 1 : 0;
   }
 
-  Stored stored() {
+  synchronized Stored stored() {
     return stored;
   }
 
-  long revision() {
+  /** Returns the ids under which the session may be stored, the likeliest first. */
+  synchronized List<String> storedIds() {
+    return Stream.concat(Stream.of(stored.id()), unconfirmedIds.stream()).distinct().toList();
+  }
+
+  synchronized void beginWrite() {
+    unconfirmedIds.add(session.getId());
+  }
+
+  synchronized long revision() {
     return revision;
   }
 
-  boolean needsWrite() {
+  synchronized boolean needsWrite() {
     return revision != writtenRevision;
   }
 
   /** Returns whether the request has accessed the session since it was last saved. */
-  boolean needsRenewal() {
+  synchronized boolean needsRenewal() {
     return isUsed;
   }
 
-  void renewed() {
+  synchronized void renewed() {
     isUsed = false;
   }
 
-  void written(Stored now, long ofRevision) {
+  synchronized void written(Stored now, long ofRevision) {
     stored = now;
+    unconfirmedIds.clear();
     writtenRevision = ofRevision;
     isUsed = false;
     if (!needsWrite()) {
@@ -73,18 +93,18 @@ final class KvSession implements Session {
     }
   }
 
-  void recordOutage(Throwable failure) {
+  synchronized void recordOutage(Throwable failure) {
     outage = failure;
     outageNanos = System.nanoTime();
   }
 
   /** Returns the last outage failure if it is at most {@code age} old, otherwise null. */
-  @Nullable Throwable outageWithin(Duration age) {
+  synchronized @Nullable Throwable outageWithin(Duration age) {
     return System.nanoTime() - outageNanos <= age.toNanos() ? outage : null;
   }
 
   /** Reapplies this request's changes on top of the session that a concurrent request wrote. */
-  void merge(KvSession theirs) {
+  synchronized void merge(KvSession theirs) {
     stored = theirs.stored;
     if (!isTimeoutChanged) {
       session.setMaxInactiveInterval(theirs.getMaxInactiveInterval());
@@ -97,12 +117,12 @@ final class KvSession implements Session {
   }
 
   @Override
-  public String getId() {
+  public synchronized String getId() {
     return session.getId();
   }
 
   @Override
-  public String changeSessionId() {
+  public synchronized String changeSessionId() {
     revision++;
     session.setId(UUID.randomUUID().toString());
     return session.getId();
@@ -110,57 +130,57 @@ final class KvSession implements Session {
 
   @Override
   @SuppressWarnings("TypeParameterUnusedInFormals") // inherited from the interface
-  public <T> @Nullable T getAttribute(String name) {
+  public synchronized <T> @Nullable T getAttribute(String name) {
     return session.getAttribute(name);
   }
 
   @Override
-  public Set<String> getAttributeNames() {
+  public synchronized Set<String> getAttributeNames() {
     return session.getAttributeNames();
   }
 
   @Override
-  public void setAttribute(String name, @Nullable Object value) {
+  public synchronized void setAttribute(String name, @Nullable Object value) {
     revision++;
     changes.put(name, value);
     session.setAttribute(name, value);
   }
 
   @Override
-  public void removeAttribute(String name) {
+  public synchronized void removeAttribute(String name) {
     setAttribute(name, null);
   }
 
   @Override
-  public Instant getCreationTime() {
+  public synchronized Instant getCreationTime() {
     return session.getCreationTime();
   }
 
   @Override
-  public void setLastAccessedTime(Instant time) {
+  public synchronized void setLastAccessedTime(Instant time) {
     isUsed = true;
     session.setLastAccessedTime(time);
   }
 
   @Override
-  public Instant getLastAccessedTime() {
+  public synchronized Instant getLastAccessedTime() {
     return session.getLastAccessedTime();
   }
 
   @Override
-  public void setMaxInactiveInterval(Duration interval) {
+  public synchronized void setMaxInactiveInterval(Duration interval) {
     revision++;
     isTimeoutChanged = true;
     session.setMaxInactiveInterval(interval);
   }
 
   @Override
-  public Duration getMaxInactiveInterval() {
+  public synchronized Duration getMaxInactiveInterval() {
     return session.getMaxInactiveInterval();
   }
 
   @Override
-  public boolean isExpired() {
+  public synchronized boolean isExpired() {
     return session.isExpired();
   }
 }

@@ -11,6 +11,7 @@ import io.ratiskv.client.Transaction;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,10 +51,15 @@ record KvSessionRepository(KvClient kv, SessionFormat format)
     if (SessionOutageFilter.isReportingOutage()) {
       return;
     }
-    if (session.needsWrite()) {
-      write(session);
-    } else if (session.needsRenewal()) {
-      renew(session);
+    session.saving.lock();
+    try {
+      if (session.needsWrite()) {
+        write(session);
+      } else if (session.needsRenewal()) {
+        renew(session);
+      }
+    } finally {
+      session.saving.unlock();
     }
   }
 
@@ -63,7 +69,12 @@ record KvSessionRepository(KvClient kv, SessionFormat format)
       if (write.complete(call(() -> kv.commit(write.transaction())))) {
         return;
       }
-      KvSession theirs = format.read(get(session.stored().id()));
+      KvSession theirs =
+          session.storedIds().stream()
+              .map(id -> format.read(get(id)))
+              .filter(Objects::nonNull)
+              .findFirst()
+              .orElse(null);
       if (theirs == null) {
         return;
       }

@@ -125,37 +125,42 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
     private final String id;
     private final long revision;
     private final @Nullable String indexKey;
+    private final Transaction transaction;
 
     private Write(KvSession session) {
       this.session = session;
       this.id = session.getId();
       this.revision = session.revision();
       this.indexKey = indexKey(session);
+      this.transaction = build();
+    }
+
+    Transaction transaction() {
+      return transaction;
     }
 
     /**
      * Builds the write. An id change is a single transaction, which is how {@link SessionEvents}
      * recognizes it.
      */
-    Transaction transaction() {
+    private Transaction build() {
       MapSession value = new MapSession(session);
       for (String name : value.getAttributeNames()) {
         value.setAttribute(name, objects.wrap(value.getAttribute(name)));
       }
       Stored before = session.stored();
-      Transaction transaction =
-          new Transaction().when(key(before.id()), If.version(before.version()));
+      Transaction write = new Transaction().when(key(before.id()), If.version(before.version()));
       if (!before.id().equals(id)) {
-        transaction.delete(key(before.id()));
+        write.delete(key(before.id()));
       }
-      transaction.put(key(id), objects.write(value), expiry(session));
+      write.put(key(id), objects.write(value), expiry(session));
       if (before.indexKey() != null && !before.indexKey().equals(indexKey)) {
-        transaction.delete(before.indexKey());
+        write.delete(before.indexKey());
       }
       if (indexKey != null) {
-        transaction.put(indexKey, "", expiry(session));
+        write.put(indexKey, "", expiry(session));
       }
-      return transaction;
+      return write;
     }
 
     /** Records the result; returns false if another request changed or deleted the session. */
@@ -167,8 +172,12 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
     }
   }
 
+  /** Captures the session's state atomically, since another thread may change it or its id. */
   Write write(KvSession session) {
-    return new Write(session);
+    synchronized (session) {
+      session.beginWrite();
+      return new Write(session);
+    }
   }
 
   Transaction deletion(String id, GetResult found) {

@@ -10,10 +10,15 @@ import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.session.web.server.session.SpringSessionWebSessionStore;
+import org.springframework.web.server.WebSession;
+import reactor.core.publisher.Mono;
 
 @Slow
 @ExtendWith(KvClusterExtension.class)
@@ -107,5 +112,78 @@ class KvReactiveSessionRepositoryTest {
   void anOversizedCookieMatchesNoSession() {
     assertThat(find("x".repeat(5_000))).isNull();
     sessions.deleteById("x".repeat(5_000)).block();
+  }
+
+  @Test
+  void aSaveAfterConcurrentSavesAndAnIdChangeIsStored() {
+    var store = new SpringSessionWebSessionStore<>(sessions);
+    for (int i = 0; i < 30; i++) {
+      WebSession session = store.createWebSession().block();
+      session.getAttributes().put("role", "admin");
+      String first = session.getId();
+      Mono.when(session.save(), session.changeSessionId(), session.save()).block();
+      session.getAttributes().remove("role");
+      session.getAttributes().put("cart", "apples");
+      session.save().block();
+
+      assertThat(find(session.getId()).getAttributeNames()).containsExactly("cart");
+      assertThat(find(first)).isNull();
+    }
+  }
+
+  @Test
+  void savesWithDifferentIdsInFlightLeaveOnlyTheLastId() {
+    KvSession session = find(logIn("emma"));
+    List<Mono<Void>> saves = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      session.changeSessionId();
+      saves.add(Mono.fromFuture(sessions.save(session).toFuture()));
+    }
+    Mono.when(saves).block();
+
+    assertThat(sessions.findByPrincipalName("emma").block()).containsOnlyKeys(session.getId());
+  }
+
+  @Test
+  void aDeletionFollowsTheSavesBeforeItEvenIfTheyChangeTheId() {
+    String id = logIn("finn");
+    KvSession session = find(id);
+    session.setAttribute("cart", "pears");
+    var first = sessions.save(session).toFuture();
+    String changed = session.changeSessionId();
+    var second = sessions.save(session).toFuture();
+
+    sessions.deleteById(changed).block();
+    first.join();
+    second.join();
+
+    assertThat(kv.get(FORMAT.key(id)).found()).isFalse();
+    assertThat(kv.get(FORMAT.key(changed)).found()).isFalse();
+  }
+
+  @Test
+  void aSaveAfterACancelledIdChangeIsStored() {
+    KvSession session = find(logIn("gina"));
+    String changed = session.changeSessionId();
+    sessions.save(session).subscribe().dispose();
+    session.setAttribute("cart", "pears");
+    save(session);
+
+    assertThat(find(changed).getAttributeNames()).contains("cart");
+  }
+
+  @Test
+  void aSaveAfterAnIdChangeWhoseResponseWasLostIsStored() {
+    KvSessionRepository servlet = new KvSessionRepository(kv, FORMAT);
+    for (Consumer<KvSession> save :
+        List.<Consumer<KvSession>>of(servlet::save, each -> save(each))) {
+      KvSession session = find(logIn("hugo"));
+      String changed = session.changeSessionId();
+      assertThat(kv.commit(FORMAT.write(session).transaction()).applied()).isTrue();
+      session.setAttribute("cart", "pears");
+      save.accept(session);
+
+      assertThat(find(changed).getAttributeNames()).contains("cart");
+    }
   }
 }
