@@ -10,10 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
-import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A non-blocking client for a Ratis KV cluster. It is thread-safe. Share one client across the
@@ -202,38 +199,7 @@ public final class AsyncKvClient implements AutoCloseable {
    * future stops the deletion after the request in flight.
    */
   public CompletableFuture<Long> deleteRange(KeyRange range) {
-    CompletableFuture<Long> result = new CompletableFuture<>();
-    AtomicReference<Future<?>> current = new AtomicReference<>();
-    deletePart(range, 0, result, current);
-    var unused = result.whenComplete((keys, failure) -> cancelWith(result, current.get()));
-    return result;
-  }
-
-  private void deletePart(
-      KeyRange range,
-      long before,
-      CompletableFuture<Long> result,
-      AtomicReference<Future<?>> current) {
-    KvFuture<Calls.PartDeleted> request = attempt(() -> calls.deleteRange(range));
-    current.set(request);
-    cancelWith(result, request);
-    var unused =
-        request.whenComplete(
-            (part, failure) -> {
-              if (failure != null) {
-                result.completeExceptionally(failure);
-              } else if (part.isLast()) {
-                result.complete(before + part.keys());
-              } else if (!result.isDone()) {
-                deletePart(range, before + part.keys(), result, current);
-              }
-            });
-  }
-
-  private static void cancelWith(Future<?> result, @Nullable Future<?> request) {
-    if (result.isCancelled() && request != null) {
-      request.cancel(false);
-    }
+    return RangeDeletion.begin(() -> attempt(() -> calls.deleteRange(range)));
   }
 
   /**
@@ -325,8 +291,9 @@ public final class AsyncKvClient implements AutoCloseable {
 
   /**
    * Delivers every change in a range to a listener, without the initial state. The client buffers
-   * only changes in flight. The servers retain a few MiB of change history; the watch fails with
-   * {@link RefusedException} if the changes it needs are no longer retained.
+   * only changes in flight. The watch fails with {@link RefusedException} if the changes it needs
+   * are no longer retained: it is over a minute or 64 MiB behind in its range, or it resumes on a
+   * server whose history of 4 MiB lacks them.
    *
    * @param after the {@link Watch#position} to resume after, which may come from another client;
    *     empty to start with the next change

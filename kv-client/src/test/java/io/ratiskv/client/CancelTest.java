@@ -9,12 +9,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.BatchResult;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,8 +28,11 @@ class CancelTest {
   private final AsyncKvClient client =
       Harness.scripted(transport).maxPendingOperations(2).buildAsync();
 
+  private final ExecutorService second = Executors.newSingleThreadExecutor();
+
   @AfterEach
   void close() {
+    second.shutdownNow();
     client.close();
   }
 
@@ -177,5 +182,60 @@ class CancelTest {
     stream.reply(applied(next, 11));
     assertThat(result(put).version()).isEqualTo(11);
     stream.assertNothingSent();
+  }
+
+  @Test
+  void theCapacityIsFreeWhenEitherOfTwoConcurrentCancelsReturns() {
+    try (AsyncKvClient full = Harness.scripted(transport).maxPendingOperations(1).buildAsync()) {
+      for (int i = 0; i < 2_000; i++) {
+        CompletableFuture<?> call = i % 2 == 0 ? full.get("k") : full.deleteRange(KeyRange.all());
+        AtomicBoolean hasStarted = new AtomicBoolean();
+        CompletableFuture<Void> other =
+            CompletableFuture.runAsync(
+                () -> {
+                  hasStarted.set(true);
+                  call.cancel(false);
+                },
+                second);
+        while (!hasStarted.get()) {
+          Thread.yield();
+        }
+
+        assertThat(call.cancel(false)).isTrue();
+
+        assertThat(full.get("next").cancel(false)).as("accepted in round " + i).isTrue();
+        other.join();
+      }
+    }
+  }
+
+  @Test
+  void aRejectedCallNeverDisplacesOneThatFits() {
+    try (AsyncKvClient full =
+        Harness.scripted(transport)
+            .maxPendingOperations(2)
+            .maxPendingBytes(1_200_000)
+            .buildAsync()) {
+      KvFuture<PutResult> pending = full.put("pending", new byte[1_000_000]);
+      AtomicBoolean isOver = new AtomicBoolean();
+      List<String> keys = Collections.nCopies(100, "k".repeat(4_000));
+      CompletableFuture<Void> other =
+          CompletableFuture.runAsync(
+              () -> {
+                while (!isOver.get()) {
+                  assertThat(full.getAll(keys)).isCompletedExceptionally();
+                }
+              },
+              second);
+      try {
+        for (int i = 0; i < 50_000; i++) {
+          assertThat(full.put("small", "x").cancel(false)).as("accepted").isTrue();
+        }
+      } finally {
+        isOver.set(true);
+      }
+      other.join();
+      pending.cancel(false);
+    }
   }
 }

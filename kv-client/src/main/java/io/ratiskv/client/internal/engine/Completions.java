@@ -27,6 +27,7 @@ public final class Completions {
 
   private final int maxOperations;
   private final long maxBytes;
+  private final Object admission = new Object();
   private final AtomicInteger operations = new AtomicInteger();
 
   /**
@@ -81,16 +82,27 @@ public final class Completions {
     this.delivered = delivered;
   }
 
-  /** Reserves capacity for a call, without the lock. Returns a failure if a limit is exceeded. */
+  /**
+   * Reserves capacity for a call, without the engine's lock. Returns a failure if a limit would be
+   * exceeded. Such a call reserves nothing even briefly, so that it displaces no other.
+   */
   @Nullable Failure acquire(PendingCall<?> call) {
-    int count = occupy(call, 1);
-    // A call of zero bytes skips the byte limit, which another call may exceed briefly before it is
-    // rejected.
-    long total = call.bypassesLimits() || call.bytes() == 0 ? 0 : bytes.get();
-    if (count <= maxOperations && total <= maxBytes) {
+    if (call.bypassesLimits()) {
       return null;
     }
-    occupy(call, -1);
+    int size = call.bytes();
+    int count;
+    long total;
+    // A release needs no lock, because it only makes room.
+    synchronized (admission) {
+      count = counterOf(call).get() + 1;
+      total = bytes.get() + size;
+      if (count <= maxOperations && total <= maxBytes) {
+        counterOf(call).incrementAndGet();
+        bytes.addAndGet(size);
+        return null;
+      }
+    }
     String what =
         count > maxOperations
             ? "too many pending operations: limit "
@@ -104,13 +116,15 @@ public final class Completions {
     return new Failure(Failure.Kind.OVERLOADED, what);
   }
 
-  /** Reserves (sign 1) or releases (sign -1) a call's capacity. Returns the new call count. */
-  private int occupy(PendingCall<?> call, int sign) {
-    if (call.bypassesLimits()) {
-      return 0;
+  private void release(PendingCall<?> call) {
+    if (!call.bypassesLimits()) {
+      bytes.addAndGet(-call.bytes());
+      counterOf(call).decrementAndGet();
     }
-    bytes.addAndGet((long) sign * call.bytes());
-    return (call instanceof PendingResolve ? resolves : operations).addAndGet(sign);
+  }
+
+  private AtomicInteger counterOf(PendingCall<?> call) {
+    return call instanceof PendingResolve ? resolves : operations;
   }
 
   /**
@@ -143,6 +157,10 @@ public final class Completions {
       call.settle(response, failure);
       unsettled--;
       settled.add(call);
+      if (call.isCancelled()) {
+        // Under the lock, so that the capacity is free when any thread's cancel returns.
+        release(call);
+      }
     }
   }
 
@@ -177,7 +195,6 @@ public final class Completions {
   void deliver(List<PendingCall<?>> calls, Runnable consumed) {
     List<PendingCall<?>> indirect = new ArrayList<>();
     for (PendingCall<?> call : calls) {
-      // Once cancel has returned, the call must no longer count against the limits.
       if (call.isDirect() || call.isCancelled()) {
         complete(call);
       } else {
@@ -241,7 +258,9 @@ public final class Completions {
   }
 
   private void complete(PendingCall<?> call) {
-    occupy(call, -1);
+    if (!call.isCancelled()) {
+      release(call);
+    }
     call.end();
   }
 
