@@ -186,7 +186,11 @@ class DataCommandsTest {
             .split(" ");
     assertThat(kv(sell)).isEqualTo(new Result(0, "sold\t1\n", ""));
     assertThat(kv(sell))
-        .isEqualTo(new Result(9, "seat\tanna\n", "no such key: none\na condition failed\n"));
+        .isEqualTo(
+            new Result(
+                9,
+                "seat\tanna\n",
+                "no such key: none\na condition failed, so the operations after 'else' were executed\n"));
     assertThat(
             kv("txn", "when", "seat", "value", "anna", "when", "sold", "exists", "delete", "seat"))
         .isEqualTo(new Result(0, "", ""));
@@ -198,7 +202,7 @@ class DataCommandsTest {
     kv("put", "stock", "1");
     String[] sell = "txn when stock at-least 1 when sold at-most 9 increment stock -1".split(" ");
     assertThat(kv(sell)).isEqualTo(new Result(0, "stock\t0\n", ""));
-    assertThat(kv(sell)).isEqualTo(new Result(9, "", "a condition failed\n"));
+    assertThat(kv(sell)).isEqualTo(new Result(9, "", "not applied: a condition failed\n"));
   }
 
   @Test

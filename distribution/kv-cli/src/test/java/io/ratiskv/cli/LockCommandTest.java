@@ -22,6 +22,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests when {@code kv lock} terminates its command and the command's descendants. */
 @Slow
@@ -179,5 +181,18 @@ class LockCommandTest {
     assertThat(children()).hasSize(1);
     Files.createFile(directory.resolve("stop"));
     await().atMost(TIMEOUT).until(() -> children().isEmpty());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', unset", "LC_ALL=, ''", "LC_ALL=POSIX, POSIX"})
+  void theCommandGetsTheCallersLocaleInsteadOfTheLaunchers(
+      String property, String expected, TestCluster cluster) throws Exception {
+    ProcessBuilder kv = kv(cluster, lock("10s", "printf %s \"${LC_ALL-unset}\" > locale"));
+    kv.command().add(1, "-Dkv.locale=" + property);
+    kv.environment().put("LC_ALL", "C.UTF-8");
+
+    assertThat(kv.start().waitFor()).isZero();
+
+    assertThat(Files.readString(directory.resolve("locale"))).isEqualTo(expected);
   }
 }

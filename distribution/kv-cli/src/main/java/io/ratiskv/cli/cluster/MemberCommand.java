@@ -63,14 +63,19 @@ public final class MemberCommand {
     }
   }
 
-  @Command(name = "list", header = "Lists the members and the retired ids.")
+  @Command(
+      name = "list",
+      header = "Lists the members and the retired ids.",
+      description =
+          "Prints one line per member: ID=CLIENT-ADDRESS/PEER-ADDRESS. The ids of removed members are retired, and are printed on standard error.")
   int list(@Mixin Options options) {
     return show(options, calls -> calls.call(KvAdmin::members));
   }
 
   @Command(
       name = "add",
-      header = "Adds a server that runs with --join, and waits until it has caught up and votes.")
+      header = "Adds a server that runs with --join, and waits until it has caught up and votes.",
+      description = "Then prints all members, as 'kv member list' does.")
   int add(
       @Mixin Options options,
       @Parameters(
@@ -92,11 +97,20 @@ public final class MemberCommand {
   @Command(
       name = "remove",
       header = "Removes a server permanently and retires its id.",
-      description = "Rejected if the remaining members would have no quorum.")
+      description = {
+        "Rejected if the remaining members would have no quorum.",
+        "Prints the remaining members, as 'kv member list' does."
+      })
   int remove(
       @Mixin Options options,
       @Parameters(paramLabel = "ID", description = "The server's id.") String id) {
-    return show(options, calls -> calls.call((admin, leader) -> admin.removeMember(leader, id)));
+    return show(
+        options,
+        calls -> {
+          ClusterMembers remaining = calls.call((admin, leader) -> admin.removeMember(leader, id));
+          shell.note("removed " + id + "; the remaining members are:");
+          return remaining;
+        });
   }
 
   @Command(
@@ -104,7 +118,8 @@ public final class MemberCommand {
       header = "Transfers leadership to another member.",
       description = {
         "A leader that is stopped (SIGTERM) transfers leadership automatically.",
-        "Makes one attempt, during which writes wait for up to two seconds."
+        "Makes one attempt, during which writes wait for up to two seconds.",
+        "Prints 'ID leads' once that member is the leader."
       })
   int transfer(
       @Mixin Options options,
@@ -132,7 +147,7 @@ public final class MemberCommand {
         shell.say(options.json ? json.toString() : text);
       }
       if (!members.retired().isEmpty()) {
-        shell.note("left: " + String.join(", ", members.retired()));
+        shell.note("retired ids, which cannot be reused: " + String.join(", ", members.retired()));
       }
       return ExitCode.DONE.number();
     }

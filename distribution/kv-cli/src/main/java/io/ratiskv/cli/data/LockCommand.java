@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -197,6 +198,7 @@ public final class LockCommand extends DataCommand {
         // In "kv shell < file", the command would otherwise consume the script's remaining lines.
         builder.redirectInput(Redirect.PIPE);
       }
+      restoreLocale(builder.environment());
       builder.environment().put("KV_LOCK_TOKEN", Long.toString(held.token()));
       builder.environment().put(VARIABLE, held.key());
       process = builder.start();
@@ -310,6 +312,16 @@ public final class LockCommand extends DataCommand {
       }
       known.removeIf(one -> !one.isAlive() || stat(one, 0).equals("Z"));
       return List.copyOf(known);
+    }
+  }
+
+  /** Undoes the launcher's change of LC_ALL, which is meant for this JVM alone. */
+  private static void restoreLocale(Map<String, String> environment) {
+    String before = System.getProperty("kv.locale");
+    if (before != null && before.isEmpty()) {
+      environment.remove("LC_ALL");
+    } else if (before != null) {
+      environment.put("LC_ALL", before.substring(before.indexOf('=') + 1));
     }
   }
 

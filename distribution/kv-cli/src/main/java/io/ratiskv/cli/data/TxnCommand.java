@@ -65,7 +65,10 @@ public final class TxnCommand extends ReadCommands.PrintingCommand {
     TransactionResult result = kv.commit(transaction);
     print(result, result.applied() ? then : otherwise);
     if (!result.applied()) {
-      shell.note("a condition failed");
+      shell.note(
+          otherwise.isEmpty()
+              ? "not applied: a condition failed"
+              : "a condition failed, so the operations after 'else' were executed");
       return ExitCode.CONDITION_FAILED.number();
     }
     return ExitCode.DONE.number();
