@@ -8,6 +8,7 @@ import io.ratiskv.client.internal.net.Channels;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.NetworkThreads;
 import io.ratiskv.client.internal.net.TlsFailures;
+import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.AddMemberRequest;
@@ -53,10 +54,13 @@ public final class KvAdmin implements AutoCloseable {
 
   private final Channels channels;
 
-  private KvAdmin(long timeoutNanos, Channels channels) {
+  private final ClusterIdentity cluster;
+
+  private KvAdmin(long timeoutNanos, Channels channels, ClusterIdentity cluster) {
     Channels.checkGrpc();
     this.timeoutNanos = timeoutNanos;
     this.channels = channels;
+    this.cluster = cluster;
   }
 
   /**
@@ -77,7 +81,22 @@ public final class KvAdmin implements AutoCloseable {
   public static KvAdmin withTimeout(Duration timeout, @Nullable Tls tls) {
     return new KvAdmin(
         KvClientBuilder.positiveNanos(timeout, "timeout"),
-        tls == null ? Channels.PLAIN : new Channels(tls.files()));
+        tls == null ? Channels.PLAIN : new Channels(tls.files()),
+        ClusterIdentity.ANY);
+  }
+
+  /**
+   * Returns a new admin client with the same settings, whose calls fail with {@link
+   * WrongClusterException} and have no effect if they reach another cluster. Servers before release
+   * 0.5.0 do not check the name, and those before 0.4.0 do not check the epoch either. {@link
+   * #status} detects them, so call it first.
+   *
+   * @param name the cluster's {@linkplain ServerStatus#cluster name}; empty for any
+   * @param epoch the cluster's {@linkplain ServerStatus#epoch epoch}; 0 for any
+   */
+  public KvAdmin forCluster(String name, long epoch) {
+    return new KvAdmin(
+        timeoutNanos, channels, new ClusterIdentity(requireNonNull(name, "name"), epoch));
   }
 
   /**
@@ -86,8 +105,13 @@ public final class KvAdmin implements AutoCloseable {
    * @param endpoint {@code host:port}
    */
   public ServerStatus status(String endpoint) {
-    return statusOf(
-        invoke(endpoint, stub -> stub.getStatus(GetStatusRequest.getDefaultInstance())));
+    return invoke(
+        endpoint,
+        stub -> {
+          var status = stub.getStatus(GetStatusRequest.getDefaultInstance());
+          cluster.verify(status.getCluster(), status.getEpoch());
+          return statusOf(status);
+        });
   }
 
   /**
@@ -315,7 +339,8 @@ public final class KvAdmin implements AutoCloseable {
     try {
       return rpc.apply(
           AdminGrpc.newBlockingStub(channel)
-              .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(server.headers()))
+              .withInterceptors(
+                  MetadataUtils.newAttachHeadersInterceptor(cluster.addTo(server.headers())))
               .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS));
     } catch (StatusRuntimeException e) {
       throw KvException.of(server.toString(), failure(e), null);
@@ -328,6 +353,9 @@ public final class KvAdmin implements AutoCloseable {
     String mismatch = TlsFailures.mismatch(e.getStatus(), channels.hasTls());
     if (mismatch != null) {
       return new Failure(Kind.UNTRUSTED, mismatch, new IOException(mismatch)).asUnknown();
+    }
+    if (ClusterIdentity.isMismatch(e.getStatus()) && !cluster.equals(ClusterIdentity.ANY)) {
+      return new Failure(Kind.WRONG_CLUSTER, String.valueOf(e.getStatus().getDescription()), e);
     }
     Status.Code code = e.getStatus().getCode();
     boolean isInterrupted = Thread.currentThread().isInterrupted();

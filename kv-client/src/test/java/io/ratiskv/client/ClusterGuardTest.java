@@ -92,6 +92,16 @@ class ClusterGuardTest {
   }
 
   @Test
+  void theLeaderThatAServerWithoutAnEpochNamesIsNotReportedAsAnotherCluster() {
+    Server leader = network.put(new Server("h2:2", OWN));
+    network.put(new Server("h1:1", 0).following(leader));
+    kv = builder("h1:1").timeout(Duration.ofMillis(300)).build();
+
+    assertThatThrownBy(this::leader).hasMessageNotContaining("another cluster");
+    assertThat(leader.served).isEmpty();
+  }
+
+  @Test
   void aRedirectBetweenConfiguredEndpointsOfTwoClustersIsAnError() {
     network.put(new Server("h1:1", OWN).following(new Server("h2:2", OWN)));
     Server local = network.put(new Server("h2:2", OTHER));

@@ -19,6 +19,9 @@ public final class Headers {
    */
   public static final Metadata.Key<String> EPOCH = key("kv-epoch");
 
+  /** The cluster name that the caller expects, like {@link #EPOCH}. Ignored before 0.5.0. */
+  public static final Metadata.Key<String> CLUSTER = key("kv-cluster");
+
   private Headers() {}
 
   private static Metadata.Key<String> key(String name) {

@@ -1,6 +1,7 @@
 package io.ratiskv.service;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.ratis.PeerGate;
@@ -26,7 +27,7 @@ import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.ExpiryTrigger;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.grpc.ClientPort;
-import io.ratiskv.service.grpc.EpochCheck;
+import io.ratiskv.service.grpc.ClusterCheck;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.monitor.DiskUsage;
 import io.ratiskv.service.monitor.RecentLoad;
@@ -47,6 +48,7 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptors;
 import org.jspecify.annotations.Nullable;
@@ -112,6 +114,12 @@ public final class KvService implements AutoCloseable {
     this.address = address;
     this.fatal = fatal;
     ServerIdentity identity = new ServerIdentity(self.getCluster(), self.getServer());
+    // A joining server has no state yet, but is already bound to an epoch.
+    Supplier<ClusterIdentity> cluster =
+        () ->
+            new ClusterIdentity(
+                self.getCluster(),
+                self.getEpoch() == 0 ? raft.state().clusterEpoch() : self.getEpoch());
     Credentials outgoing = security == null ? null : security.asking();
     PrometheusRegistry metrics = Metrics.registry();
 
@@ -129,7 +137,8 @@ public final class KvService implements AutoCloseable {
     scans = new Scans(identity, committer, requests, limits.scans(), Scans.TIMEOUT);
     watches = new Watches(identity, committer, requests, limits.watches(), Watches.PROGRESS);
     KvGrpcService clients =
-        new KvGrpcService(identity, committer, sessions, scans, watches, security);
+        new KvGrpcService(
+            identity, () -> cluster.get().epoch(), committer, sessions, scans, watches, security);
 
     // Monitoring
     disk = new DiskUsage(raft);
@@ -154,11 +163,11 @@ public final class KvService implements AutoCloseable {
             new Membership(raft, parameters),
             leadershipTransfer,
             self,
-            others::status);
+            endpoint -> others.of(cluster.get()).status(endpoint));
     FeatureLevelUpgrade featureLevel =
         new FeatureLevelUpgrade(
             PeerAdminClient.featureLevel(self),
-            () -> others.commonFeatureLevel(self.getCluster(), raft.endpoints()),
+            () -> others.of(cluster.get()).commonFeatureLevel(raft.endpoints()),
             committer,
             fatal);
 
@@ -181,7 +190,7 @@ public final class KvService implements AutoCloseable {
             // handoff.
             .directExecutor()
             .addTransportFilter(relay)
-            .intercept(new EpochCheck(() -> raft.state().clusterEpoch()))
+            .intercept(new ClusterCheck(cluster))
             .addService(ServerInterceptors.intercept(clients, relay))
             .addService(ServerInterceptors.intercept(admin, relay))
             .addService(new PeerHandler(raft, gate))

@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -134,7 +135,8 @@ public final class KvMember implements AutoCloseable {
   }
 
   /**
-   * Returns the current members, as reported by the leader.
+   * Returns the current members, as reported by the leader. Like {@link #removeMember}, it ignores
+   * another cluster that runs at a configured address.
    *
    * @throws KvException if there is no leader for 30 seconds
    */
@@ -331,7 +333,10 @@ public final class KvMember implements AutoCloseable {
               .security(security());
       ServerConfig config = server.build();
       KvServer.check(config);
-      client.endpoints(endpoints(members)).cluster(cluster);
+      // The member's own address comes first, because it cannot belong to another cluster.
+      List<Member> ownFirst =
+          members.stream().sorted(Comparator.comparing(member -> !member.id().equals(id))).toList();
+      client.endpoints(endpoints(ownFirst)).cluster(cluster);
       if (tls != null) {
         client.tls(tls);
       }
@@ -344,7 +349,7 @@ public final class KvMember implements AutoCloseable {
           config.data(),
           storage.engine(),
           Math.round(limits.dataBytes() * 10.0 / (1 << 20)) / 10.0);
-      Membership membership = new Membership(cluster, members, tls);
+      Membership membership = new Membership(cluster, members, config.data(), tls);
       JoiningStarter starter = new JoiningStarter(config, server.joins(true).build(), membership);
       return new KvMember(id, own, membership, Supervisor.start(id, starter, listener));
     }

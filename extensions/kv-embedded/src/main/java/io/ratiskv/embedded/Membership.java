@@ -1,14 +1,19 @@
 package io.ratiskv.embedded;
 
+import static java.util.Objects.requireNonNull;
+
 import io.ratiskv.client.ClusterMembers;
+import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.client.Tls;
 import io.ratiskv.client.UnavailableException;
+import io.ratiskv.client.WrongClusterException;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.config.Member;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -17,12 +22,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and changes the members of a cluster with the calls that {@code kv member} uses.
- * Thread-safe.
- *
- * @param configured the members in the application's settings, which are queried to find the leader
+ * Reads and changes the members of a cluster with the calls that {@code kv member} uses. Only the
+ * cluster that the member's data directory belongs to accepts them. Thread-safe.
  */
-record Membership(String cluster, List<Member> configured, @Nullable Tls tls) {
+final class Membership {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   /**
@@ -32,6 +35,29 @@ record Membership(String cluster, List<Member> configured, @Nullable Tls tls) {
   private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
+
+  private final String cluster;
+  private final List<Member> configured;
+  private final Path data;
+  private final @Nullable Tls tls;
+
+  /** The epoch that the data directory last had; 0 if it has never had one. */
+  private volatile long epoch;
+
+  /**
+   * Creates the membership calls of one member.
+   *
+   * @param configured the members in the application's settings, which are asked for the leader
+   */
+  Membership(String cluster, List<Member> configured, Path data, @Nullable Tls tls) {
+    this.cluster = cluster;
+    this.configured = configured;
+    this.data = data;
+    this.tls = tls;
+  }
+
+  /** A server of the member's cluster, and the client to call it with. */
+  private record Target(KvAdmin admin, String endpoint, boolean hasLeader) {}
 
   /** The membership status of a server id, according to the leader. */
   enum Standing {
@@ -110,10 +136,11 @@ record Membership(String cluster, List<Member> configured, @Nullable Tls tls) {
     long start = System.nanoTime();
     while (true) {
       boolean isLastAttempt = System.nanoTime() - start > CHANGE_TIMEOUT.toNanos();
-      try (KvAdmin admin = KvAdmin.withTimeout(CHANGE_TIMEOUT, tls)) {
-        // If no leader is known, call any server: its error explains the situation.
-        return call.apply(admin, leader().orElse(configured.get(0).client().toString()));
-      } catch (UnavailableException e) {
+      try {
+        // If no leader is known, the server's error explains the situation.
+        Target target = target();
+        return call.apply(target.admin, target.endpoint);
+      } catch (UnavailableException | DeadlineExceededException | WrongClusterException e) {
         if (isLastAttempt) {
           throw e;
         }
@@ -123,38 +150,67 @@ record Membership(String cluster, List<Member> configured, @Nullable Tls tls) {
   }
 
   private Optional<ClusterMembers> askLeader(BiFunction<KvAdmin, String, ClusterMembers> call) {
-    try (KvAdmin admin = KvAdmin.withTimeout(CHANGE_TIMEOUT, tls)) {
-      return leader().map(leader -> call.apply(admin, leader));
-    }
-  }
-
-  private Optional<String> leader() {
-    return configured.stream()
-        .flatMap(member -> leaderVia(member.client().toString()).stream())
-        .findFirst();
-  }
-
-  /**
-   * Returns the leader's address according to a member. If that address is unreachable or belongs
-   * to another cluster, returns the member itself, which relays calls to the leader.
-   */
-  private Optional<String> leaderVia(String member) {
-    return status(member)
-        .filter(own -> own.cluster().equals(cluster) && !own.raft().leaderEndpoint().isEmpty())
-        .map(
-            own ->
-                status(own.raft().leaderEndpoint())
-                    .filter(
-                        named -> named.cluster().equals(cluster) && named.epoch() == own.epoch())
-                    .map(named -> own.raft().leaderEndpoint())
-                    .orElse(member));
-  }
-
-  private Optional<ServerStatus> status(String endpoint) {
-    try (KvAdmin admin = KvAdmin.withTimeout(STATUS_TIMEOUT, tls)) {
-      return Optional.of(admin.status(endpoint));
+    Target target;
+    try {
+      target = target();
     } catch (KvException e) {
       return Optional.empty();
     }
+    return target.hasLeader
+        ? Optional.of(call.apply(target.admin, target.endpoint))
+        : Optional.empty();
+  }
+
+  /**
+   * Returns the leader, or else a member that relays calls to it, or else any member.
+   *
+   * @throws KvException if no configured member of this cluster responds
+   */
+  private Target target() {
+    long own = ownEpoch();
+    Target leaderless = null;
+    KvException failure = null;
+    for (Member member : configured) {
+      String endpoint = member.client().toString();
+      try {
+        ServerStatus status = admin(STATUS_TIMEOUT, own).status(endpoint);
+        long expected = own == 0 ? status.epoch() : own;
+        KvAdmin admin = admin(CHANGE_TIMEOUT, expected);
+        String leader = status.raft().leaderEndpoint();
+        if (!leader.isEmpty()) {
+          return new Target(admin, responds(leader, expected) ? leader : endpoint, true);
+        }
+        leaderless = new Target(admin, endpoint, false);
+      } catch (KvException e) {
+        // The failure of an own member explains more than that of another cluster.
+        failure = failure == null || failure instanceof WrongClusterException ? e : failure;
+      }
+    }
+    if (leaderless == null) {
+      throw requireNonNull(failure);
+    }
+    return leaderless;
+  }
+
+  /** Returns whether a server of a known epoch responds at an advertised address. */
+  private boolean responds(String endpoint, long expected) {
+    try {
+      return expected != 0 && admin(STATUS_TIMEOUT, expected).status(endpoint).epoch() != 0;
+    } catch (KvException e) {
+      return false;
+    }
+  }
+
+  private KvAdmin admin(Duration timeout, long expected) {
+    return KvAdmin.withTimeout(timeout, tls).forCluster(cluster, expected);
+  }
+
+  /** Returns the epoch of the data directory, also while the server is not running; else 0. */
+  private long ownEpoch() {
+    long found = Incarnation.epochOf(data);
+    if (found != 0) {
+      epoch = found;
+    }
+    return epoch;
   }
 }

@@ -10,6 +10,7 @@ import io.ratiskv.cli.x509.Authority;
 import io.ratiskv.client.ClusterMembers;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Tls;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.metrics.Metrics;
@@ -282,6 +283,35 @@ class KvMemberTest {
         assertThat(files.anyMatch(file -> file.endsWith("db"))).isEqualTo(engine.equals("RocksDB"));
       }
     }
+  }
+
+  @Slow
+  @Test
+  void aMemberIgnoresAnotherClusterAtTheAddressOfARemovedMember() throws Exception {
+    List<String> all = List.of(members("n1", "n2").split(","));
+    String both = String.join(",", all);
+    KvMember first = start("n1", all.get(0));
+    assertThat(first.awaitRunning(TIMEOUT)).isTrue();
+    KvMember ours = start("n2", both);
+    assertThat(ours.awaitRunning(TIMEOUT)).isTrue();
+    ours.removeMember("n1");
+    first.close();
+    KvMember theirs = start(KvMember.builder("n1", all.get(0), directory.resolve("other")));
+    assertThat(theirs.awaitRunning(TIMEOUT)).isTrue();
+    String others = all.get(0) + "," + members("n3");
+    assertThat(start("n3", others).awaitRunning(TIMEOUT)).isTrue();
+
+    assertThat(ours.members().members())
+        .extracting(ClusterMembers.Member::id)
+        .containsExactly("n2");
+    assertThat(ours.removeMember("n1").retired()).containsExactly("n1");
+    assertThatThrownBy(() -> ours.removeMember("n3")).isInstanceOf(RefusedException.class);
+    assertThat(theirs.members().members()).hasSize(2);
+    assertThatThrownBy(() -> ours.client().put("k", "v")).hasMessageContaining("two clusters");
+
+    // The data directory identifies the cluster before the server has started.
+    ours.close();
+    assertThat(start("n2", both).members().retired()).containsExactly("n1");
   }
 
   @Test

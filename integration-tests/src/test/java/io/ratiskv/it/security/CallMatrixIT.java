@@ -105,6 +105,10 @@ class CallMatrixIT {
     FAILOVER(null),
     ACCESS_RULES(AccessDeniedException.class),
     CLUSTER_IDENTITY(WrongClusterException.class),
+    /**
+     * An admin call that expects another epoch. Other calls learn theirs; see {@link State#RESET}.
+     */
+    CLUSTER_EPOCH(WrongClusterException.class),
     DATA_LIMIT(LimitExceededException.class);
 
     final @Nullable Class<? extends KvException> failure;
@@ -115,9 +119,9 @@ class CallMatrixIT {
 
     boolean appliesTo(CallKind call) {
       return switch (this) {
-        case FAILOVER -> true;
+        case FAILOVER, CLUSTER_IDENTITY -> true;
         case ACCESS_RULES -> call.needs != Needs.NOTHING;
-        case CLUSTER_IDENTITY -> !call.isAdmin();
+        case CLUSTER_EPOCH -> call.isAdmin();
         case DATA_LIMIT -> call.storesValue();
       };
     }
@@ -133,6 +137,8 @@ class CallMatrixIT {
 
   /** The id of the server under test. */
   private String subject;
+
+  private long epoch;
 
   @AfterEach
   void stop() throws IOException {
@@ -173,6 +179,7 @@ class CallMatrixIT {
     enterState();
 
     String leader = cluster.endpoint(cluster.leader());
+    epoch = KvAdmin.withTimeout(Eventually.TIMEOUT, cluster.owner).status(leader).epoch();
     for (Route route : Route.values()) {
       KvClient owner = connected.computeIfAbsent(route, r -> build(client(r, cluster.owner)));
       KvClient stranger =
@@ -181,10 +188,23 @@ class CallMatrixIT {
       check(route, Rule.FAILOVER, owner, cluster.owner, endpoint);
       check(route, Rule.DATA_LIMIT, owner, cluster.owner, endpoint);
       check(route, Rule.CLUSTER_IDENTITY, stranger, cluster.owner, endpoint);
+      check(route, Rule.CLUSTER_EPOCH, owner, cluster.owner, endpoint);
       KvClient intruder = build(client(route, cluster.intruder));
       check(route, Rule.ACCESS_RULES, intruder, cluster.intruder, endpoint);
     }
     assertThat(violations).isEmpty();
+
+    if (state == State.JOINING) {
+      // A joining server vouches for its leader, although it has no state yet.
+      try (KvClient kv =
+          KvClient.builder()
+              .endpoints(cluster.endpoint(subject))
+              .tls(cluster.owner)
+              .timeout(Eventually.TIMEOUT)
+              .build()) {
+        assertThat(kv.get(CallKind.SECRET).found()).isTrue();
+      }
+    }
 
     connected.get(Route.DIRECT).put("watched", "after the fault");
     mirrors.forEach(
@@ -220,7 +240,11 @@ class CallMatrixIT {
         String key = "secret/" + route + "/" + rule + "/" + call + "/";
         String value = "v".repeat(rule == Rule.DATA_LIMIT ? MatrixCluster.TOO_MANY_BYTES : 1);
         Duration timeout = isServed(route, call.needs) ? Eventually.TIMEOUT : BRIEF;
-        KvAdmin admin = KvAdmin.withTimeout(timeout, tls);
+        KvAdmin admin =
+            KvAdmin.withTimeout(timeout, tls)
+                .forCluster(
+                    rule == Rule.CLUSTER_IDENTITY ? "other" : MatrixCluster.NAME,
+                    rule == Rule.CLUSTER_EPOCH ? epoch + 1 : epoch);
         Caller caller = new Caller(kv.withTimeout(timeout), admin, endpoint, key, value);
         cells.add(() -> violation(route, rule, call, caller));
       }
@@ -252,6 +276,12 @@ class CallMatrixIT {
     if (call == CallKind.MEMBER_STATUSES && state.leader == Release.V0_2_0) {
       // That release has no such method.
       return thrown == null || thrown instanceof KvException;
+    }
+    if (rule.failure == WrongClusterException.class && call.isAdmin()) {
+      // Every current server checks these calls itself, whatever its state. Of an older server,
+      // only the status reveals the cluster.
+      boolean isChecked = state.leader == null || route == Route.RELAYED || call == CallKind.STATUS;
+      return thrown instanceof WrongClusterException || !isChecked;
     }
     if (call.featureLevel > state.featureLevel() && thrown instanceof RefusedException) {
       return true;

@@ -214,6 +214,16 @@ public record Incarnation(
         lines.startsWith(DATABASE_FORMAT));
   }
 
+  /** Returns the epoch of a data directory, which may be in use; 0 if none can be read. */
+  public static long epochOf(Path directory) {
+    try {
+      Incarnation found = read(directory);
+      return found == null ? 0 : found.epoch;
+    } catch (IOException e) {
+      return 0;
+    }
+  }
+
   /** Writes the identity file durably and atomically. */
   void write(Path directory) throws IOException {
     StringBuilder lines = new StringBuilder(hasDatabase ? DATABASE_FORMAT : FORMAT);

@@ -125,6 +125,7 @@ public final class FirstStart {
         .setMember(incarnation.isMember())
         .putAllInitialMembers(incarnation.initialMembers())
         .setFeatureLevel(featureLevel)
+        .setEpoch(incarnation.epoch())
         .build();
   }
 

@@ -1,5 +1,6 @@
 package io.ratiskv.service.bootstrap;
 
+import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.ratis.Peer;
@@ -174,10 +175,11 @@ public final class MembershipWatch implements Closeable {
   private void checkStillMember() throws IOException {
     MemberList list =
         peers
+            .of(new ClusterIdentity(config.cluster(), directory.incarnation().epoch()))
             .awaitLeader(config, Duration.ZERO, status -> {})
             .map(PeerAdminClient.Leader::members)
             .orElse(null);
-    if (list == null || list.getEpoch() != directory.incarnation().epoch() || thread.isShutdown()) {
+    if (list == null || thread.isShutdown()) {
       return;
     }
     List<String> ids = list.getMembersList().stream().map(ClusterMember::getServer).toList();

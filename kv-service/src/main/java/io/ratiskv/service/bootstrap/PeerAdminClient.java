@@ -1,5 +1,6 @@
 package io.ratiskv.service.bootstrap;
 
+import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.ServerNames;
 import io.ratiskv.protocol.v1.AddMemberRequest;
@@ -25,8 +26,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
 
@@ -41,18 +44,32 @@ public final class PeerAdminClient {
   private static final Duration PAUSE = Duration.ofMillis(200);
 
   private final @Nullable SslContext tls;
+  private final ClusterIdentity cluster;
 
   /** Creates a client that connects with these credentials, or in plaintext if they are null. */
   public PeerAdminClient(@Nullable Credentials credentials) {
-    tls = credentials == null ? null : credentials.asking();
+    this(credentials == null ? null : credentials.asking(), ClusterIdentity.ANY);
+  }
+
+  private PeerAdminClient(@Nullable SslContext tls, ClusterIdentity cluster) {
+    this.tls = tls;
+    this.cluster = cluster;
+  }
+
+  /** Returns a client whose calls fail unless they reach this cluster. */
+  public PeerAdminClient of(ClusterIdentity expected) {
+    return new PeerAdminClient(tls, expected);
   }
 
   /** Returns a server's bootstrap state. Throws like {@link #status}. */
   BootstrapState bootstrapState(String endpoint) {
-    return call(
-        endpoint,
-        TIMEOUT,
-        stub -> stub.getBootstrapState(GetBootstrapStateRequest.getDefaultInstance()));
+    BootstrapState state =
+        call(
+            endpoint,
+            TIMEOUT,
+            stub -> stub.getBootstrapState(GetBootstrapStateRequest.getDefaultInstance()));
+    cluster.verify(state.getCluster(), state.getEpoch());
+    return state;
   }
 
   /**
@@ -61,12 +78,12 @@ public final class PeerAdminClient {
    *
    * @param endpoints the members' client endpoints, by id
    */
-  public int commonFeatureLevel(String cluster, Map<String, String> endpoints) {
+  public int commonFeatureLevel(Map<String, String> endpoints) {
     int common = FeatureLevel.NEWEST;
     try {
       for (Map.Entry<String, String> member : endpoints.entrySet()) {
         BootstrapState reply = bootstrapState(member.getValue());
-        if (!reply.getCluster().equals(cluster) || !reply.getServer().equals(member.getKey())) {
+        if (!reply.getServer().equals(member.getKey())) {
           return 0;
         }
         common = Math.min(common, featureLevel(reply));
@@ -88,13 +105,18 @@ public final class PeerAdminClient {
    * @throws StatusRuntimeException if the call fails or times out
    */
   public ServerStatus status(String endpoint) {
-    return call(endpoint, TIMEOUT, stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()));
+    ServerStatus status =
+        call(endpoint, TIMEOUT, stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()));
+    cluster.verify(status.getCluster(), status.getEpoch());
+    return status;
   }
 
   /** Returns the members, as listed by a leader with a quorum. Throws like {@link #status}. */
   MemberList members(String endpoint) {
-    return call(
-        endpoint, TIMEOUT, stub -> stub.listMembers(ListMembersRequest.getDefaultInstance()));
+    MemberList list =
+        call(endpoint, TIMEOUT, stub -> stub.listMembers(ListMembersRequest.getDefaultInstance()));
+    cluster.verify("", list.getEpoch());
+    return list;
   }
 
   /**
@@ -105,7 +127,7 @@ public final class PeerAdminClient {
   record Leader(String endpoint, MemberList members) {}
 
   /**
-   * Polls until the cluster's leader responds. Ignores servers of clusters with other names.
+   * Polls until the cluster's leader responds. Ignores servers of other clusters.
    *
    * @param config this server's configuration, which lists at least some of the members
    * @param status receives progress messages during the wait
@@ -150,11 +172,12 @@ public final class PeerAdminClient {
     Map<String, Long> endpoints = new LinkedHashMap<>();
     config.members().stream()
         .filter(member -> !member.id().equals(config.id()))
-        .forEach(member -> endpoints.put(member.client().toString(), 0L));
+        .forEach(member -> endpoints.put(member.client().toString(), cluster.epoch()));
     for (String endpoint : Set.copyOf(endpoints.keySet())) {
       try {
         ServerStatus status = status(endpoint);
-        endpoints.putIfAbsent(status.getLeaderEndpoint(), status.getEpoch());
+        long epoch = status.getEpoch() == 0 ? cluster.epoch() : status.getEpoch();
+        endpoints.putIfAbsent(status.getLeaderEndpoint(), epoch);
       } catch (StatusRuntimeException e) {
         // The loop below calls this endpoint again, and records the failure.
       }
@@ -163,19 +186,11 @@ public final class PeerAdminClient {
     endpoints.remove("");
     for (Map.Entry<String, Long> candidate : endpoints.entrySet()) {
       String endpoint = candidate.getKey();
-      long epoch = candidate.getValue();
+      PeerAdminClient checked = of(new ClusterIdentity(config.cluster(), candidate.getValue()));
       try {
-        String cluster = bootstrapState(endpoint).getCluster();
-        if (!cluster.equals(config.cluster())) {
-          failures.put(
-              endpoint, "it belongs to the cluster " + cluster + ", not to " + config.cluster());
-          continue;
-        }
-        MemberList members = members(endpoint);
-        if (epoch == 0 || epoch == members.getEpoch()) {
-          return new Leader(endpoint, members);
-        }
-        failures.put(endpoint, "it belongs to another cluster with the same name");
+        // An older server reveals its cluster's name only here.
+        var unused = checked.bootstrapState(endpoint);
+        return new Leader(endpoint, checked.members(endpoint));
       } catch (StatusRuntimeException e) {
         failures.put(endpoint, ConnectionFailures.reason(e));
       }
@@ -184,8 +199,9 @@ public final class PeerAdminClient {
   }
 
   /** Asks the leader to add a member, and waits until the member is a voter. */
-  void add(String leader, AddMemberRequest request, Duration timeout) {
-    var unused = call(leader, timeout, stub -> stub.addMember(request));
+  void add(Leader leader, AddMemberRequest request, Duration timeout) {
+    PeerAdminClient checked = of(new ClusterIdentity(cluster.name(), leader.members.getEpoch()));
+    var unused = checked.call(leader.endpoint, timeout, stub -> stub.addMember(request));
   }
 
   private <R> R call(
@@ -196,6 +212,8 @@ public final class PeerAdminClient {
     try {
       return rpc.apply(
           AdminGrpc.newBlockingStub(channel)
+              .withInterceptors(
+                  MetadataUtils.newAttachHeadersInterceptor(cluster.addTo(new Metadata())))
               .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS));
     } finally {
       channel.shutdownNow();

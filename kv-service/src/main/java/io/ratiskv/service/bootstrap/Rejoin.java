@@ -1,5 +1,6 @@
 package io.ratiskv.service.bootstrap;
 
+import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.v1.AddMemberRequest;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
@@ -61,6 +62,9 @@ public final class Rejoin {
   private final Duration timeout;
   private final Consumer<String> status;
   private final PeerAdminClient peers;
+
+  /** The epoch that the data directory is bound to; 0 while that is unknown. */
+  private long epoch;
 
   private Rejoin(
       ServerConfig config,
@@ -146,12 +150,11 @@ public final class Rejoin {
     if (!self.equals(config.id())) {
       LOG.info("{} runs as {}, because it lost its data before", config.id(), self);
     }
+    // A cluster of another epoch knows nothing about this data, even if it has the same name.
+    epoch = directory.incarnation().epoch();
     Leader leader =
-        config.autoRejoin() && directory.wasMember() ? peers.presentLeader(config) : null;
-    if (leader == null
-        // A cluster of another epoch knows nothing about this data, even if it has the same name.
-        || leader.members().getEpoch() != directory.incarnation().epoch()
-        || ids(leader.members()).contains(self)) {
+        config.autoRejoin() && directory.wasMember() ? ownCluster().presentLeader(config) : null;
+    if (leader == null || ids(leader.members()).contains(self)) {
       return;
     }
     List<String> members = ids(leader.members());
@@ -161,6 +164,10 @@ public final class Rejoin {
     if (leader.members().getRetiredList().contains(self)) {
       throw MemberDataLostException.retired(self);
     }
+  }
+
+  private PeerAdminClient ownCluster() {
+    return peers.of(new ClusterIdentity(config.cluster(), epoch));
   }
 
   static String staleData(String self, List<String> members) {
@@ -188,7 +195,8 @@ public final class Rejoin {
    * @throws IllegalArgumentException if the id was used before
    */
   public Optional<Path> makeRoom(String id) throws IOException {
-    MemberList members = leader().members();
+    MemberList members = leader(peers).members();
+    epoch = members.getEpoch();
     if (members.getRetiredList().contains(id)) {
       throw new IllegalArgumentException(
           "the id " + id + " belonged to a removed member and cannot be reused");
@@ -221,7 +229,7 @@ public final class Rejoin {
     boolean hasAdvanced = false;
     int rejections = 0;
     while (!failed.getAsBoolean()) {
-      Leader leader = leader();
+      Leader leader = leader(ownCluster());
       if (ids(leader.members()).contains(self.id())) {
         LOG.info("{} is now a voting member", self.id());
         return;
@@ -237,7 +245,7 @@ public final class Rejoin {
           LOG.info("{} is catching up to replace {}", self.id(), replaced);
         }
         peers.add(
-            leader.endpoint(),
+            leader,
             AddMemberRequest.newBuilder().setMember(member).setReplaced(replaced).build(),
             CALL_TIMEOUT);
       } catch (StatusRuntimeException e) {
@@ -256,9 +264,8 @@ public final class Rejoin {
     throw new IOException(self.id() + " stopped before it had copied all data from the cluster");
   }
 
-  private Leader leader() throws IOException {
-    return peers
-        .awaitLeader(config, timeout, status)
+  private Leader leader(PeerAdminClient via) throws IOException {
+    return via.awaitLeader(config, timeout, status)
         .orElseThrow(() -> cannot("for " + timeout.toSeconds() + " s there was no leader"));
   }
 

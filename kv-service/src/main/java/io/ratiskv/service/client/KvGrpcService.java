@@ -29,6 +29,7 @@ import io.ratiskv.statemachine.core.EntryDecoder;
 import io.ratiskv.statemachine.core.MalformedException;
 import io.ratiskv.statemachine.core.OperationDecoder;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
@@ -45,6 +46,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
   private static final int PROTOCOL_VERSION = 1;
 
   private final ServerIdentity identity;
+  private final LongSupplier epoch;
   private final Committer committer;
   private final OpenSessions sessions;
   private final Scans scans;
@@ -52,15 +54,39 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
   private final Supplier<AccessRules> rules;
   private final Quotas quotas;
 
-  /** Creates the service of one port. If {@code security} is null, no access rules apply. */
-  public KvGrpcService(
+  /** Creates a service that reports the epoch of its state. */
+  KvGrpcService(
       ServerIdentity identity,
       Committer committer,
       OpenSessions sessions,
       Scans scans,
       Watches watches,
       @Nullable Security security) {
+    this(
+        identity,
+        () -> committer.raft().state().clusterEpoch(),
+        committer,
+        sessions,
+        scans,
+        watches,
+        security);
+  }
+
+  /**
+   * Creates the service of one port. If {@code security} is null, no access rules apply.
+   *
+   * @param epoch supplies the epoch of the server's cluster, also while the server joins it
+   */
+  public KvGrpcService(
+      ServerIdentity identity,
+      LongSupplier epoch,
+      Committer committer,
+      OpenSessions sessions,
+      Scans scans,
+      Watches watches,
+      @Nullable Security security) {
     this.identity = identity;
+    this.epoch = epoch;
     this.committer = committer;
     this.sessions = sessions;
     this.scans = scans;
@@ -192,7 +218,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
               .setProtocolVersion(PROTOCOL_VERSION)
               .setCluster(identity.cluster())
               .setServer(identity.server())
-              .setEpoch(committer.raft().state().clusterEpoch())
+              .setEpoch(epoch.getAsLong())
               .setMembers(committer.raft().size())
               .setFeatureLevel(featureLevel);
       if (leader != null) {

@@ -3,6 +3,7 @@ package io.ratiskv.service.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.AdminGrpc;
@@ -57,9 +58,12 @@ class PeerAdminClientTest {
   void theFeatureLevelOfAnotherServerAtAMembersAddressIsIgnored() throws IOException {
     Server server = server(Status.OK);
     String address = "127.0.0.1:" + server.getPort();
-    assertThat(client.commonFeatureLevel("c", Map.of("n1", address))).isEqualTo(FeatureLevel.BASIC);
-    assertThat(client.commonFeatureLevel("c", Map.of("n2", address))).isZero();
-    assertThat(client.commonFeatureLevel("other", Map.of("n1", address))).isZero();
+    assertThat(client.of(new ClusterIdentity("c", 0)).commonFeatureLevel(Map.of("n1", address)))
+        .isEqualTo(FeatureLevel.BASIC);
+    assertThat(client.of(new ClusterIdentity("c", 0)).commonFeatureLevel(Map.of("n2", address)))
+        .isZero();
+    assertThat(client.of(new ClusterIdentity("other", 0)).commonFeatureLevel(Map.of("n1", address)))
+        .isZero();
     server.shutdownNow();
   }
 

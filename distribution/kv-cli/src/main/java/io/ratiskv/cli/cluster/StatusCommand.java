@@ -2,7 +2,6 @@ package io.ratiskv.cli.cluster;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.cli.connection.ClusterIdentity;
 import io.ratiskv.cli.connection.ConnectionOptions;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.DurationConverter;
@@ -13,6 +12,7 @@ import io.ratiskv.client.ClusterMembers;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
+import io.ratiskv.protocol.ClusterIdentity;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
@@ -40,7 +40,8 @@ import picocli.CommandLine.Option;
           + " enough. --json and the exit code cover only the servers of --endpoints: the exit code"
           + " is 0 if a majority of them responds and agrees on a leader that is ready, and all"
           + " have one epoch.",
-      "With --wait, both cover all members. The exit code is 0 if all follow one leader that"
+      "In the summary, 'ID leads' names the leader.",
+      "With --wait, --json and the exit code cover all members. The exit code is 0 if all follow one leader that"
           + " accepts writes, and none lags far behind or is still being added.",
       "",
       "COMMIT, APPLIED and SNAPSHOT are log indices. DUPLICATES counts retried batches that were"
@@ -161,12 +162,15 @@ public final class StatusCommand implements Callable<Integer> {
   private List<StatusResponse> askMembers(
       KvAdmin admin, List<StatusResponse> named, StatusResponse via) {
     ServerStatus known = requireNonNull(via.status());
-    ClusterIdentity cluster = ClusterIdentity.of(known);
+    ClusterIdentity cluster = new ClusterIdentity(known.cluster(), known.epoch());
     String leader = at(named, known.raft().leader(), known.raft().leaderEndpoint());
     boolean isDirect =
         !leader.isEmpty() && StatusResponse.ask(admin, leader).within(cluster).status() != null;
     List<ClusterMembers.Member> members =
-        admin.members(isDirect ? leader : via.endpoint()).members();
+        admin
+            .forCluster(cluster.name(), cluster.epoch())
+            .members(isDirect ? leader : via.endpoint())
+            .members();
     List<StatusResponse> responses = new ArrayList<>();
     ask(members.stream().map(one -> at(named, one.id(), one.endpoint())).toList())
         .forEach(response -> responses.add(response.within(cluster)));

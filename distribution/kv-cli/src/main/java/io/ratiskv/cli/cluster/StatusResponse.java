@@ -2,10 +2,10 @@ package io.ratiskv.cli.cluster;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.ratiskv.cli.connection.ClusterIdentity;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
+import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.service.monitor.Json;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,9 +54,11 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
 
   /** Returns this response, or an error response if the server belongs to another cluster. */
   StatusResponse within(ClusterIdentity cluster) {
-    return status == null || status.epoch() == 0 || ClusterIdentity.of(status).equals(cluster)
+    ClusterIdentity found =
+        status == null ? cluster : new ClusterIdentity(status.cluster(), status.epoch());
+    return found.matches(cluster)
         ? this
-        : new StatusResponse(endpoint, null, "the address leads to " + ClusterIdentity.of(status));
+        : new StatusResponse(endpoint, null, "the address leads to " + found);
   }
 
   static String digest(ServerStatus status) {

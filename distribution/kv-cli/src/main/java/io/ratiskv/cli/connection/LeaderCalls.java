@@ -9,6 +9,7 @@ import io.ratiskv.client.Outcome;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.client.Tls;
+import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.service.bootstrap.RepeatedSteps;
 import java.time.Duration;
 import java.util.Collection;
@@ -34,7 +35,7 @@ public final class LeaderCalls implements AutoCloseable {
   private final KvAdmin quick;
 
   /** The cluster of the first endpoint that knew a leader. {@code clusterAt} is that endpoint. */
-  private @Nullable ClusterIdentity cluster;
+  private ClusterIdentity cluster = ClusterIdentity.ANY;
 
   private String clusterAt = "";
 
@@ -94,7 +95,7 @@ public final class LeaderCalls implements AutoCloseable {
       String leader = leader(unknown != null);
       try {
         if (leader != null) {
-          return request.apply(admin, leader);
+          return request.apply(checked(admin), leader);
         }
       } catch (RefusedException | AccessDeniedException e) {
         throw failure(unknown, e);
@@ -105,7 +106,7 @@ public final class LeaderCalls implements AutoCloseable {
         unknown = e.outcome() == Outcome.UNKNOWN ? e : unknown;
         last = e;
       }
-      ServerStatus joining = member == null ? null : status(member);
+      ServerStatus joining = member == null ? null : status(checked(quick), member);
       ServerStatus.Step step = joining == null ? null : joining.step();
       if (step != null) {
         repeated.record(step.name(), step.doneBytes());
@@ -159,7 +160,7 @@ public final class LeaderCalls implements AutoCloseable {
     String leader = null;
     Map<String, ServerStatus> followers = new LinkedHashMap<>();
     for (String endpoint : endpoints) {
-      ServerStatus status = status(endpoint);
+      ServerStatus status = status(quick, endpoint);
       if (status != null && isLeader(status)) {
         checkCluster(endpoint, status, isUnknown);
         leader = leader == null ? endpoint : leader;
@@ -176,8 +177,9 @@ public final class LeaderCalls implements AutoCloseable {
     Set<String> asked = new HashSet<>(endpoints);
     for (ServerStatus follower : followers.values()) {
       String named = follower.raft().leaderEndpoint();
-      ServerStatus status = asked.add(named) ? status(named) : null;
-      if (status != null && isLeader(status) && ClusterIdentity.of(status).equals(cluster)) {
+      ServerStatus status =
+          cluster.epoch() != 0 && asked.add(named) ? status(checked(quick), named) : null;
+      if (status != null && isLeader(status)) {
         return named;
       }
     }
@@ -185,11 +187,11 @@ public final class LeaderCalls implements AutoCloseable {
   }
 
   private void checkCluster(String endpoint, ServerStatus status, boolean isUnknown) {
-    ClusterIdentity found = ClusterIdentity.of(status);
-    if (cluster == null || cluster.epoch() == 0) {
+    ClusterIdentity found = new ClusterIdentity(status.cluster(), status.epoch());
+    if (cluster.epoch() == 0) {
       cluster = found;
       clusterAt = endpoint;
-    } else if (found.epoch() != 0 && !found.equals(cluster)) {
+    } else if (!found.matches(cluster)) {
       throw new CommandException(
           isUnknown ? ExitCode.UNKNOWN : ExitCode.NOT_APPLIED,
           "the endpoints must belong to one cluster, but %s reported %s and %s reported %s (%s)"
@@ -202,14 +204,19 @@ public final class LeaderCalls implements AutoCloseable {
     }
   }
 
+  /** Returns a client whose calls only the cluster of the endpoints accepts. */
+  private KvAdmin checked(KvAdmin any) {
+    return any.forCluster(cluster.name(), cluster.epoch());
+  }
+
   private static boolean isLeader(ServerStatus status) {
     return status.raft().role() == ServerStatus.Role.LEADER;
   }
 
   /** Returns the server's status, or null if it does not respond. */
-  private @Nullable ServerStatus status(String endpoint) {
+  private static @Nullable ServerStatus status(KvAdmin via, String endpoint) {
     try {
-      return quick.status(endpoint);
+      return via.status(endpoint);
     } catch (KvException e) {
       return null;
     }
@@ -221,7 +228,7 @@ public final class LeaderCalls implements AutoCloseable {
    */
   private boolean relays(String follower) {
     try {
-      var unused = quick.members(follower);
+      var unused = checked(quick).members(follower);
       return true;
     } catch (KvException e) {
       return e instanceof AccessDeniedException;

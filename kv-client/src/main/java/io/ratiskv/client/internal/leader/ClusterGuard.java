@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An epoch is suspect if the client has seen a different one, or if its cluster has fewer
  * members than the client has endpoints. The client then surveys the other servers before it
  * accepts that epoch. Each new or restored cluster has its own random epoch; 0 means that a server
- * has no state yet.
+ * does not know it yet.
  */
 final class ClusterGuard {
   private static final ClientLog LOG = ClientLog.of(ClusterGuard.class);
@@ -152,6 +152,11 @@ final class ClusterGuard {
     }
     long offered = welcome.getEpoch();
     if (!isConfigured && offered != epoch && offered != vouched) {
+      if (epoch == 0 && vouched == 0) {
+        // A joining server before release 0.5.0 names its leader, but reports no epoch.
+        String text = server + " cannot be used until a configured endpoint reports its epoch";
+        return new Rejected(new Failure(Kind.UNAVAILABLE, text), false);
+      }
       String text =
           "%s leads to another cluster with the same name: its epoch is %x, not %x"
               .formatted(server, offered, vouched == 0 ? epoch : vouched);
