@@ -24,6 +24,9 @@ import org.junit.jupiter.api.Timeout;
 /** Tests that cancelling a call stops the wait but does not undo a write. */
 @Timeout(30)
 class CancelTest {
+  /** How long a test repeats a race. */
+  private static final long RACE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final ScriptedTransport transport = new ScriptedTransport();
   private final AsyncKvClient client =
       Harness.scripted(transport).maxPendingOperations(2).buildAsync();
@@ -187,7 +190,8 @@ class CancelTest {
   @Test
   void theCapacityIsFreeWhenEitherOfTwoConcurrentCancelsReturns() {
     try (AsyncKvClient full = Harness.scripted(transport).maxPendingOperations(1).buildAsync()) {
-      for (int i = 0; i < 2_000; i++) {
+      long start = System.nanoTime();
+      for (int i = 0; System.nanoTime() - start < RACE_NANOS; i++) {
         CompletableFuture<?> call = i % 2 == 0 ? full.get("k") : full.deleteRange(KeyRange.all());
         AtomicBoolean hasStarted = new AtomicBoolean();
         CompletableFuture<Void> other =
@@ -198,7 +202,7 @@ class CancelTest {
                 },
                 second);
         while (!hasStarted.get()) {
-          Thread.yield();
+          Thread.onSpinWait();
         }
 
         assertThat(call.cancel(false)).isTrue();
@@ -228,7 +232,7 @@ class CancelTest {
               },
               second);
       try {
-        for (int i = 0; i < 50_000; i++) {
+        for (long start = System.nanoTime(); System.nanoTime() - start < RACE_NANOS; ) {
           assertThat(full.put("small", "x").cancel(false)).as("accepted").isTrue();
         }
       } finally {

@@ -31,6 +31,14 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   /** The most replies that a watch sends before it yields the shared thread to the others. */
   private static final int REPLIES_PER_TURN = 8;
 
+  /**
+   * A client suspends a watch only once it buffers twice as much, where each reply counts {@link
+   * #BUFFERED_REPLY_BYTES} more. A stream that has carried less was closed for another reason.
+   */
+  private static final long SUSPENDABLE_BYTES = 512 << 10;
+
+  private static final int BUFFERED_REPLY_BYTES = 256;
+
   private final Watches watches;
   private final Authorizer access;
   private final KeyRange keys;
@@ -48,6 +56,9 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   private boolean isInOperation;
 
   private boolean isTurnScheduled;
+
+  /** What the client would buffer if it had taken none of the replies, in bytes. */
+  private long sentBytes;
 
   /** The unsent pages of the initial state; null unless the state is being sent. */
   private @Nullable ScanPages pages;
@@ -257,7 +268,9 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   }
 
   private void send(WatchReply.Builder reply) {
-    send(reply.setEpoch(epoch).build());
+    WatchReply built = reply.setEpoch(epoch).build();
+    sentBytes += built.getSerializedSize() + BUFFERED_REPLY_BYTES;
+    send(built);
   }
 
   @Override
@@ -308,7 +321,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     super.end();
   }
 
-  private static void close(Source opened) {
-    opened.history.watched().close(opened.cursor, System.nanoTime());
+  private void close(Source opened) {
+    opened.history.watched().close(opened.cursor, System.nanoTime(), sentBytes > SUSPENDABLE_BYTES);
   }
 }

@@ -275,6 +275,7 @@ class WatchTest {
 
   @Test
   void aClientThatFallsTooFarBehindReceivesTheFullStateAgain() throws Exception {
+    keepChangesIndefinitely();
     FakeCall<WatchReply> slow = begin(range().setAfterVersion(3));
     slow.setReady(false);
     write(put("b/1", "missed"));
@@ -292,6 +293,11 @@ class WatchTest {
     awaitEvents(slow, "state b/1=missed", "state b/2=last", "70 b/2=next");
 
     awaitEvents(begin(range().setAfterVersion(3)), "state b/1=missed", "state b/2=next");
+  }
+
+  private void keepChangesIndefinitely() {
+    watches.close();
+    watches = watches(committer, 2, Duration.ofHours(1));
   }
 
   private void awaitDispatch() throws Exception {
@@ -330,6 +336,7 @@ class WatchTest {
 
   @Test
   void changesOutsideItsRangeDoNotCountAgainstASlowWatch() throws Exception {
+    keepChangesIndefinitely();
     FakeCall<WatchReply> slow = begin(changesAfter(3));
     slow.setReady(false);
     write(put("b/1", "x"));
@@ -344,11 +351,15 @@ class WatchTest {
 
   @Test
   void aWatchThatItsClientSuspendsResumesBeyondTheHistory() throws Exception {
+    keepChangesIndefinitely();
     FakeCall<WatchReply> quick = begin(changesAfter(3));
-    begin(changesAfter(3)).cancel();
+    FakeCall<WatchReply> suspended = begin(changesAfter(3));
+    write(put("b/1", "x".repeat(1 << 20)));
+    awaitEvents(suspended, "4 b/1=large");
+    suspended.cancel();
     await().until(() -> watches.open() == 1);
     flood("b/large");
-    await().until(() -> events(quick).size() == 6);
+    await().until(() -> events(quick).size() == 7);
 
     FakeCall<WatchReply> resumed = call(changesAfter(3));
     raft.nextLeadershipCheck().accept(0);

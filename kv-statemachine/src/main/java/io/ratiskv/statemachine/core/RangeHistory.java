@@ -57,7 +57,18 @@ final class RangeHistory {
   /** The open and the recently closed cursors that have not lost their position. */
   final Set<WatchCursor> cursors = new LinkedHashSet<>();
 
+  /** Those of the {@link #cursors} whose clients may resume at their position. */
+  final Set<WatchCursor> suspended = new LinkedHashSet<>();
+
+  /** The last cursor that was closed without being suspended. */
+  @Nullable WatchCursor lastClosed;
+
   private final Usage usage;
+
+  /** The {@link #slowest} index at the last call of {@link #settle}, and at the call before. */
+  private long settling = Long.MIN_VALUE;
+
+  private long settled = Long.MIN_VALUE;
 
   /** The item with index i is at i − {@link #offset}. Those before {@link #first} are null. */
   private List<@Nullable Item> items = new ArrayList<>();
@@ -210,6 +221,16 @@ final class RangeHistory {
       index++;
     }
     discardBefore(index);
+  }
+
+  /** Ends a period, and may discard the operations that were taken before the last two began. */
+  void settle(boolean discards) {
+    long slowest = slowest();
+    if (discards && settled > first) {
+      discardBefore(Math.min(settled, slowest));
+    }
+    settled = Math.min(settling, slowest);
+    settling = slowest;
   }
 
   /** Discards the operations that end before an index. */

@@ -18,8 +18,8 @@ import java.util.function.Predicate;
  * Sorts the changes of a store into the watched ranges, and keeps them until the watches have taken
  * them. A watch loses its position only because of changes in its own range: if it is {@link
  * #MAX_LAG_BYTES} behind, if a change has waited too long ({@link #expire}), or if its range holds
- * the most when the heap limit is reached. A closed watch keeps its position on the same terms,
- * because a client closes its stream while its listener is busy, and resumes later.
+ * the most when the heap limit is reached. A suspended watch keeps its position on the same terms:
+ * a client closes its stream while its listener is busy, and resumes later.
  *
  * <p>One thread calls all methods but {@link #open}. Times are nanoseconds of its monotonic clock.
  */
@@ -33,7 +33,13 @@ public final class WatchedRanges {
   /** Sent changes that are kept, since they may be in flight through a relay when a stream ends. */
   static final long RESENDABLE_BYTES = 4 << 20;
 
+  /** While all ranges use more heap, sent changes are kept for only a few {@link #expire} calls. */
+  static final long RELAXED_BYTES = 16 << 20;
+
   static final int MAX_CLOSED_CURSORS = 4096;
+
+  /** The index of a closed cursor that needs no changes, and only keeps its range watched. */
+  private static final long AT_END = Long.MAX_VALUE;
 
   private final ChangeHistory history;
   private final ChangeInbox inbox;
@@ -160,17 +166,17 @@ public final class WatchedRanges {
     cursor.range = range;
     range.cursors.add(cursor);
     if (cursor.isResumed) {
-      replaceClosed(range, cursor);
+      replaceSuspended(range, cursor);
     }
   }
 
   /**
-   * Removes a closed cursor that a resumed one may continue. Of several it takes the foremost,
+   * Removes a suspended cursor that a resumed one may continue. Of several it takes the foremost,
    * because the others then still keep everything that its client needs.
    */
-  private void replaceClosed(RangeHistory range, WatchCursor resumed) {
-    closed.stream()
-        .filter(each -> range.equals(each.range) && each.next >= resumed.next)
+  private void replaceSuspended(RangeHistory range, WatchCursor resumed) {
+    range.suspended.stream()
+        .filter(each -> each.next >= resumed.next)
         .filter(each -> range.replyBytesBetween(resumed.next, each.next) <= RESENDABLE_BYTES)
         .max(Comparator.comparingLong(each -> each.next))
         .ifPresent(this::lose);
@@ -208,6 +214,7 @@ public final class WatchedRanges {
     }
     cursor.range = null;
     range.cursors.remove(cursor);
+    range.suspended.remove(cursor);
     if (!closed.remove(cursor)) {
       woken.add(cursor);
     }
@@ -228,24 +235,44 @@ public final class WatchedRanges {
     due.forEach(cursor -> cursor.listener.run());
   }
 
-  /** Closes a placed cursor. Its listener does not run again. */
-  public void close(WatchCursor cursor, long now) {
+  /**
+   * Closes a placed cursor. Its listener does not run again. The range stays watched for a while,
+   * so that a watch that reopens its stream finds the latest changes.
+   *
+   * @param isSuspended whether to keep all changes from the cursor on, as for an open one
+   */
+  public void close(WatchCursor cursor, long now, boolean isSuspended) {
     cursor.listener = () -> {};
+    RangeHistory range = cursor.range;
+    if (range == null || !closed.add(cursor)) {
+      return;
+    }
     cursor.closedNanos = now;
-    if (!cursor.isLost() && closed.add(cursor) && closed.size() > MAX_CLOSED_CURSORS) {
+    if (isSuspended) {
+      range.suspended.add(cursor);
+    } else {
+      cursor.next = AT_END;
+      if (range.lastClosed != null) {
+        lose(range.lastClosed);
+      }
+      range.lastClosed = cursor;
+    }
+    if (closed.size() > MAX_CLOSED_CURSORS) {
       lose(closed.iterator().next());
     }
   }
 
   /**
    * Discards the changes that arrived before a time and the cursors that were closed before it, and
-   * releases what they needed. It must be called regularly.
+   * releases what they needed. It must be called every second or two.
    */
   public void expire(long before) {
     closed.stream().filter(each -> each.closedNanos - before < 0).toList().forEach(this::lose);
+    boolean isTight = usage.bytes > RELAXED_BYTES;
     for (RangeHistory range : List.copyOf(ranges.values())) {
       lose(range, cursor -> range.nanosAt(cursor.next, before) - before < 0);
       range.trimOlderThan(before);
+      range.settle(isTight && range.suspended.isEmpty());
     }
     release();
     runListeners();

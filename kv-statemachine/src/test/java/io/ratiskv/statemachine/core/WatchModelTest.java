@@ -101,14 +101,21 @@ class WatchModelTest {
         }
       }
 
-      /** Closes the stream, which loses the last operation, and resumes after some more entries. */
+      /**
+       * Closes the stream, which loses the last operation read, and resumes after some more
+       * entries.
+       */
       void suspend() {
-        long last = received.isEmpty() ? start + 1 : received.get(received.size() - 1).version;
-        received.removeIf(event -> event.version == last);
-        watched.close(cursor, 0);
+        int before = received.size();
+        read(1 + random.nextInt(10_000));
+        boolean isInFlight = received.size() > before;
+        long known =
+            isInFlight ? received.get(received.size() - 1).version - 1 : replica.state().version();
+        received.removeIf(event -> event.version > known);
+        watched.close(cursor, 0, true);
         write();
         watched.dispatch(0, () -> NO_LIMIT);
-        cursor = open(received.isEmpty() ? start : last - 1);
+        cursor = open(known);
       }
 
       void check() {
@@ -144,7 +151,7 @@ class WatchModelTest {
       }
       watched.dispatch(0, () -> NO_LIMIT);
       watchers.forEach(Watcher::check);
-      watchers.forEach(watcher -> watched.close(watcher.cursor, 0));
+      watchers.forEach(watcher -> watched.close(watcher.cursor, 0, random.nextBoolean()));
       watched.expire(1);
       assertThat(watched.bytes()).isZero();
       assertThat(watched.isActive()).isFalse();

@@ -6,6 +6,7 @@ import static io.ratiskv.statemachine.core.Transactions.deleteRange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -113,15 +114,47 @@ class WatchedRangesTest {
   }
 
   @Test
+  void aClosedWatchKeepsOnlyTheLatestChangesOfItsRange() {
+    WatchCursor cursor = open("a");
+    watched.dispatch(0, () -> NO_LIMIT);
+    watched.close(cursor, 0, false);
+    IntStream.range(0, 10).forEach(i -> client.send(put("a" + i, LARGE)));
+    IntStream.range(0, 5).forEach(i -> client.send(put("b", LARGE)));
+    watched.dispatch(0, () -> NO_LIMIT);
+
+    WatchCursor reopened = watched.open(prefix("a"), true, 8, NO_LIMIT, () -> {});
+    watched.dispatch(0, () -> NO_LIMIT);
+
+    assertThat(drain(reopened)).isEqualTo(2);
+    assertThat(watched.bytes()).isLessThan(WatchedRanges.RESENDABLE_BYTES + (1 << 20));
+  }
+
+  @Test
+  void manySentChangesAreSoonDiscardedUnlessAWatchIsSuspended() {
+    List<WatchCursor> cursors = IntStream.range(0, 18).mapToObj(i -> open(i + "/")).toList();
+    IntStream.range(0, 18).forEach(i -> client.send(put(i + "/", LARGE)));
+    watched.dispatch(0, () -> NO_LIMIT);
+    cursors.forEach(WatchedRangesTest::drain);
+    watched.close(cursors.get(0), 0, true);
+
+    watched.expire(0);
+    watched.expire(0);
+    assertThat(watched.bytes()).isGreaterThan(WatchedRanges.RELAXED_BYTES);
+    watched.expire(0);
+
+    assertThat(watched.bytes()).isBetween(1L << 20, 2L << 20);
+  }
+
+  @Test
   void theNumberOfClosedWatchesThatKeepTheirPositionIsBounded() {
     WatchCursor first = open("a");
     watched.dispatch(0, () -> NO_LIMIT);
-    watched.close(first, 0);
+    watched.close(first, 0, true);
     for (int i = 0; i < WatchedRanges.MAX_CLOSED_CURSORS; i++) {
       assertThat(first.isLost()).isFalse();
       WatchCursor next = open("b" + i);
       watched.dispatch(0, () -> NO_LIMIT);
-      watched.close(next, 0);
+      watched.close(next, 0, false);
     }
     assertThat(first.isLost()).isTrue();
   }
