@@ -84,7 +84,7 @@ final class SessionOrder {
           deletions.remove(id, ended);
           saving.forEach(
               session ->
-                  saves.computeIfPresent(session, (s, its) -> its.last.equals(ended) ? null : its));
+                  saves.computeIfPresent(session, (s, its) -> its.last == ended ? null : its));
         });
   }
 
