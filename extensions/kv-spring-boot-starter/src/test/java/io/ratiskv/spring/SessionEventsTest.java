@@ -151,7 +151,7 @@ class SessionEventsTest {
     KvSession session = logIn();
     try {
       next(SessionCreatedEvent.class, session.getId());
-      for (int i = 0; i < 24; i++) {
+      for (int i = 0; i < 90; i++) {
         session.setAttribute("upload", new byte[900_000]);
         sessions.save(session);
       }
