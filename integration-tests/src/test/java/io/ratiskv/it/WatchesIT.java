@@ -13,6 +13,7 @@ import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -58,6 +59,59 @@ class WatchesIT {
           .isEqualTo(IntStream.rangeClosed(1, 4 * INCREMENTS).mapToObj(Integer::toString).toList());
       assertThat(heard.states).as("the state came only once").containsExactly(0);
       assertThat(watch.version()).isPositive();
+    }
+  }
+
+  @Test
+  void watchesMissNothingWhenEntriesExceedTheHistoryOnEitherEngine() {
+    for (String leader : cluster.ids()) {
+      Eventually.until(
+          leader + " leads", () -> cluster.leader().equals(leader) || transferTo(leader));
+      deleteMoreThanTheHistoryHolds(leader);
+    }
+  }
+
+  private void deleteMoreThanTheHistoryHolds(String leader) {
+    AtomicInteger deleted = new AtomicInteger();
+    Heard idle = new Heard();
+    WatchListener counter =
+        new WatchListener() {
+          @Override
+          public void state(List<Entry> entries) {
+            idle.states.add(entries.size());
+          }
+
+          @Override
+          public void changed(List<Change> changes) {
+            changes.stream()
+                .filter(change -> change.deleted() && change.previous().value().length == 20_000)
+                .forEach(change -> deleted.incrementAndGet());
+          }
+        };
+    try (KvClient kv = cluster.client()) {
+      for (int i = 0; i < 300; i++) {
+        var unused = kv.async().put("sessions/" + i, new byte[20_000]);
+      }
+      kv.put("sessions/300", new byte[20_000]);
+      cluster.snapshot(leader);
+      Watch orders = kv.watch(KeyRange.prefix("orders/" + leader), idle);
+      Watch sessions = kv.watchWithPrevious(KeyRange.prefix("sessions/"), counter);
+      Eventually.until("both states", () -> orders.version() > 0 && sessions.version() > 0);
+
+      kv.deleteRange(KeyRange.prefix("sessions/"));
+      kv.put("orders/" + leader, "paid");
+
+      Eventually.until("the deletions", () -> deleted.get() == 301);
+      Eventually.until("the order", () -> idle.values.equals(List.of("paid")));
+      assertThat(idle.states).as("no watch started again").containsExactlyInAnyOrder(0, 301);
+    }
+  }
+
+  private boolean transferTo(String next) {
+    try {
+      return cluster.transferLeadership(cluster.leader(), next, Eventually.TIMEOUT);
+    } catch (IOException e) {
+      return false;
     }
   }
 

@@ -200,6 +200,7 @@ public final class DiskState {
     releasePrevious();
     previous = base;
     previousEnd = store.history().end();
+    store.history().replaced(base);
     base = next;
     layers.finishSeal(next);
     isSealing = false;
