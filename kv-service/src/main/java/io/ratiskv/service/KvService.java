@@ -164,7 +164,7 @@ public final class KvService implements AutoCloseable {
             disk::sizes,
             () ->
                 raft.isMember()
-                    ? others.otherStates(self, raft.endpoints())
+                    ? others.of(cluster.get()).otherStates(self, raft.endpoints())
                     : List.of(Optional.empty()),
             committer.dataLimit()::setDerived);
     AdminHandler admin =

@@ -87,7 +87,6 @@ final class Invariants {
         term,
         members);
     checkComplete(term, committedBy(term - 1));
-    uses(server, last, members);
   }
 
   private void checkComplete(long term, TermIndex entry) {
@@ -136,10 +135,21 @@ final class Invariants {
   }
 
   /** A server uses the latest configuration in its log, or a later one from a snapshot. */
-  synchronized void uses(String server, TermIndex last, Members members) {
+  synchronized void uses(String server, TermIndex snapshot, TermIndex last, Members members) {
     Map.Entry<TermIndex, Members> latest = latestConfiguration(last);
+    if (latest == null || latest.getValue().equals(members)) {
+      return;
+    }
+    long index = latest.getValue().index();
     check(
-        latest == null || members.index() >= latest.getKey().getIndex(),
+        index <= members.index()
+            && members.index() <= snapshot.getIndex()
+            && configurations.values().stream()
+                .anyMatch(
+                    later ->
+                        later.index() >= index
+                            && members.equals(
+                                new Members(members.index(), later.current(), later.old()))),
         "%s uses %s, although its log has %s",
         server,
         members,

@@ -212,6 +212,7 @@ final class Observer {
     trace.countIf(!members.old().isEmpty(), State.LEADER_IN_JOINT_CONSENSUS);
     trace.add(node.id, "leads term " + node.term() + " with " + node.lastEntry() + ", " + members);
     checkLog(node);
+    checkMembers(node);
     invariants.elected(node.id, node.term(), node.lastEntry(), members);
   }
 
@@ -287,7 +288,7 @@ final class Observer {
 
   private void checkMembers(Node node) {
     synchronized (node.raft) {
-      invariants.uses(node.id, node.lastEntry(), members(node.raft.getRaftConf()));
+      invariants.uses(node.id, node.snapshot(), node.lastEntry(), members(node.raft.getRaftConf()));
     }
   }
 

@@ -7,6 +7,7 @@ import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,11 +26,11 @@ class RaftSafetyIT {
   /** {@code -Draft.seconds} and {@code -Dseed} choose a longer or another exploration. */
   @Test
   void noScheduleViolatesAnInvariantOfRaft() throws Exception {
-    Duration time = Duration.ofSeconds(Long.getLong("raft.seconds", 40));
+    long rounds = Math.max(1, Long.getLong("raft.seconds", 60) / ROUND.toSeconds());
     long firstSeed = Long.getLong("seed", 1);
     long startNanos = System.nanoTime();
     try (Probes probes = new Probes()) {
-      for (long seed = firstSeed; System.nanoTime() - startNanos < time.toNanos(); seed++) {
+      for (long seed = firstSeed; seed < firstSeed + rounds; seed++) {
         Path data = directory.resolve("seed-" + seed);
         Exploration.run(seed, ROUND, data, probes, trace);
         long seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
@@ -40,6 +41,8 @@ class RaftSafetyIT {
         DurableFiles.deleteTree(data);
       }
     }
-    assertThat(trace.counts().get(State.COMMIT)).as("observed commits").isPositive();
+    for (State common : List.of(State.COMMIT, State.READ, State.CRASH, State.SNAPSHOT_INSTALLED)) {
+      assertThat(trace.counts().get(common)).as("how often %s was reached", common).isPositive();
+    }
   }
 }

@@ -197,10 +197,14 @@ final class OrderedRequests {
   private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
     RequestVoteReplyProto reply = ratis.requestVote(request);
     TermIndex installed = installer.lastInstalled();
-    if (installed == null || TermIndex.valueOf(reply.getLastEntry()).compareTo(installed) >= 0) {
+    if (installed == null) {
       return reply;
     }
-    RequestVoteReplyProto.Builder corrected = reply.toBuilder().setLastEntry(installed.toProto());
+    RequestVoteReplyProto.Builder corrected = reply.toBuilder();
+    if (TermIndex.valueOf(reply.getLastEntry()).compareTo(installed) < 0) {
+      corrected.setLastEntry(installed.toProto());
+    }
+    // The load may have ended between Ratis's decision and its reply, so the reply proves nothing.
     if (TermIndex.valueOf(request.getCandidateLastEntry()).compareTo(installed) < 0) {
       corrected.getServerReplyBuilder().setSuccess(false);
     }

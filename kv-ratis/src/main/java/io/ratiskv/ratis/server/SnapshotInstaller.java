@@ -107,7 +107,8 @@ final class SnapshotInstaller {
    *
    * <p>The leader sends its latest configuration, whose entry may follow the snapshot. With that
    * index, the next append would remove it, and the server would return to the members from before
-   * the snapshot. With the snapshot's index, it holds until the log has a later configuration.
+   * the snapshot. With the snapshot's index, it holds until the log has a later configuration. If
+   * the install fails, the next start moves it below the log.
    */
   private static LogEntryProto saveMembers(
       LogEntryProto latest, TermIndex last, RaftServer.Division server) {

@@ -181,6 +181,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     if (!imports || SnapshotFile.list(snapshots()).size() > 1) {
       checkNewestSnapshot(log);
     }
+    anchorMembers(log);
     if (log.entries() == 0 && owner.status() == Incarnation.Status.INITIAL) {
       NewCluster.updateEndpoints(this, members);
     }
@@ -188,6 +189,36 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
       DurableFiles.write(checkedMarker(), out -> {});
     }
     addressWarning(self).ifPresent(LOG::warn);
+  }
+
+  /**
+   * Moves a configuration that came with a leader's snapshot below the log, if no snapshot on this
+   * disk has reached its index. An interrupted install leaves such a file, and so could any install
+   * before release 0.5.0. The next append would remove the configuration, and the server would fall
+   * back to its settings. Below the log, it holds until the log has a configuration.
+   */
+  private void anchorMembers(RaftLog log) throws IOException {
+    LogEntryProto stored = members();
+    // Only a configuration from the log has a term.
+    if (!stored.hasConfigurationEntry() || stored.getTerm() != 0) {
+      return;
+    }
+    TreeSet<TermIndex> ends = snapshotEnds();
+    if (ends.isEmpty() || stored.getIndex() <= ends.last().getIndex()) {
+      return;
+    }
+    long index = log.entries() == 0 ? ends.last().getIndex() : log.firstIndex() - 1;
+    if (index < 0) {
+      // The log has every configuration.
+      Files.delete(membersFile());
+    } else {
+      byte[] anchored =
+          stored.toBuilder()
+              .setIndex(Math.min(index, ends.last().getIndex()))
+              .build()
+              .toByteArray();
+      DurableFiles.replace(membersFile(), log().resolve("raft-meta.conf.tmp"), anchored);
+    }
   }
 
   private Path checkedMarker() {
@@ -208,9 +239,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
       return none;
     }
     List<SnapshotFile> files = SnapshotFile.list(snapshots());
-    TreeSet<TermIndex> ends = new TreeSet<>();
-    files.forEach(file -> ends.add(TermIndex.valueOf(file.term(), file.index())));
-    databaseEnd().ifPresent(ends::add);
+    TreeSet<TermIndex> ends = snapshotEnds();
     if (ends.isEmpty()) {
       return none;
     }
@@ -230,6 +259,16 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
   /** Reads and checks the log without the segments that a snapshot supersedes. Changes nothing. */
   RaftLog readLog(RaftLog.Visitor visitor) throws IOException {
     return RaftLog.read(supersededLog(true).kept(), visitor);
+  }
+
+  /** Returns the last entry of each snapshot file and of the database. Verifies none. */
+  private TreeSet<TermIndex> snapshotEnds() throws IOException {
+    TreeSet<TermIndex> ends = new TreeSet<>();
+    for (SnapshotFile file : SnapshotFile.list(snapshots())) {
+      ends.add(TermIndex.valueOf(file.term(), file.index()));
+    }
+    databaseEnd().ifPresent(ends::add);
+    return ends;
   }
 
   /** Returns the last entry in the database; empty if there is none, or it cannot be opened. */

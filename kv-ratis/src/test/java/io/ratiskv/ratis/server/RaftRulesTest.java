@@ -23,6 +23,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -175,12 +176,14 @@ class RaftRulesTest extends ScriptedLeader {
     assertThat(usesJointConfiguration()).isEqualTo(checked);
   }
 
+  /** With one check, the load ends between Ratis's decision and its reply. */
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void aServerThatLoadsASnapshotVotesOnlyForACandidateThatHasIt(boolean checked) throws Exception {
+  @CsvSource({"true, 100", "true, 1", "false, 100", "false, 1"})
+  void aServerThatLoadsASnapshotVotesOnlyForACandidateThatHasIt(boolean checked, int checks)
+      throws Exception {
     start(checked);
-    RaftServers.hideSnapshot(n1());
     installAndAwait(chunk(true));
+    RaftServers.hideSnapshot(n1(), checks);
 
     assertThat(votesFor("n3", 3, 4)).isEqualTo(!checked);
   }

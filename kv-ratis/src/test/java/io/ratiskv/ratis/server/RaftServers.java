@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.conf.RaftProperties;
@@ -57,8 +58,8 @@ final class RaftServers implements AutoCloseable {
 
     volatile CountDownLatch disk = new CountDownLatch(0);
 
-    /** Whether an installed snapshot is not reported to peers, as while it is being loaded. */
-    volatile boolean isLoading;
+    /** How many more requests of peers do not see an installed snapshot, as during its load. */
+    final AtomicInteger hiddenFor = new AtomicInteger();
 
     private final PendingTruncations truncations =
         new PendingTruncations() {
@@ -91,7 +92,8 @@ final class RaftServers implements AutoCloseable {
     @Override
     public @Nullable SnapshotInfo getLatestSnapshot() {
       boolean isApplyingThread = Thread.currentThread().getName().endsWith("StateMachineUpdater");
-      return getLifeCycleState() == LifeCycle.State.PAUSED && (isApplyingThread || !isLoading)
+      return getLifeCycleState() == LifeCycle.State.PAUSED
+              && (isApplyingThread || hiddenFor.getAndDecrement() <= 0)
           ? new FileListSnapshotInfo(List.of(), INSTALLED)
           : null;
     }
@@ -166,9 +168,9 @@ final class RaftServers implements AutoCloseable {
     ((EmptyStateMachine) server.getStateMachine()).disk = disk;
   }
 
-  /** Makes a server act as if loading an installed snapshot never ended. */
-  static void hideSnapshot(RaftServer.Division server) {
-    ((EmptyStateMachine) server.getStateMachine()).isLoading = true;
+  /** Makes a server act as if it loaded a snapshot until Ratis has asked for it this often. */
+  static void hideSnapshot(RaftServer.Division server, int times) {
+    ((EmptyStateMachine) server.getStateMachine()).hiddenFor.set(times);
   }
 
   static TimeDuration millis(long count) {

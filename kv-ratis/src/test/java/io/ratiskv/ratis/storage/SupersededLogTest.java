@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -112,6 +114,29 @@ class SupersededLogTest {
     Files.move(raft.log().resolve("log_8-12"), raft.log().resolve("log_8-20"));
 
     assertThat(prepare()).isEqualTo("8-12");
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "of an interrupted install, 0, 90, 5:8-12+, 7",
+    "of an interrupted install with a log that has reached it, 0, 12, 5:8-14+, 7",
+    "after an installed snapshot, 0, 20, 5:11-10+, 10",
+    "of an installed snapshot, 0, 10, 5:11-12+, 10",
+    "from the log, 5, 12, 5:8-12+, 12"
+  })
+  void aStoredConfigurationIsInTheLogOrOutOfReachOfAnAppend(
+      String what, long term, long index, String log, long expected) throws IOException {
+    prepare();
+    write(log);
+    RaftConfigurationProto members =
+        RaftConfigurationProto.newBuilder().addPeers(SELF.raftPeer().getRaftPeerProto()).build();
+    LogEntryProto.Builder stored =
+        LogEntryProto.newBuilder().setTerm(term).setIndex(index).setConfigurationEntry(members);
+    Files.write(raft.membersFile(), stored.build().toByteArray());
+
+    prepare();
+
+    assertThat(raft.members()).as(what).isEqualTo(stored.setIndex(expected).build());
   }
 
   private void write(String log) throws IOException {
