@@ -112,8 +112,8 @@ final class SnapshotInstaller {
    */
   private static LogEntryProto saveMembers(
       LogEntryProto latest, TermIndex last, RaftServer.Division server) {
-    LogEntryProto members =
-        latest.toBuilder().setIndex(Math.min(latest.getIndex(), last.getIndex())).build();
+    long index = Math.min(latest.getIndex(), last.getIndex());
+    LogEntryProto members = latest.toBuilder().clearTerm().setIndex(index).build();
     server
         .getStateMachine()
         .event()
