@@ -99,7 +99,10 @@ final class MatrixCluster implements AutoCloseable {
     for (String id : List.of("n1", "n2", "n3", "n4")) {
       addresses.put(id, new Member(id, freeEndpoint(), freeEndpoint()));
     }
-    balancer = new TcpProxy(addresses.values().stream().map(Member::client).toList());
+    // An odd number of turns: a stale read opens two connections per attempt, and could otherwise
+    // reach the same two unavailable servers forever.
+    List<String> turns = List.of("n1", "n2", "n3", "n4", "n3");
+    balancer = new TcpProxy(turns.stream().map(id -> addresses.get(id).client()).toList());
     resources.add(balancer);
   }
 
