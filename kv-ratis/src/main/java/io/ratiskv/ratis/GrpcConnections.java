@@ -73,7 +73,7 @@ public final class GrpcConnections {
     public void channelRead(ChannelHandlerContext context, Object accepted) {
       Channel connection = (Channel) accepted;
       if (quota.tryAcquire()) {
-        connection.closeFuture().addListener(closed -> quota.release());
+        var unused = connection.closeFuture().addListener(closed -> quota.release());
         context.fireChannelRead(connection);
       } else {
         // An ordinary close needs an event loop, which the connection does not have yet.

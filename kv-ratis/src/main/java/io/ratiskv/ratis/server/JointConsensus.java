@@ -32,8 +32,8 @@ final class JointConsensus {
             RaftLog.class,
             server.getRaftLog(),
             call -> {
-              if (call.arguments().length == 2
-                  && call.arguments()[1] instanceof RaftConfiguration appended
+              if (call.arguments().size() == 2
+                  && call.arguments().get(1) instanceof RaftConfiguration appended
                   && isFirst.getAndSet(false)) {
                 RatisInternals.set(appended, "oldConf", RatisInternals.get(joint, "oldConf"));
               }

@@ -46,13 +46,14 @@ final class OrderedRequests {
   }
 
   /** Returns the server to which the transport passes the requests of peers. */
+  @SuppressWarnings("FutureReturnValueIgnored") // The proxy returns the future to the transport.
   static RaftServer of(RaftServer ratis) {
     OrderedRequests ordered = new OrderedRequests(ratis);
     return RatisInternals.intercept(
         RaftServer.class,
         ratis,
         call -> {
-          Object request = call.arguments().length == 1 ? call.arguments()[0] : null;
+          Object request = call.arguments().size() == 1 ? call.arguments().get(0) : null;
           if (request instanceof AppendEntriesRequestProto append) {
             return ordered.append(append);
           }

@@ -6,6 +6,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +17,7 @@ final class RatisInternals {
   private RatisInternals() {}
 
   /** A call of a method on an intercepted object. */
-  record Call(Object target, Method method, @Nullable Object[] arguments) {
+  record Call(Object target, Method method, List<@Nullable Object> arguments) {
     String name() {
       return method.getName();
     }
@@ -26,7 +27,7 @@ final class RatisInternals {
       try {
         // The interface may be package-private.
         method.setAccessible(true);
-        return method.invoke(target, arguments);
+        return method.invoke(target, arguments.toArray());
       } catch (InvocationTargetException e) {
         throw e.getCause() == null ? e : e.getCause();
       }
@@ -46,7 +47,10 @@ final class RatisInternals {
             new Class<?>[] {type},
             (proxy, method, arguments) ->
                 interceptor.handle(
-                    new Call(target, method, arguments == null ? new Object[0] : arguments))));
+                    new Call(
+                        target,
+                        method,
+                        arguments == null ? List.of() : Arrays.asList(arguments)))));
   }
 
   /** Intercepts the calls of the object in a field, whose type must be an interface. */
