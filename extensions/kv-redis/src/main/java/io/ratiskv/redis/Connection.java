@@ -81,6 +81,12 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   /** The number of commands at the head of {@link #waiting} that have been started before. */
   private int repeats;
 
+  /**
+   * Whether the next command's reply was too large to buffer. It then waits for all earlier
+   * replies, because it would otherwise be dropped again, and ECHO without ever yielding the loop.
+   */
+  private boolean mustBeFirst;
+
   /** Whether a command is running that must run exclusively. */
   private boolean isBlocked;
 
@@ -159,7 +165,8 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
    */
   Reply rejectHttp() {
     server.warn(
-        "Closed the connection from {}: it sent an HTTP request (POST or Host:), which may be a cross-protocol attack from a web page",
+        "Closed the connection from {}: it sent an HTTP request (POST or Host:), which may be a"
+            + " cross-protocol attack from a web page",
         address());
     return closeAfter(Reply.NOTHING);
   }
@@ -225,7 +232,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
 
   private boolean mayStart(Call call) {
     boolean isItsTurn =
-        call.command().own() == null
+        call.command().own() == null && !mustBeFirst
             ? runningReads < (isWrite(call) ? 1 : readWindow)
             : replies.isEmpty();
     return isItsTurn
@@ -241,6 +248,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   }
 
   private void start(Call call) {
+    mustBeFirst = false;
     if (repeats > 0) {
       repeats--;
     } else {
@@ -295,6 +303,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
    * because they must not see an older state than it does.
    */
   private void repeatFrom(Started read) {
+    mustBeFirst = true;
     while (!read.isDropped) {
       Started last = replies.removeLast();
       last.isDropped = true;

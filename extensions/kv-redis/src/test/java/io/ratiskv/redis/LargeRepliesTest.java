@@ -76,6 +76,20 @@ class LargeRepliesTest extends RedisPort {
     }
   }
 
+  /** ECHO completes at once, and its reply is too large to wait in the buffer for that of SET. */
+  @Test
+  void aLargeEchoBehindAWriteIsRepeatedOnlyAfterThatWrite() throws IOException {
+    String text = "$1100000\r\n" + "e".repeat(1_100_000) + "\r\n";
+    String round = "SET key value\r\n" + ("*2\r\n$4\r\nECHO\r\n" + text).repeat(2);
+    try (Socket socket = connect(server)) {
+      // A SET can complete before the port has read what follows it.
+      for (int i = 0; i < 20; i++) {
+        socket.getOutputStream().write(round.getBytes(US_ASCII));
+        expect(socket, "+OK\r\n" + text + text);
+      }
+    }
+  }
+
   @Test
   void aReplyThatWasSentNoLongerCountsAgainstItsIdleConnection() throws IOException {
     kv.put("large", value(1));
