@@ -23,6 +23,7 @@ import io.ratiskv.service.security.Security;
 import io.ratiskv.service.storage.DataFolderException;
 import io.ratiskv.statemachine.DatabaseProvider;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.FileDescriptors;
 import io.ratiskv.statemachine.LongSteps;
 import java.io.Closeable;
 import java.io.IOException;
@@ -146,6 +147,8 @@ public final class KvServer implements AutoCloseable {
     }
     PlainText.check(config);
     if (config.storage().isOnDisk()) {
+      // A joining server accepts connections long before it opens its database.
+      var unusedFiles = FileDescriptors.PROCESS.databaseFiles();
       DatabaseProvider.find().checkPath(config.data());
     }
     Security.open(config.security()).close();

@@ -10,9 +10,9 @@ import org.slf4j.LoggerFactory;
  * Divides the file descriptors of a process between storage and connections. A server that cannot
  * open a file must stop, whereas a refused client can retry or use another server. Thread-safe.
  *
- * <p>The database gets a quarter of the limit, and all other files another, each up to a maximum.
- * Each port has a few descriptors of its own, so that the clients of one port cannot lock out the
- * peers or a probe. The ports share the rest.
+ * <p>A database, if there is one, gets a quarter of the limit, and all other files another, each up
+ * to a maximum. Each port has a few descriptors of its own, so that the clients of one port cannot
+ * lock out the peers or a probe. The ports share the rest.
  */
 public final class FileDescriptors {
   private static final Logger LOG = LoggerFactory.getLogger(FileDescriptors.class);
@@ -29,15 +29,16 @@ public final class FileDescriptors {
   private final long limit;
   private final long ownConnections;
 
-  /** The shared descriptors that no connection uses. Guarded by this. */
+  /** The shared descriptors that no connection uses. Guarded by this, as is the next field. */
   private long free;
+
+  private boolean hasDatabase;
 
   /** Divides {@code limit} descriptors. */
   public FileDescriptors(long limit) {
     this.limit = limit;
     this.ownConnections = Math.min(MAX_OWN_CONNECTIONS, limit / 32);
-    this.free =
-        limit - databaseFiles() - Math.min(MAX_OTHER_FILES, limit / 4) - QUOTAS * ownConnections;
+    this.free = limit - Math.min(MAX_OTHER_FILES, limit / 4) - QUOTAS * ownConnections;
   }
 
   private static long processLimit() {
@@ -52,9 +53,12 @@ public final class FileDescriptors {
     return Integer.MAX_VALUE;
   }
 
-  /** Returns the number of table files that a database may keep open. */
-  public int databaseFiles() {
-    return (int) Math.min(MAX_DATABASE_FILES, limit / 4);
+  /** Returns how many table files a database may keep open. The first call reserves them. */
+  public synchronized int databaseFiles() {
+    int files = (int) Math.min(MAX_DATABASE_FILES, limit / 4);
+    free -= hasDatabase ? 0 : files;
+    hasDatabase = true;
+    return files;
   }
 
   /**

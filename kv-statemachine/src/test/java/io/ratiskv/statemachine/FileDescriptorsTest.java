@@ -19,12 +19,12 @@ class FileDescriptorsTest {
   @ValueSource(ints = {256, 1024, 4096, 65_536})
   void allPortsTogetherLeaveTheReserveForStorage(int limit) {
     FileDescriptors descriptors = new FileDescriptors(limit);
+    assertThat(descriptors.databaseFiles()).isEqualTo(Math.min(2048, limit / 4));
     int connections = 0;
     for (int port = 0; port < 6; port++) {
       connections += fill(descriptors.quota("a port"));
     }
 
-    assertThat(descriptors.databaseFiles()).isEqualTo(Math.min(2048, limit / 4));
     assertThat(limit - connections - descriptors.databaseFiles())
         .isEqualTo(Math.min(1024, limit / 4));
   }
@@ -35,7 +35,7 @@ class FileDescriptorsTest {
     FileDescriptors.Quota redis = descriptors.quota("the Redis port");
     FileDescriptors.Quota peers = descriptors.quota("the peer port");
     int connections = fill(redis);
-    assertThat(connections).isEqualTo(352);
+    assertThat(connections).as("without a database").isEqualTo(608);
     assertThat(fill(peers)).isEqualTo(32);
 
     peers.release();
@@ -44,6 +44,6 @@ class FileDescriptorsTest {
       redis.release();
     }
 
-    assertThat(fill(peers)).isEqualTo(321);
+    assertThat(fill(peers)).isEqualTo(577);
   }
 }
