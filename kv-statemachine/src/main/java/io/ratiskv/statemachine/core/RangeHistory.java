@@ -234,7 +234,7 @@ final class RangeHistory {
   }
 
   /** Discards the operations that end before an index. */
-  private void discardBefore(long index) {
+  void discardBefore(long index) {
     long keptVersion = index < end() ? at(index).version() : Long.MAX_VALUE;
     while (first < index && at(first).version() < keptVersion) {
       since = at(first).version();
@@ -253,6 +253,17 @@ final class RangeHistory {
     shared.histories += sign;
     bytes += sign * (ITEM_BYTES + size);
     usage.bytes += sign * (ITEM_BYTES + (isOnlyHere ? size : 0));
+  }
+
+  /** Returns the index of the first operation from which on no change needs a replaced base. */
+  long firstWithout(ChangeInbox.OldBase base) {
+    long index = search(item -> item.shared.change.position() >= base.end());
+    while (--index >= first && at(index).shared.change.position() >= base.from()) {
+      if (at(index).shared.change.isStored()) {
+        return after(at(index).version());
+      }
+    }
+    return first;
   }
 
   /** Returns whether one of the changes needs a replaced base. */

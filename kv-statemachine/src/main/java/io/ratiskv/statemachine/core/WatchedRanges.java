@@ -17,9 +17,10 @@ import java.util.function.Predicate;
 /**
  * Sorts the changes of a store into the watched ranges, and keeps them until the watches have taken
  * them. A watch loses its position only because of changes in its own range: if it is {@link
- * #MAX_LAG_BYTES} behind, if a change has waited too long ({@link #expire}), or if its range holds
- * the most when the heap limit is reached. A suspended watch keeps its position on the same terms:
- * a client closes its stream while its listener is busy, and resumes later.
+ * #MAX_LAG_BYTES} behind, if a change has waited too long ({@link #expire}), if its range holds the
+ * most when the heap limit is reached, or if {@link OldBases} revokes a value that it needs. A
+ * suspended watch keeps its position on the same terms: a client closes its stream while its
+ * listener is busy, and resumes later.
  *
  * <p>One thread calls all methods but {@link #open}. Times are nanoseconds of its monotonic clock.
  */
@@ -103,6 +104,7 @@ public final class WatchedRanges {
     } else {
       sort(news, now, maxBytes.getAsLong());
     }
+    discardRevoked();
     runListeners();
     return news.changes.size();
   }
@@ -199,6 +201,20 @@ public final class WatchedRanges {
         lose(range, cursor -> cursor.next == slowest);
         range.trim(0);
         largest.add(range);
+      }
+    }
+  }
+
+  /** Discards the changes that can no longer be read, so that no watch retries them in vain. */
+  private void discardRevoked() {
+    for (OldBase each : List.copyOf(bases)) {
+      if (each.base().isRevoked()) {
+        bases.remove(each);
+        for (RangeHistory range : List.copyOf(ranges.values())) {
+          long readable = range.firstWithout(each);
+          lose(range, cursor -> cursor.next < readable);
+          range.discardBefore(readable);
+        }
       }
     }
   }

@@ -181,4 +181,32 @@ class WatchedRangesTest {
     ranges.expire(1);
     assertThat(disk.database().openBases).isEqualTo(2);
   }
+
+  @Test
+  void onlyAWatchThatNeedsARevokedBaseLosesItsPositionAndCannotResume() throws IOException {
+    DiskReplica disk = DiskReplica.empty();
+    ClientSession writer = new ClientSession(disk.replica(), ALICE);
+    WatchedRanges ranges = disk.replica().state().history().watched();
+    writer.send(put("a", LARGE));
+    disk.seal();
+    WatchCursor slow = ranges.open(prefix("a"), true, 1, NO_LIMIT, () -> {});
+    WatchCursor quick = ranges.open(prefix("a"), true, 1, NO_LIMIT, () -> {});
+    WatchCursor plain = ranges.open(prefix("a"), false, 1, NO_LIMIT, () -> {});
+    writer.send(deleteRange("a", "b"));
+    ranges.dispatch(0, () -> NO_LIMIT);
+    drain(quick);
+    writer.send(put("a", "1"));
+    disk.seal();
+    disk.disk().releasePrevious();
+
+    disk.disk().limitPinned(0);
+    ranges.dispatch(0, () -> NO_LIMIT);
+
+    assertThat(slow.isLost()).isTrue();
+    assertThat(drain(quick)).isEqualTo(1);
+    assertThat(drain(plain)).isEqualTo(2);
+    WatchCursor reopened = ranges.open(prefix("a"), true, 1, NO_LIMIT, () -> {});
+    ranges.dispatch(0, () -> NO_LIMIT);
+    assertThat(reopened.isResumed()).isFalse();
+  }
 }
