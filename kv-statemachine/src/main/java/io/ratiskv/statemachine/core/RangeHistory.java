@@ -32,14 +32,23 @@ final class RangeHistory {
     long bytes;
   }
 
+  /**
+   * The key and the new value of a change, which its forms with and without the old value share.
+   */
+  static final class Written {
+    private int histories;
+  }
+
   /** A change that may be in several histories, and is counted once. */
   static final class Shared {
     private final Change change;
+    private final Written written;
     private final long nanos;
     private int histories;
 
     /** Wraps a change that arrived at {@code nanos}. */
-    Shared(Change change, boolean withPrevious, long nanos) {
+    Shared(Change change, boolean withPrevious, Written written, long nanos) {
+      this.written = written;
       this.change = withPrevious ? change : change.withoutPrevious();
       this.nanos = nanos;
     }
@@ -146,7 +155,7 @@ final class RangeHistory {
     List<Shared> missing =
         changes.stream()
             .filter(change -> change.version() <= since && key.range.contains(change.key()))
-            .map(change -> new Shared(change, key.withPrevious, nanos))
+            .map(change -> new Shared(change, key.withPrevious, new Written(), nanos))
             .toList();
     since = version;
     if (missing.isEmpty()) {
@@ -249,10 +258,15 @@ final class RangeHistory {
 
   private void count(Shared shared, int sign) {
     long size = shared.change.heapBytes();
-    boolean isOnlyHere = shared.histories == (sign > 0 ? 0 : 1);
+    long written = shared.change.writtenBytes();
+    int alone = sign > 0 ? 0 : 1;
+    long onlyHere =
+        (shared.histories == alone ? size - written : 0)
+            + (shared.written.histories == alone ? written : 0);
     shared.histories += sign;
+    shared.written.histories += sign;
     bytes += sign * (ITEM_BYTES + size);
-    usage.bytes += sign * (ITEM_BYTES + (isOnlyHere ? size : 0));
+    usage.bytes += sign * (ITEM_BYTES + onlyHere);
   }
 
   /** Returns the index of the first operation from which on no change needs a replaced base. */

@@ -135,15 +135,16 @@ public final class WatchedRanges {
   }
 
   private void add(Change change, long now, Set<RangeHistory> changed) {
+    RangeHistory.Written written = new RangeHistory.Written();
     Shared plain = null;
     Shared full = null;
     for (RangeHistory range : index.candidates(change.key())) {
       if (range.key.range().contains(change.key())) {
         if (range.key.withPrevious()) {
-          full = full == null ? new Shared(change, true, now) : full;
+          full = full == null ? new Shared(change, true, written, now) : full;
           range.add(full);
         } else {
-          plain = plain == null ? new Shared(change, false, now) : plain;
+          plain = plain == null ? new Shared(change, false, written, now) : plain;
           range.add(plain);
         }
         changed.add(range);

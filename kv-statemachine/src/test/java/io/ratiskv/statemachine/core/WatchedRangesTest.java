@@ -83,6 +83,19 @@ class WatchedRangesTest {
   }
 
   @Test
+  void aChangeForWatchesWithAndWithoutPreviousValuesIsCountedOnce() {
+    WatchCursor full = open("a");
+    WatchCursor plain = watched.open(prefix("a"), false, 0, NO_LIMIT, () -> {});
+    client.send(put("a", LARGE));
+
+    watched.dispatch(0, () -> 3 << 19);
+
+    assertThat(drain(full) + drain(plain)).isEqualTo(2);
+    watched.expire(1);
+    assertThat(watched.bytes()).isZero();
+  }
+
+  @Test
   void aWatchLosesItsPositionOnlyIfItsOwnChangeHasWaitedTooLong() {
     WatchCursor idle = open("a");
     WatchCursor slow = open("b");
