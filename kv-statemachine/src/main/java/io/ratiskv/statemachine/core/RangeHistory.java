@@ -32,14 +32,23 @@ final class RangeHistory {
     long bytes;
   }
 
+  /**
+   * The key and the new value of a change, which its forms with and without the old value share.
+   */
+  static final class Written {
+    private int histories;
+  }
+
   /** A change that may be in several histories, and is counted once. */
   static final class Shared {
     private final Change change;
+    private final Written written;
     private final long nanos;
     private int histories;
 
     /** Wraps a change that arrived at {@code nanos}. */
-    Shared(Change change, boolean withPrevious, long nanos) {
+    Shared(Change change, boolean withPrevious, Written written, long nanos) {
+      this.written = written;
       this.change = withPrevious ? change : change.withoutPrevious();
       this.nanos = nanos;
     }
@@ -146,7 +155,7 @@ final class RangeHistory {
     List<Shared> missing =
         changes.stream()
             .filter(change -> change.version() <= since && key.range.contains(change.key()))
-            .map(change -> new Shared(change, key.withPrevious, nanos))
+            .map(change -> new Shared(change, key.withPrevious, new Written(), nanos))
             .toList();
     since = version;
     if (missing.isEmpty()) {
@@ -234,7 +243,7 @@ final class RangeHistory {
   }
 
   /** Discards the operations that end before an index. */
-  private void discardBefore(long index) {
+  void discardBefore(long index) {
     long keptVersion = index < end() ? at(index).version() : Long.MAX_VALUE;
     while (first < index && at(first).version() < keptVersion) {
       since = at(first).version();
@@ -249,10 +258,26 @@ final class RangeHistory {
 
   private void count(Shared shared, int sign) {
     long size = shared.change.heapBytes();
-    boolean isOnlyHere = shared.histories == (sign > 0 ? 0 : 1);
+    long written = shared.change.writtenBytes();
+    int alone = sign > 0 ? 0 : 1;
+    long onlyHere =
+        (shared.histories == alone ? size - written : 0)
+            + (shared.written.histories == alone ? written : 0);
     shared.histories += sign;
+    shared.written.histories += sign;
     bytes += sign * (ITEM_BYTES + size);
-    usage.bytes += sign * (ITEM_BYTES + (isOnlyHere ? size : 0));
+    usage.bytes += sign * (ITEM_BYTES + onlyHere);
+  }
+
+  /** Returns the index of the first operation from which on no change needs a replaced base. */
+  long firstWithout(ChangeInbox.OldBase base) {
+    long index = search(item -> item.shared.change.position() >= base.end());
+    while (--index >= first && at(index).shared.change.position() >= base.from()) {
+      if (at(index).shared.change.isStored()) {
+        return after(at(index).version());
+      }
+    }
+    return first;
   }
 
   /** Returns whether one of the changes needs a replaced base. */
