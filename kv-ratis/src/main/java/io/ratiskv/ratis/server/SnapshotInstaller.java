@@ -52,9 +52,14 @@ final class SnapshotInstaller {
     // Ratis would adopt the configuration of any chunk, even of one that it rejects.
     InstallSnapshotRequestProto.Builder chunk =
         request.toBuilder().clearLastRaftConfigurationLogEntryProto();
-    if (request.getLeaderTerm() < server.getInfo().getCurrentTerm()
-        || !isNeeded(last, server)
-        || !request.getSnapshotChunk().getDone()) {
+    if (request.getLeaderTerm() < server.getInfo().getCurrentTerm() || !isNeeded(last, server)) {
+      return server.getRaftServer().installSnapshot(chunk.build());
+    }
+    if (!request.getSnapshotChunk().getDone()) {
+      // A joining server has nothing to lose, and needs the leader's address for its clients.
+      if (server.getRaftConf().getAllPeers().isEmpty()) {
+        addMembers(request, chunk, server);
+      }
       return server.getRaftServer().installSnapshot(chunk.build());
     }
     RaftLog log = server.getRaftLog();
@@ -63,10 +68,7 @@ final class SnapshotInstaller {
       return server.getRaftServer().installSnapshot(chunk.build());
     }
     truncate(last.getIndex(), server);
-    if (request.hasLastRaftConfigurationLogEntryProto()) {
-      chunk.setLastRaftConfigurationLogEntryProto(
-          saveMembers(request.getLastRaftConfigurationLogEntryProto(), last, server));
-    }
+    addMembers(request, chunk, server);
     InstallSnapshotReplyProto reply = server.getRaftServer().installSnapshot(chunk.build());
     if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
       lastInstalled = last;
@@ -103,23 +105,29 @@ final class SnapshotInstaller {
   }
 
   /**
-   * Stores the snapshot's configuration before the snapshot, and returns it.
+   * Stores the snapshot's configuration before the snapshot, and adds it to the chunk.
    *
    * <p>The leader sends its latest configuration, whose entry may follow the snapshot. With that
    * index, the next append would remove it, and the server would return to the members from before
    * the snapshot. With the snapshot's index, it holds until the log has a later configuration. If
    * the install fails, the next start moves it below the log.
    */
-  private static LogEntryProto saveMembers(
-      LogEntryProto latest, TermIndex last, RaftServer.Division server) {
-    long index = Math.min(latest.getIndex(), last.getIndex());
+  private static void addMembers(
+      InstallSnapshotRequestProto request,
+      InstallSnapshotRequestProto.Builder chunk,
+      RaftServer.Division server) {
+    if (!request.hasLastRaftConfigurationLogEntryProto()) {
+      return;
+    }
+    LogEntryProto latest = request.getLastRaftConfigurationLogEntryProto();
+    long index = Math.min(latest.getIndex(), request.getSnapshotChunk().getTermIndex().getIndex());
     LogEntryProto members = latest.toBuilder().clearTerm().setIndex(index).build();
     server
         .getStateMachine()
         .event()
         .notifyConfigurationChanged(
             members.getTerm(), members.getIndex(), members.getConfigurationEntry());
-    return members;
+    chunk.setLastRaftConfigurationLogEntryProto(members);
   }
 
   private static void await(BooleanSupplier isOnDisk, RaftServer.Division server)

@@ -15,7 +15,9 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -174,6 +176,18 @@ class RaftRulesTest extends ScriptedLeader {
     appendAndAwait(entries(2, 6, 1));
 
     assertThat(usesJointConfiguration()).isEqualTo(checked);
+  }
+
+  @Test
+  void aJoiningServerLearnsTheMembersFromTheFirstChunk() throws Exception {
+    startAsJoiner(true);
+    RaftPeer leader = RaftPeer.newBuilder().setId("n2").setAddress("127.0.0.1:1").build();
+    LogEntryProto.Builder members = LogEntryProto.newBuilder().setIndex(1);
+    members.getConfigurationEntryBuilder().addPeers(leader.getRaftPeerProto());
+
+    installAndAwait(chunk(false).setLastRaftConfigurationLogEntryProto(members));
+
+    assertThat(n1().getRaftConf().getCurrentPeers()).containsExactly(leader);
   }
 
   /** With one check, the load ends between Ratis's decision and its reply. */
