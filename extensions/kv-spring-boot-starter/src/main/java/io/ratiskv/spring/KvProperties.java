@@ -88,7 +88,7 @@ public record KvProperties(
 
   StoreUsage storeUsage(List<String> servers) {
     List<String> cleaned = servers.stream().map(server -> clean("endpoints", server)).toList();
-    return StoreUsage.of(cleaned, tls == null ? null : tls.files());
+    return StoreUsage.of(cluster, cleaned, tls == null ? null : tls.files());
   }
 
   KvClientBuilder builder() {

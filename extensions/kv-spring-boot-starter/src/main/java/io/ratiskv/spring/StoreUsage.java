@@ -23,12 +23,17 @@ interface StoreUsage {
   /** Returns the current figures; empty if no server reports them. May block for some seconds. */
   Optional<Bytes> read();
 
-  /** Returns a source that queries the first ready server among the endpoints. */
-  static StoreUsage of(List<String> endpoints, @Nullable Tls tls) {
+  /**
+   * Returns a source that queries the first ready server among the endpoints.
+   *
+   * @param cluster the name that the server's cluster must have; empty for any
+   */
+  static StoreUsage of(String cluster, List<String> endpoints, @Nullable Tls tls) {
     Logger log = LoggerFactory.getLogger(StoreUsage.class);
     return () -> {
       for (String endpoint : endpoints) {
-        try (KvAdmin admin = KvAdmin.withTimeout(Duration.ofSeconds(2), tls)) {
+        try (KvAdmin any = KvAdmin.withTimeout(Duration.ofSeconds(2), tls);
+            KvAdmin admin = any.forCluster(cluster, 0)) {
           ServerStatus status = admin.status(endpoint);
           if (status.ready() && status.data().sizeLimit() > 0) {
             return Optional.of(new Bytes(status.data().size(), status.data().sizeLimit()));

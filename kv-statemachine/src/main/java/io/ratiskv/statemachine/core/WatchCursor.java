@@ -39,6 +39,9 @@ public final class WatchCursor {
 
   boolean isResumed;
 
+  /** Whether the watch has taken a change since the last {@link WatchedRanges#expire}. */
+  boolean hasAdvanced;
+
   WatchCursor(
       RangeHistory.Key key,
       long wanted,
@@ -75,5 +78,6 @@ public final class WatchCursor {
   /** Moves past the change that {@link #peek} returned. */
   public void advance() {
     next++;
+    hasAdvanced = true;
   }
 }

@@ -281,13 +281,16 @@ public final class WatchedRanges {
 
   /**
    * Discards the changes that arrived before a time and the cursors that were closed before it, and
-   * releases what they needed. It must be called every second or two.
+   * releases what they needed. A cursor that has advanced since the last call keeps its changes. It
+   * must be called every second or two.
    */
   public void expire(long before) {
     closed.stream().filter(each -> each.closedNanos - before < 0).toList().forEach(this::lose);
     boolean isTight = usage.bytes > RELAXED_BYTES;
     for (RangeHistory range : List.copyOf(ranges.values())) {
-      lose(range, cursor -> range.nanosAt(cursor.next, before) - before < 0);
+      // The changes of one entry may take longer to send, even at full speed.
+      lose(range, cursor -> !cursor.hasAdvanced && range.nanosAt(cursor.next, before) - before < 0);
+      range.cursors.forEach(cursor -> cursor.hasAdvanced = false);
       range.trimOlderThan(before);
       range.settle(isTight && range.suspended.isEmpty());
     }

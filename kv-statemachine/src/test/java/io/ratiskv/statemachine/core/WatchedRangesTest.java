@@ -96,6 +96,20 @@ class WatchedRangesTest {
   }
 
   @Test
+  void aWatchKeepsOldChangesForAsLongAsItGoesOnTakingThem() {
+    WatchCursor cursor = open("a");
+    client.send(put("a1", ""), put("a2", ""), put("a3", ""));
+    watched.dispatch(0, () -> NO_LIMIT);
+
+    cursor.advance();
+    watched.expire(1);
+    assertThat(cursor.isLost()).isFalse();
+    watched.expire(2);
+
+    assertThat(cursor.isLost()).isTrue();
+  }
+
+  @Test
   void aWatchLosesItsPositionOnlyIfItsOwnChangeHasWaitedTooLong() {
     WatchCursor idle = open("a");
     WatchCursor slow = open("b");
