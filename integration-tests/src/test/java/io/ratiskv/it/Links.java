@@ -7,7 +7,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 
@@ -20,14 +29,9 @@ import org.jspecify.annotations.Nullable;
  * between the services is dropped ({@link #isWhole}). Client connections are unaffected, so a
  * client still reaches a partitioned server.
  */
-public final class Links {
+public final class Links implements ServerInterceptor {
   private static final String REQUEST_VOTE = "RaftServerImpl.requestVote";
-  private static final String APPEND_ENTRIES = "RaftServerImpl.appendEntries";
-  private static final String INSTALL_SNAPSHOT = "RaftServerImpl.installSnapshot";
   private static final String START_ELECTION = "RaftServerImpl.startLeaderElection";
-
-  /** The injection point that a follower passes after appending entries and before replying. */
-  private static final String LOG_SYNC = "RaftServerImpl.appendEntries.logComplete";
 
   private record Link(String from, String to) {}
 
@@ -46,7 +50,6 @@ public final class Links {
 
   /** Takes over Ratis's injection points from the previous cluster. */
   void install() {
-    CodeInjectionForTesting.put(APPEND_ENTRIES, this::carry);
     CodeInjectionForTesting.put(START_ELECTION, this::carry);
     CodeInjectionForTesting.put(
         REQUEST_VOTE,
@@ -54,23 +57,43 @@ public final class Links {
           refuseOtherCandidates(from);
           return carry(to, from);
         });
-    CodeInjectionForTesting.put(
-        INSTALL_SNAPSHOT,
-        (to, from, args) -> {
-          boolean waited = carry(to, from);
-          count(to, (InstallSnapshotRequestProto) args[0]);
-          return waited;
-        });
-    CodeInjectionForTesting.put(LOG_SYNC, (id, none, args) -> syncLog(id));
+  }
+
+  /**
+   * Holds back entries, snapshots and acknowledgements on a peer port. Ratis's injection points for
+   * them are passed with the server's lock held.
+   */
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    ServerCall<Q, A> slow =
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public void sendMessage(A message) {
+            if (message instanceof AppendEntriesReplyProto reply && !reply.getIsHearbeat()) {
+              syncLog(reply.getServerReply().getReplyId().toStringUtf8());
+            }
+            super.sendMessage(message);
+          }
+        };
+    return new SimpleForwardingServerCallListener<>(next.startCall(slow, headers)) {
+      @Override
+      public void onMessage(Q message) {
+        if (message instanceof AppendEntriesRequestProto append) {
+          carry(append.getServerRequest());
+        } else if (message instanceof InstallSnapshotRequestProto install) {
+          carry(install.getServerRequest());
+          count(install.getServerRequest().getReplyId().toStringUtf8(), install);
+        }
+        super.onMessage(message);
+      }
+    };
   }
 
   void uninstall() {
     heal();
-    CodeInjectionForTesting.remove(LOG_SYNC);
-    CodeInjectionForTesting.remove(APPEND_ENTRIES);
     CodeInjectionForTesting.remove(START_ELECTION);
     CodeInjectionForTesting.remove(REQUEST_VOTE);
-    CodeInjectionForTesting.remove(INSTALL_SNAPSHOT);
   }
 
   /** Cuts the links of one server to all others, both ways. */
@@ -180,21 +203,17 @@ public final class Links {
     }
   }
 
-  private boolean syncLog(Object id) {
+  private void syncLog(Object id) {
     lock.lock();
     try {
       long nanos = slowLogNanos.getOrDefault(id.toString(), 0L);
       held += nanos > 0 ? 1 : 0;
-      boolean waited = false;
       while (nanos > 0 && slowLogNanos.containsKey(id.toString())) {
-        waited = true;
         nanos = changed.awaitNanos(nanos);
       }
-      return waited;
     } catch (InterruptedException e) {
       // The server is being closed.
       Thread.currentThread().interrupt();
-      return true;
     } finally {
       lock.unlock();
     }
@@ -221,6 +240,11 @@ public final class Links {
     } finally {
       lock.unlock();
     }
+  }
+
+  private void carry(RaftRpcRequestProto parties) {
+    var unused =
+        carry(parties.getReplyId().toStringUtf8(), parties.getRequestorId().toStringUtf8());
   }
 
   private boolean carry(Object to, Object from, Object... args) {

@@ -8,6 +8,7 @@ import io.ratiskv.service.config.Member;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.impl.MiniRaftCluster;
@@ -16,8 +17,11 @@ import org.apache.ratis.server.impl.MiniRaftCluster;
 final class MiniRaft extends MiniRaftCluster.RpcBase {
   private static final String[] NO_LISTENERS = {};
 
-  private MiniRaft(String[] ids, RaftProperties properties) {
+  private final Links links;
+
+  private MiniRaft(String[] ids, RaftProperties properties, Links links) {
     super(ids, NO_LISTENERS, properties, null);
+    this.links = links;
     // Replace the ports that Ratis chose, which tests in another JVM may be using.
     group =
         RaftGroup.valueOf(
@@ -32,17 +36,20 @@ final class MiniRaft extends MiniRaftCluster.RpcBase {
   }
 
   /** Creates a cluster of servers s0, s1, … without starting it. */
-  static MiniRaft of(int size, RaftProperties properties) {
-    return new MiniRaft(generateIds(size, 0), properties);
+  static MiniRaft of(int size, RaftProperties properties, Links links) {
+    return new MiniRaft(generateIds(size, 0), properties, links);
   }
 
   @Override
   protected Parameters setPropertiesAndInitParameters(
       RaftPeerId id, RaftGroup group, RaftProperties properties) {
-    // Allow all peers here, because Links partitions the servers inside Ratis.
+    // Allow all peers here, because Links partitions the servers.
     RaftConfig.Port own = new RaftConfig.Port("127.0.0.1", getPort(id, group), null);
     RaftPorts ports = new RaftPorts(own, null, new PeerGate());
-    return ports.configure(properties);
+    Parameters parameters = ports.configure(properties);
+    GrpcConfigKeys.Server.setServicesCustomizer(
+        parameters, (port, types) -> ports.customize(port, types).intercept(links));
+    return parameters;
   }
 
   /** Always throws; only Ratis's own tests use this. */

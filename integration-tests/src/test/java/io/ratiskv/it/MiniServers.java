@@ -77,7 +77,7 @@ final class MiniServers {
     // even
     // if an earlier test caused it on purpose.
     ExitUtils.clear();
-    MiniRaft raft = MiniRaft.of(size, properties);
+    MiniRaft raft = MiniRaft.of(size, properties, links);
     MiniServers servers = new MiniServers(raft, snapshots, engines, links);
     for (RaftPeer peer : raft.getGroup().getPeers()) {
       servers.nodes.put(peer.getId().toString(), new Node(peer));

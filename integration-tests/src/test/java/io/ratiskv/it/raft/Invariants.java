@@ -57,6 +57,7 @@ final class Invariants {
   /** The last entry on each server's disk. */
   private final Map<String, TermIndex> synced = new HashMap<>();
 
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation is not on the class path.
   static void check(boolean holds, String format, Object... values) {
     if (!holds) {
       throw new Violation(format.formatted(values));

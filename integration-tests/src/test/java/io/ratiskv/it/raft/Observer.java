@@ -118,7 +118,8 @@ final class Observer {
   }
 
   private void started(Node node) {
-    synchronized (node.raft) {
+    RaftServer.Division raft = node.raft;
+    synchronized (raft) {
       trace.add(node.id, "has started in term " + node.term() + " with " + node.lastEntry());
       checkLog(node);
       invariants.restarted(node.id, node.snapshot(), node.lastEntry());
@@ -287,7 +288,8 @@ final class Observer {
   }
 
   private void checkMembers(Node node) {
-    synchronized (node.raft) {
+    RaftServer.Division raft = node.raft;
+    synchronized (raft) {
       invariants.uses(node.id, node.snapshot(), node.lastEntry(), members(node.raft.getRaftConf()));
     }
   }

@@ -66,7 +66,7 @@ public final class Probes implements AutoCloseable {
             .ignore(none());
     for (Point point : Point.values()) {
       checkExists(point);
-      Advice advice = Advice.withCustomMapping().bind(At.class, point.ordinal()).to(Code.class);
+      Advice advice = Advice.withCustomMapping().bind(At.class, point.name()).to(Code.class);
       var method = named(point.method).and(takesArguments(point.parameters)).and(not(isBridge()));
       agent =
           agent
@@ -113,13 +113,13 @@ public final class Probes implements AutoCloseable {
   }
 
   /** Called by an instrumented method at its entry. Returns the argument of {@link #exit}. */
-  public static @Nullable Object enter(int point, Object target, Object[] arguments)
+  public static @Nullable Object enter(String point, Object target, Object[] arguments)
       throws IOException {
     Listener now = listener;
     if (now == null) {
       return null;
     }
-    Call call = new Call(Point.values()[point], target, arguments, now);
+    Call call = new Call(Point.valueOf(point), target, arguments, now);
     now.before(call);
     return call;
   }
@@ -140,7 +140,7 @@ public final class Probes implements AutoCloseable {
   private static final class Code {
     @Advice.OnMethodEnter
     static @Nullable Object enter(
-        @At int point,
+        @At String point,
         @Advice.This(optional = true) Object target,
         @Advice.AllArguments(readOnly = false, typing = Assigner.Typing.DYNAMIC) Object[] arguments)
         throws IOException {

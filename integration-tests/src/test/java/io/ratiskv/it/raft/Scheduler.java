@@ -176,7 +176,7 @@ final class Scheduler implements Probes.Listener {
     if (call.point == Point.REQUEST && random.nextInt(3) == 0) {
       throw Status.UNAVAILABLE.asRuntimeException();
     }
-    pause(random.nextInt(2) * random.nextInt(300), () -> true, node);
+    pause(random.nextBoolean() ? 0 : random.nextInt(300), () -> true, node);
   }
 
   /** Closes the streams on which a server receives requests, which loses the pending replies. */
