@@ -232,7 +232,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
 
   private boolean mayStart(Call call) {
     boolean isItsTurn =
-        call.command().own() == null && !mustBeFirst
+        (call.command().own() == null && !mustBeFirst)
             ? runningReads < (isWrite(call) ? 1 : readWindow)
             : replies.isEmpty();
     return isItsTurn
