@@ -67,6 +67,10 @@ final class SnapshotInstaller {
     if (!isNeeded(last, server)) {
       return server.getRaftServer().installSnapshot(chunk.build());
     }
+    if (log.contains(last)) {
+      // Ratis has swallowed an interrupt instead of committing the entry.
+      throw new InterruptedIOException("the server is stopping");
+    }
     truncate(last.getIndex(), server);
     addMembers(request, chunk, server);
     InstallSnapshotReplyProto reply = server.getRaftServer().installSnapshot(chunk.build());
