@@ -42,7 +42,9 @@ final class LostAnswers implements Fault {
     Pause.until(TIMEOUT, () -> clients.heardWrites() - heard >= ENOUGH);
     before = clients.unheardWrites();
     clients.setDeaf(true);
-    Pause.until(TIMEOUT, () -> unheard() >= ENOUGH);
+    Pause.until(TIMEOUT, () -> unheard() > 0);
+    // A long wait for more would let the sessions expire, and their replies with them.
+    Pause.until(Duration.ofSeconds(1), () -> unheard() >= ENOUGH);
     // Followers learn the commit index slightly later, with the next message.
     long applied = cluster.ids().stream().mapToLong(this::applied).max().orElse(0);
     Pause.until(TIMEOUT, () -> cluster.ids().stream().allMatch(id -> applied(id) >= applied));
