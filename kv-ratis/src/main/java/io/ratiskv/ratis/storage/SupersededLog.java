@@ -36,8 +36,12 @@ record SupersededLog(List<Segment> segments, int prefix, boolean isWhole) {
     int prefix = 0;
     int next = 0;
     for (; next < segments.size() && segments.get(next).first() <= index + 1; next++) {
-      // An install drops a purge that is still queued, which leaves a gap.
       if (next > 0 && !isContinued(segments, next)) {
+        if (segments.get(next).first() <= index) {
+          // A segment is missing, which the check of the log reports.
+          return new SupersededLog(segments, 0, false);
+        }
+        // An install drops a purge that is still queued, which leaves a gap up to the snapshot.
         prefix = next;
       }
     }

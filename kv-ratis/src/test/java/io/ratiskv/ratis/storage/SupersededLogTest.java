@@ -109,6 +109,14 @@ class SupersededLogTest {
   }
 
   @Test
+  void aSegmentThatIsMissingBelowTheSnapshotIsReported() throws IOException {
+    write("3:1-2 5:5-12+");
+
+    assertThatThrownBy(this::prepare).hasMessageContaining("a segment that continues");
+    assertThat(segments()).isEqualTo("1-2 5+");
+  }
+
+  @Test
   void aTruncationThatACrashInterruptedBeforeItsRenameIsCompleted() throws IOException {
     write("5:8-12");
     Files.move(raft.log().resolve("log_8-12"), raft.log().resolve("log_8-20"));
