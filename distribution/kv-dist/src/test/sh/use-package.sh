@@ -116,7 +116,7 @@ use() {
   [ "$("$kv" get greeting --endpoints "$endpoint")" = "hello, world" ] || fail "another value"
   "$kv" status --endpoints "$endpoint"
   [ -n "$(find "$root/data" -path '*/db/CURRENT')" ] || fail "no database"
-  grep -q 'set max-data to store more' "$root/server.log" || fail "no note on max-data: $(cat "$root/server.log")"
+  grep -q 'max-data is now .* derived from the smallest disk' "$root/server.log" || fail "no derived max-data: $(cat "$root/server.log")"
   check_processors
   # A client must know the settings of all commands, although it has only part of the class path.
   KV_SERVER=x "$kv" get greeting > "$root/misspelt" 2>&1 && fail "a misspelt setting was taken"
