@@ -170,7 +170,7 @@ final class Nemesis implements AutoCloseable {
     }
   }
 
-  /** Partitions a leader, which may go on appending, while another server starts an election. */
+  /** Partitions a leader, which may keep appending, while another server starts an election. */
   private void depose(Node leader) {
     isolate(leader);
     append(leader, random.nextInt(4) == 0 ? 0 : random.nextInt(60));
@@ -189,7 +189,7 @@ final class Nemesis implements AutoCloseable {
     scheduler.disconnect(node);
   }
 
-  /** Cuts a server off in both directions or in one, in place of any earlier partition. */
+  /** Partitions a server in both directions or in one, in place of any earlier partition. */
   private void isolate(Node node) {
     int directions = random.nextInt(6);
     scheduler.cut.clear();
