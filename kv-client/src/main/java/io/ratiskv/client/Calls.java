@@ -104,7 +104,10 @@ final class Calls {
     if (call.bytes() > Limits.MAX_BATCH_BYTES) {
       throw new LimitExceededException(LimitMessages.REQUEST, call.bytes(), Limits.MAX_BATCH_BYTES);
     }
-    return submit(Kind.GET_ALL, call, all -> all.stream().map(GetResult::new).toList());
+    return submit(
+        Kind.GET_ALL,
+        call,
+        all -> all.stream().map(one -> new GetResult(one, call.droppedValues())).toList());
   }
 
   KvFuture<PutResult> put(byte[] key, byte[] value, If[] conditions) {

@@ -1,16 +1,26 @@
 package io.ratiskv.client;
 
+import io.ratiskv.client.internal.Failure;
 import io.ratiskv.protocol.v1.ReadResult;
 import java.time.Duration;
 import java.util.Optional;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /** The result of reading a key. Immutable. */
 public final class GetResult {
   private final ReadResult result;
 
+  /** Why the value is missing from {@link #result}; null if it is not. */
+  private final @Nullable Failure dropped;
+
   GetResult(ReadResult result) {
+    this(result, null);
+  }
+
+  GetResult(ReadResult result, @Nullable Failure dropped) {
     this.result = result;
+    this.dropped = result.getFound() ? dropped : null;
   }
 
   /** Returns the result for an entry, or a not-found result if the entry is null. */
@@ -27,9 +37,21 @@ public final class GetResult {
     return result.getFound();
   }
 
-  /** Returns a copy of the value; empty if the key was not found. */
+  /**
+   * Returns a copy of the value; empty if the key was not found.
+   *
+   * @throws OverloadedException only if the client has a {@linkplain
+   *     KvClientBuilder#maxBufferedReadBytes limit on buffered reads}, and dropped the value
+   */
   public byte[] value() {
-    return result.getValue().toByteArray();
+    return bytes().toByteArray();
+  }
+
+  private ByteString bytes() {
+    if (dropped != null) {
+      throw KvException.of("getAll", dropped, null);
+    }
+    return result.getValue();
   }
 
   /**
@@ -37,7 +59,7 @@ public final class GetResult {
    * not found.
    */
   public String valueAsString() {
-    return result.getValue().toStringUtf8();
+    return bytes().toStringUtf8();
   }
 
   /** Returns {@link #valueAsString()}, or {@code otherwise} if the key was not found. */
@@ -74,6 +96,7 @@ public final class GetResult {
 
   @Override
   public String toString() {
-    return found() ? result.getValue().size() + " bytes, version " + version() : "not found";
+    String value = dropped == null ? result.getValue().size() + " bytes" : "a dropped value";
+    return found() ? value + ", version " + version() : "not found";
   }
 }

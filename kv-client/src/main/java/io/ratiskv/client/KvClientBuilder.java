@@ -120,9 +120,10 @@ public final class KvClientBuilder {
 
   /**
    * Sets the maximum size of the values that the client buffers for incomplete {@code getAll}
-   * calls. Beyond it, the largest of these calls fails with an {@link OverloadedException}. The
-   * client also stops receiving while results of this size wait for the callback executor. Default:
-   * no limit.
+   * calls. Beyond it, the client drops all values of the largest call. Its results still tell
+   * whether each key exists, its version and its TTL, but {@link GetResult#value} throws an {@link
+   * OverloadedException}. The client also stops receiving while results of this size wait for the
+   * callback executor. Default: no limit.
    *
    * @param bytes at least 1 MiB
    */

@@ -1,9 +1,9 @@
 package io.ratiskv.client;
 
-import static io.ratiskv.client.Harness.failure;
 import static io.ratiskv.client.Harness.result;
 import static io.ratiskv.client.Messages.found;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.v1.Read;
@@ -29,7 +29,7 @@ class LargeReadsTest {
   }
 
   @Test
-  void aReadBeyondTheLimitFailsAndTheOthersOfItsRequestSucceed() {
+  void aReadBeyondTheLimitLosesOnlyItsValuesAndTheOthersOfItsRequestKeepTheirs() {
     CompletableFuture<GetResult> before = client.get("a");
     CompletableFuture<List<GetResult>> large = client.getAll("b", "c", "d", "e", "f");
     CompletableFuture<List<GetResult>> after = client.getAll("g", "h");
@@ -42,8 +42,14 @@ class LargeReadsTest {
     }
 
     assertThat(result(before).value()).hasSize(600_000);
-    assertThat(failure(large, OverloadedException.class))
-        .hasMessageContaining("take 1200000 bytes, limit 1048576");
+    assertThat(result(large))
+        .hasSize(5)
+        .allMatch(GetResult::found)
+        .allSatisfy(
+            one ->
+                assertThatThrownBy(one::value)
+                    .isInstanceOf(OverloadedException.class)
+                    .hasMessageContaining("take 1200000 bytes, limit 1048576"));
     assertThat(result(after)).map(one -> one.value().length).containsExactly(600_000, 600_000);
   }
 

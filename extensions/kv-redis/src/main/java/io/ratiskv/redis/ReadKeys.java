@@ -1,10 +1,12 @@
 package io.ratiskv.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.If;
+import io.ratiskv.client.OverloadedException;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.redis.Executor.Work;
 import java.nio.ByteBuffer;
@@ -24,11 +26,17 @@ final class ReadKeys implements Keys {
   /** Bounds the memory of buffered writes. The servers enforce a much lower limit at commit. */
   private static final long MAX_WRITTEN_BYTES = 8L * CommandReader.MAX_BYTES;
 
-  /** Replaces a value that was read. No command can write this instance. */
+  /**
+   * Replaces a value that was read, or was too large to receive. No command can write this
+   * instance.
+   */
   private static final byte[] DROPPED = new byte[0];
 
   private final Map<ByteBuffer, State> states = new LinkedHashMap<>();
   private final long now;
+
+  /** Why the values were not received; null if they were. Most commands do not need them. */
+  private @Nullable OverloadedException tooLarge;
 
   private static final class State {
     private final long version;
@@ -43,9 +51,9 @@ final class ReadKeys implements Keys {
     /** The state that was originally read; null if no command has changed the key. */
     private final @Nullable State read;
 
-    State(GetResult key, long now) {
+    State(GetResult key, byte @Nullable [] value, long now) {
       this.version = key.version();
-      this.value = key.found() ? key.value() : null;
+      this.value = value;
       this.expiresAt = key.expiresAfter().map(after -> now + after.toMillis()).orElse(NEVER);
       this.isLeased = key.leased();
       this.keepsExpiry = expiresAt != NEVER;
@@ -94,7 +102,17 @@ final class ReadKeys implements Keys {
   ReadKeys(List<ByteBuffer> names, List<GetResult> results, long now) {
     this.now = now;
     for (int i = 0; i < names.size(); i++) {
-      states.put(names.get(i), new State(results.get(i), now));
+      GetResult key = results.get(i);
+      states.put(names.get(i), new State(key, key.found() ? valueOf(key) : null, now));
+    }
+  }
+
+  private byte[] valueOf(GetResult key) {
+    try {
+      return tooLarge == null ? key.value() : DROPPED;
+    } catch (OverloadedException e) {
+      tooLarge = e;
+      return DROPPED;
     }
   }
 
@@ -144,7 +162,12 @@ final class ReadKeys implements Keys {
 
   @Override
   public byte @Nullable [] get(byte[] key) {
-    return state(key).value;
+    byte[] value = state(key).value;
+    if (value == DROPPED) {
+      // Not a CommandError: the other commands of a transaction or script must not take effect.
+      throw requireNonNull(tooLarge);
+    }
+    return value;
   }
 
   @Override
@@ -178,7 +201,7 @@ final class ReadKeys implements Keys {
       // A script can also keep a TTL by setting what PTTL returned.
       State read = state(key).original();
       boolean isSame = read.keepsExpiry && !read.isLeased && expiresAt == read.expiresAt;
-      change(key, get(key), expiresAt, isSame);
+      change(key, state(key).value, expiresAt, isSame);
     }
   }
 

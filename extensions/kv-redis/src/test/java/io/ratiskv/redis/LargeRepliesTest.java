@@ -112,11 +112,32 @@ class LargeRepliesTest extends RedisPort {
     try (RedisServer small = new RedisServer(client(), ANY_PORT, 2 << 20);
         Jedis redis = jedis(small)) {
       assertThatThrownBy(() -> redis.mget(keys)).hasMessageContaining("limit 2097152");
-      assertThatThrownBy(() -> redis.watch(keys)).hasMessageContaining("limit 2097152");
       assertThatThrownBy(() -> redis.mget(keys[0], keys[0], keys[0], keys[0], keys[0]))
           .hasMessageContaining("limit 2097152");
 
       assertThat(redis.mget(keys[0], keys[1], keys[2])).hasSize(3);
+    }
+  }
+
+  @Test
+  void commandsThatNeedNoValuesWorkOnKeysWhoseValuesExceedTheMemory() throws IOException {
+    String[] keys = IntStream.range(0, 10).mapToObj(i -> "large" + i).toArray(String[]::new);
+    List.of(keys).subList(1, 10).forEach(key -> kv.put(key, value(1)));
+    try (RedisServer small = new RedisServer(client(), ANY_PORT, 2 << 20);
+        Jedis redis = jedis(small)) {
+      assertThat(redis.exists(keys)).isEqualTo(9);
+      assertThat(redis.watch(keys)).isEqualTo("OK");
+      var multi = redis.multi();
+      multi.exists(keys);
+      multi.expire(keys[1], 1000);
+      multi.del(keys[2]);
+      assertThat(multi.exec()).containsExactly(9L, 1L, 1L);
+      assertThat(redis.get(keys[1])).isEqualTo(value(1));
+
+      String script = "redis.call('del', KEYS[2]) return redis.pcall('get', KEYS[4])";
+      assertThatThrownBy(() -> redis.eval(script, keys.length, keys))
+          .hasMessageContaining("limit 2097152");
+      assertThat(redis.exists(keys)).isEqualTo(8);
     }
   }
 

@@ -1,18 +1,32 @@
 package io.ratiskv.client.internal.engine;
 
+import io.ratiskv.client.internal.Failure;
 import io.ratiskv.protocol.v1.ReadResult;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
 
 /** A read of one key, or of several at the same log position. It has one result per key. */
 public final class PendingRead extends PendingCall<List<ReadResult>> {
   private final List<ByteString> keys;
   private final int bytes;
 
+  /** Why the results have no values; null if they have. Set before the call is settled. */
+  private @Nullable Failure droppedValues;
+
   public PendingRead(List<ByteString> keys, long timeoutNanos, boolean direct) {
     super(timeoutNanos, direct);
     this.keys = keys;
     this.bytes = keys.stream().mapToInt(ByteString::size).sum();
+  }
+
+  /** Returns why the values of a settled read were dropped; null if they were not. */
+  public @Nullable Failure droppedValues() {
+    return droppedValues;
+  }
+
+  void dropValues(Failure why) {
+    droppedValues = why;
   }
 
   List<ByteString> keys() {

@@ -51,11 +51,15 @@ final class Reads {
       return results.stream().mapToLong(one -> one == null ? 0 : one.getValue().size()).sum();
     }
 
-    /** Drops the received values before a position. They still count as received. */
+    /** Drops the received values before a position. The rest of their results remains. */
     void dropValues(int end) {
       results
           .subList(0, end)
-          .replaceAll(one -> one == null ? null : ReadResult.getDefaultInstance());
+          .replaceAll(
+              one ->
+                  one == null || one.getValue().isEmpty()
+                      ? one
+                      : one.toBuilder().clearValue().build());
     }
   }
 
@@ -184,12 +188,13 @@ final class Reads {
       // The values of a whole request may exceed the heap.
       request.reads.subList(0, completed).clear();
       PendingRead partial = request.reads.get(0);
-      request.dropValues(request.begin() + (partial.isSettled() ? partial.weight() : 0));
+      boolean needsValues = !partial.isSettled() && partial.droppedValues() == null;
+      request.dropValues(request.begin() + (needsValues ? 0 : partial.weight()));
       limitBuffered();
     }
   }
 
-  /** Fails the largest incomplete read if the values of all exceed the limit. */
+  /** Drops the values of the largest incomplete read if those of all exceed the limit. */
   private void limitBuffered() {
     long bytes = inFlight.values().stream().mapToLong(Request::bufferedBytes).sum();
     if (bytes > completions.maxReadBytes()) {
@@ -199,7 +204,7 @@ final class Reads {
       String text =
           "the values of incomplete reads take %s bytes, limit %s; read fewer keys at a time"
               .formatted(bytes, completions.maxReadBytes());
-      completions.fail(read, new Failure(Kind.OVERLOADED, text));
+      read.dropValues(new Failure(Kind.OVERLOADED, text));
       largest.dropValues(largest.begin() + read.weight());
     }
   }
