@@ -27,6 +27,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.codec.http.LastHttpContent;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http.TooLongHttpHeaderException;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http.TooLongHttpLineException;
 import org.apache.ratis.thirdparty.io.netty.handler.timeout.IdleStateEvent;
+import org.apache.ratis.thirdparty.io.netty.handler.timeout.IdleStateHandler;
 import org.apache.ratis.thirdparty.io.netty.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +43,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   /** Delays the close after an error: a client that is still sending would lose the response. */
   private static final int LINGER_SECONDS = 2;
 
-  /** A body up to this size is never rejected for the memory that other clients use. */
+  /** A body up to this size never depends on the memory that other clients use. */
   private static final int SMALL_BYTES = 64 << 10;
 
   private enum State {
@@ -63,8 +64,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private @Nullable Future<?> deadline;
   private boolean hasPermit;
 
-  /** The memory reserved for the request's body; released with the permit. */
-  private long uploadBytes;
+  /** The memory for the request's body, if that is large; released with the permit. */
+  private UploadMemory.@Nullable Reservation upload;
 
   HttpConnection(HttpServer server, Channel channel) {
     this.server = server;
@@ -164,27 +165,28 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (body.size() + part.readableBytes() > Limits.MAX_VALUE_BYTES) {
       return tooLarge("more");
     }
-    if (hasPermit && body.size() + part.readableBytes() > SMALL_BYTES && !reserveUpload()) {
-      return Answer.text(
-          503,
-          "not applied: the uploads in progress have reached the limit of %s bytes; retry later"
-              .formatted(HttpServer.MAX_UPLOAD_BYTES));
-    }
     if (hasPermit) {
       body.writeBytes(ByteBufUtil.getBytes(part));
+    }
+    if (body.size() > SMALL_BYTES && upload == null && request != null) {
+      long length = HttpUtil.getContentLength(request, (long) Limits.MAX_VALUE_BYTES);
+      upload = server.uploads.reserve(length, () -> channel.eventLoop().execute(this::resume));
+      channel.config().setAutoRead(upload.isGranted());
     }
     return null;
   }
 
-  /**
-   * Reserves memory for the whole body, unless that has happened. Returns false if none is left.
-   */
-  private boolean reserveUpload() {
-    if (uploadBytes == 0 && request != null && server.uploadAllowance.get() > 0) {
-      uploadBytes = HttpUtil.getContentLength(request, (long) Limits.MAX_VALUE_BYTES);
-      server.uploadAllowance.addAndGet(-uploadBytes);
+  /** Continues with a body that has waited for memory. The wait does not count as idle time. */
+  private void resume() {
+    IdleStateHandler idle = channel.pipeline().get(IdleStateHandler.class);
+    if (state == State.READING && !waitsForMemory() && idle != null) {
+      idle.resetReadTimeout();
+      channel.config().setAutoRead(true);
     }
-    return uploadBytes > 0;
+  }
+
+  private boolean waitsForMemory() {
+    return upload != null && !upload.isGranted();
   }
 
   private void onTimeout() {
@@ -204,6 +206,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
     if (state == State.READING
+        && !waitsForMemory()
         && event instanceof IdleStateEvent idle
         && idle.state() == ALL_IDLE) {
       onTimeout();
@@ -237,8 +240,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (hasPermit) {
       hasPermit = false;
       server.permits.release();
-      server.uploadAllowance.addAndGet(uploadBytes);
-      uploadBytes = 0;
+      if (upload != null) {
+        upload.release();
+        upload = null;
+      }
       server.connections.used(channel);
     }
   }

@@ -89,11 +89,8 @@ public final class HttpServer implements AutoCloseable {
           loop.next(), MAX_CONNECTIONS, FileDescriptors.PROCESS.quota("the HTTP port"));
   final Semaphore permits = new Semaphore(MAX_CALLS);
 
-  /** The limit on large request bodies in progress. A write copies its value several times. */
-  static final long MAX_UPLOAD_BYTES = Runtime.getRuntime().maxMemory() / 16;
-
-  /** The part of {@link #MAX_UPLOAD_BYTES} that is not reserved. */
-  final AtomicLong uploadAllowance = new AtomicLong(MAX_UPLOAD_BYTES);
+  /** Limits the large request bodies in progress. A write copies its value several times. */
+  final UploadMemory uploads = new UploadMemory(Runtime.getRuntime().maxMemory() / 16);
 
   /** The bytes of large responses that may still wait for their clients. */
   final AtomicLong unsentAllowance = new AtomicLong(Runtime.getRuntime().maxMemory() / 4);

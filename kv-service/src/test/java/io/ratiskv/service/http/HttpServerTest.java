@@ -102,22 +102,29 @@ class HttpServerTest {
   }
 
   @Test
-  void aLargeUploadIsRejectedWhileOtherUploadsTakeAllTheirMemory() throws IOException {
-    server.uploadAllowance.set(1);
-    String put =
-        "PUT /kv/a HTTP/1.1\r\nHost: here\r\nContent-Length: 70000\r\n\r\n" + "x".repeat(69_999);
-    try (Socket slow = connect();
-        Socket other = connect()) {
-      write(slow, put);
-      await().until(() -> server.uploadAllowance.get() < 0);
+  void aLargeUploadWaitsWhileOtherUploadsTakeAllTheirMemory() throws IOException {
+    server.uploads.free.set(1);
+    String put = "PUT /kv/a HTTP/1.1\r\nHost: here\r\nContent-Length: 100000\r\n\r\n";
+    try (Socket other = connect()) {
+      try (Socket slow = connect()) {
+        write(slow, put + "x".repeat(70_000));
+        await().until(() -> server.uploads.free.get() < 0);
+        write(other, put + "x".repeat(100_000));
 
-      write(other, put);
-      assertThat(other.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 503");
-
-      write(slow, "x");
-      assertThat(slow.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 200");
+        // The wait outlasts the idle timeout, while the first upload trickles in.
+        await()
+            .pollInterval(IDLE_TIMEOUT.dividedBy(10))
+            .during(IDLE_TIMEOUT.multipliedBy(2))
+            .until(
+                () -> {
+                  write(slow, "x");
+                  return other.getInputStream().available() == 0;
+                });
+        assertThat(ask("GET /kv/small HTTP/1.1")).startsWith("HTTP/1.1 200 ");
+      }
+      assertThat(read(other)).startsWith("HTTP/1.1 200 ").contains("100000 bytes");
     }
-    await().until(() -> server.uploadAllowance.get() == 1);
+    await().until(() -> server.uploads.free.get() == 1);
   }
 
   @Test

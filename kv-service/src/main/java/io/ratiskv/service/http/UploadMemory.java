@@ -1,0 +1,71 @@
+package io.ratiskv.service.http;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Bounds the heap that large request bodies use. An upload starts while any memory is free, and
+ * otherwise waits for those before it. Confined to the port's event loop.
+ */
+final class UploadMemory {
+  /** The bytes that are not reserved; negative once the last upload has exceeded the limit. */
+  final AtomicLong free;
+
+  /** Each has a permit of the server, which bounds their number. */
+  private final Deque<Reservation> waiting = new ArrayDeque<>();
+
+  UploadMemory(long maxBytes) {
+    free = new AtomicLong(maxBytes);
+  }
+
+  /**
+   * Reserves memory for a body.
+   *
+   * @param resume runs when the memory is granted, if that does not happen immediately
+   */
+  Reservation reserve(long bytes, Runnable resume) {
+    Reservation reservation = new Reservation(bytes, resume);
+    if (waiting.isEmpty() && free.get() > 0) {
+      reservation.grant();
+    } else {
+      waiting.add(reservation);
+    }
+    return reservation;
+  }
+
+  /** The memory of one upload. */
+  final class Reservation {
+    private final long bytes;
+    private final Runnable resume;
+    private boolean isGranted;
+
+    private Reservation(long bytes, Runnable resume) {
+      this.bytes = bytes;
+      this.resume = resume;
+    }
+
+    boolean isGranted() {
+      return isGranted;
+    }
+
+    private void grant() {
+      isGranted = true;
+      free.addAndGet(-bytes);
+    }
+
+    /** Returns the memory, or stops waiting for it. Must be called exactly once. */
+    void release() {
+      if (isGranted) {
+        free.addAndGet(bytes);
+      } else {
+        waiting.remove(this);
+      }
+      while (!waiting.isEmpty() && free.get() > 0) {
+        Reservation next = waiting.remove();
+        next.grant();
+        next.resume.run();
+      }
+    }
+  }
+}
