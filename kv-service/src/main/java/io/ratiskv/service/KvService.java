@@ -13,6 +13,7 @@ import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.Snapshots;
 import io.ratiskv.ratis.server.StalledCommit;
 import io.ratiskv.ratis.server.UnreachablePeers;
+import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.service.admin.AdminHandler;
 import io.ratiskv.service.admin.DefaultDataLimit;
 import io.ratiskv.service.admin.FeatureLevelUpgrade;
@@ -162,6 +163,7 @@ public final class KvService implements AutoCloseable {
             limits,
             raft.logDirectory().resolveSibling("data-limit"),
             disk::sizes,
+            () -> DataDirectory.setAsideBytes(raft.logDirectory()),
             () ->
                 raft.isMember()
                     ? others.of(cluster.get()).otherStates(self, raft.endpoints())

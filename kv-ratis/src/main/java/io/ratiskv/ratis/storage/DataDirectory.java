@@ -7,6 +7,7 @@ import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.StorageConfig;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
@@ -110,6 +111,24 @@ public final class DataDirectory implements AutoCloseable {
           data.get(0).getFileName() + " and no " + Incarnation.FILE_NAME,
           "choose another directory; if a server has used this one, run 'kv rejoin'");
     }
+  }
+
+  /**
+   * Returns the size of the data that rejoins have {@linkplain #setAside set aside}, in bytes.
+   *
+   * @param logDirectory the Raft log of the data directory, {@code raft/GROUP/current}
+   */
+  public static long setAsideBytes(Path logDirectory) {
+    File root = logDirectory.resolve("../../..").normalize().toFile();
+    return bytes(root.listFiles((in, name) -> name.startsWith(ASIDE)));
+  }
+
+  /** Adds up files and directories, which an operator may be deleting. Follows no links. */
+  private static long bytes(File @Nullable [] files) {
+    return Stream.of(files == null ? new File[0] : files)
+        .filter(file -> !Files.isSymbolicLink(file.toPath()))
+        .mapToLong(file -> file.isDirectory() ? bytes(file.listFiles()) : file.length())
+        .sum();
   }
 
   /** Returns the server's data and any unrelated files, ignoring the lock and set-aside data. */

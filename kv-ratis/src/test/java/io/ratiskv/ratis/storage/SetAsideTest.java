@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,6 +58,19 @@ class SetAsideTest {
     assertThat(DataDirectory.setAside(root, NEXT, third, 7, true))
         .contains(root.resolve("damaged-n1-2"));
     assertThat(root.resolve("damaged-n1").resolve("raft")).isDirectory();
+  }
+
+  @Test
+  void theSizeOfTheOldDataIsKnownUntilItIsDeleted() throws IOException {
+    Path root = temporary.resolve("data");
+    Path log = root.resolve("raft/group/current");
+    fill(root);
+    Files.write(root.resolve("raft/large"), new byte[100_000]);
+    assertThat(DataDirectory.setAsideBytes(log)).isZero();
+    rejoin(root);
+    assertThat(DataDirectory.setAsideBytes(log)).isBetween(100_000L, 110_000L);
+    DurableFiles.deleteTree(root.resolve("damaged-n1"));
+    assertThat(DataDirectory.setAsideBytes(log)).isZero();
   }
 
   @Test

@@ -19,6 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,12 +34,13 @@ public final class DefaultDataLimit implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DefaultDataLimit.class);
   private static final long UNKNOWN = -1;
 
-  /** The members are asked every second until the limit is derived, and then this often. */
+  /** The members are asked every second until all have responded, and then this often. */
   private static final int SETTLED_PERIOD_SECONDS = 5;
 
   private final ServiceLimits limits;
   private final Path file;
   private final Supplier<DiskUsage.Sizes> disk;
+  private final LongSupplier setAsideBytes;
   private final Supplier<List<Optional<BootstrapState>>> others;
   private final LongConsumer listener;
   private final boolean isDerived;
@@ -62,6 +64,8 @@ public final class DefaultDataLimit implements AutoCloseable {
   /**
    * Reads the file, and reports the limit in it.
    *
+   * @param setAsideBytes measures the data from before a rejoin. Its space counts as available, or
+   *     a rejoin would lower the limit below the data that the cluster already has
    * @param others asks the other members, with an empty element for each that does not respond; may
    *     block for seconds
    * @param listener receives the limit in bytes, or 0 while it cannot be derived from the disks
@@ -70,11 +74,13 @@ public final class DefaultDataLimit implements AutoCloseable {
       ServiceLimits limits,
       Path file,
       Supplier<DiskUsage.Sizes> disk,
+      LongSupplier setAsideBytes,
       Supplier<List<Optional<BootstrapState>>> others,
       LongConsumer listener) {
     this.limits = limits;
     this.file = file;
     this.disk = disk;
+    this.setAsideBytes = setAsideBytes;
     this.others = others;
     this.listener = listener;
     boolean isOnDisk = disk.get().engine().engine() == StorageConfig.Engine.ROCKSDB;
@@ -106,7 +112,8 @@ public final class DefaultDataLimit implements AutoCloseable {
   /** Follows the disk only if it has shrunk or has much more space, so that the limit is steady. */
   private void measure() {
     DiskUsage.Sizes sizes = disk.get();
-    long now = DiskSpace.maxDataBytes(sizes.free() + sizes.log() + sizes.engine().diskBytes());
+    long used = sizes.log() + sizes.engine().diskBytes() + setAsideBytes.getAsLong();
+    long now = DiskSpace.maxDataBytes(sizes.free() + used);
     boolean hasShrunk = sizes.capacity() > 0 && ownBytes > DiskSpace.maxDataBytes(sizes.capacity());
     if (hasShrunk || now > ownBytes + ownBytes / 4) {
       ownBytes = now >> 20 << 20;
@@ -122,7 +129,7 @@ public final class DefaultDataLimit implements AutoCloseable {
 
   private void poll() {
     try {
-      if (seconds++ % SETTLED_PERIOD_SECONDS == 0 || clusterBytes <= 0) {
+      if (seconds++ % SETTLED_PERIOD_SECONDS == 0 || clusterBytes == UNKNOWN) {
         update();
       }
     } catch (RuntimeException e) {

@@ -31,6 +31,7 @@ class DefaultDataLimitTest {
     final String id;
     long free;
     long capacity;
+    long setAside;
     Engine engine = Engine.ROCKSDB;
     ServiceLimits limits = ServiceLimits.DEFAULT;
     boolean isOldRelease;
@@ -51,6 +52,7 @@ class DefaultDataLimitTest {
               limits,
               directory.resolve(id),
               () -> new DiskUsage.Sizes(0, free, capacity, status),
+              () -> setAside,
               () -> servers.stream().filter(each -> !each.id.equals(id)).map(Server::ask).toList(),
               bytes -> derived = bytes);
     }
@@ -115,6 +117,16 @@ class DefaultDataLimitTest {
 
     assertThat(n2.derived).isEqualTo(10 * GIB);
     assertThat(update(n2, n3)).containsOnly(10L);
+  }
+
+  @Test
+  void theDataThatARejoinHasSetAsideDoesNotLowerTheLimit() throws IOException {
+    update(n1, n2, n3);
+    Files.delete(directory.resolve("n1"));
+    n1.setAside = 10 * GIB;
+    n1.free -= n1.setAside;
+    n1.start();
+    assertThat(update(n1, n2, n3)).containsOnly(10L);
   }
 
   @Test
