@@ -128,6 +128,14 @@ class Cluster:
         self.ask("stop")
         return result
 
+    def usage(self, i):
+        """Returns a server's memory without the page cache and its disk use, in MiB, and its open files."""
+        process = Path(f"/proc/{self.servers[i].pid}")
+        status = dict(line.split(":") for line in (process / "status").read_text().splitlines())
+        # du fails if a compaction deletes a file meanwhile, but still prints the total.
+        disk = subprocess.run(["du", "-sm", self.data(i)], capture_output=True, text=True).stdout.split()[0]
+        return int(status["RssAnon"].split()[0]) >> 10, int(disk), len(os.listdir(process / "fd"))
+
     def kills(self):
         return sum(cgroup.kills() for cgroup in self.cgroups)
 

@@ -161,8 +161,27 @@ def rejoin(kv, keys):
     say("rejoin", f"{time.time() - begin:.0f} s", f"{kv.log(2).read_text().count('imported the snapshot')} snapshot(s)", text(kv.ask("stop")))
 
 
+def soak():
+    keys = int(2 * GB * args.scale / (KEY_BYTES + 1024))
+    with ours("soak") as kv:
+        kv.start_with(keys, 1024)
+        for load in f"put 256 {keys} 1024 300", f"get 256 {keys} 1024 300", f"churn {keys}":
+            kv.ask(load)
+        say("minute", "calls", *(f"n{i}: memory MiB, disk MiB, files" for i in SERVERS))
+        for minute in range(1, args.minutes + 1):
+            time.sleep(60)
+            say(minute, text(kv.ask("report")), *(kv.usage(i) for i in SERVERS))
+            # The first server runs throughout, so that a leak would show.
+            if minute % 5 == 0:
+                server = 1 + minute // 10 % 2
+                kv.stop(server, how=signal.SIGKILL if minute % 10 else signal.SIGTERM)
+                kv.start(server)
+                kv.await_ready(server)
+        say("memory kills", kv.kills())
+
+
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-parser.add_argument("scenario", choices=["sizes", "hot", "queue", "large"])
+parser.add_argument("scenario", choices=["sizes", "hot", "queue", "large", "soak"])
 parser.add_argument("archive", type=Path, help="an unpacked archive of Ratis KV")
 parser.add_argument("--work", type=Path, default=HERE / "target", help="directory for data and logs, on a real disk")
 parser.add_argument("--scale", type=float, default=1, help="factor for the data, the heap, the cache and the memory cap")
@@ -174,7 +193,7 @@ parser.add_argument("--jetcd", type=Path, default=HERE.parent / "stores/peers/et
 parser.add_argument("--baseline", type=Path, help="hot: another archive, whose memory engine is measured too")
 parser.add_argument("--jobs", type=int, default=1_000_000, help="queue: the number of jobs")
 parser.add_argument("--workers", type=int, default=64, help="queue: the number of workers")
-parser.add_argument("--minutes", type=int, default=20, help="large: how long to write")
+parser.add_argument("--minutes", type=int, default=20, help="large, soak: how long to write")
 
 if __name__ == "__main__":
     args = parser.parse_args()
