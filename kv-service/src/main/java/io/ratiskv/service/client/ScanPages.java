@@ -91,18 +91,9 @@ final class ScanPages implements AutoCloseable {
   /**
    * Builds the next reply, visiting a bounded number of keys. A count-only scan returns empty
    * replies until it is done, which show the client that it is making progress.
-   */
-  ScanReply next() {
-    ScanReply reply = tryNext();
-    while (reply == null) {
-      reply = tryNext();
-    }
-    return reply;
-  }
-
-  /**
-   * Like {@link #next}, but returns null after {@link #DELETED_KEYS_PER_TURN} deleted keys, so that
-   * the thread can serve other calls. The next call continues the reply.
+   *
+   * @return null after {@link #DELETED_KEYS_PER_TURN} deleted keys, so that the thread can serve
+   *     other calls. The next call continues the reply
    */
   @Nullable ScanReply tryNext() {
     int maySkip = DELETED_KEYS_PER_TURN;

@@ -198,7 +198,12 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   }
 
   private void sendState(ScanPages from) {
-    ScanReply page = from.next();
+    ScanReply page = from.tryNext();
+    if (page == null) {
+      // The time for deleted keys is not the client's delay.
+      sentNanos = System.nanoTime();
+      return;
+    }
     WatchReply.Builder reply =
         WatchReply.newBuilder().setIsState(true).addAllState(page.getEntriesList());
     if (page.getDone()) {
