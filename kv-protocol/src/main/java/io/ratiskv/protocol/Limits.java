@@ -54,10 +54,10 @@ public final class Limits {
 
   /**
    * The limit that a leader with a disk engine puts in its entries instead of {@link
-   * #MAX_ENTRY_WORK}, because it reads each examined or deleted key from the database. It allows
-   * about {@link #MAX_DELETED_KEYS} deletions.
+   * #MAX_ENTRY_WORK}, because it reads each examined or deleted key from the database. It is far
+   * below the work of the largest transaction, so that two of those never share an entry.
    */
-  public static final int MAX_ENTRY_WORK_ON_DISK = 200_000;
+  public static final int MAX_ENTRY_WORK_ON_DISK = 50_000;
 
   /** The maximum number of changes in an operation that uses the {@link #reserveBytes reserve}. */
   public static final int MAX_RESERVE_CHANGES = 8;

@@ -73,7 +73,8 @@ final class CachedBase implements Base {
     return floor != null && row.compareTo(floor.getValue().end()) < 0 ? floor.getValue() : null;
   }
 
-  private void add(Bytes from, Span span) {
+  /** Caches a span, and returns the heap that it takes. */
+  private int add(Bytes from, Span span) {
     int valueBytes = span.value() == null ? 0 : span.value().length;
     int added = SPAN_OVERHEAD_BYTES + from.length() + 2 * span.end().length() + valueBytes;
     if (bytes.addAndGet(added) > MAX_BYTES) {
@@ -83,6 +84,7 @@ final class CachedBase implements Base {
     if (!isRetired) {
       spans.put(from, span);
     }
+    return added;
   }
 
   @Override
@@ -153,7 +155,10 @@ final class CachedBase implements Base {
     base.release();
   }
 
-  /** Follows the cached spans, and reads a few rows at a time where there are none. */
+  /**
+   * Follows the cached spans, and reads a few rows at a time where there are none. Once it has read
+   * half of what the cache holds, it bypasses the cache, where it would only evict its own rows.
+   */
   private final class CachedCursor implements Cursor {
     private final Bytes end;
 
@@ -165,6 +170,8 @@ final class CachedBase implements Base {
 
     private @Nullable Span current;
     private long tombstones;
+    private long readBytes;
+    private @Nullable Cursor bypass;
 
     CachedCursor(Bytes from, Bytes end) {
       this.position = from;
@@ -175,6 +182,10 @@ final class CachedBase implements Base {
     public boolean next() {
       tombstones = 0;
       while (position.compareTo(end) < 0) {
+        if (ahead.isEmpty() && readBytes > MAX_BYTES / 2) {
+          bypass = bypass == null ? base.cursor(position.array(), end.array(), false) : bypass;
+          return bypass.next();
+        }
         Span cached = ahead.isEmpty() ? spanAt(position) : ahead.removeFirst();
         Span span = cached == null ? readAhead() : cached;
         current = span;
@@ -197,7 +208,7 @@ final class CachedBase implements Base {
               row == null
                   ? new Span(end, null, null, rows.tombstones())
                   : new Span(row.successor(), row, rows.value(), rows.tombstones());
-          add(from, span);
+          readBytes += add(from, span);
           ahead.add(span);
           from = span.end();
         }
@@ -207,20 +218,24 @@ final class CachedBase implements Base {
 
     @Override
     public byte[] row() {
-      return requireNonNull(requireNonNull(current).row()).array();
+      return bypass != null ? bypass.row() : requireNonNull(requireNonNull(current).row()).array();
     }
 
     @Override
     public byte[] value() {
-      return requireNonNull(requireNonNull(current).value());
+      return bypass != null ? bypass.value() : requireNonNull(requireNonNull(current).value());
     }
 
     @Override
     public long tombstones() {
-      return tombstones;
+      return tombstones + (bypass == null ? 0 : bypass.tombstones());
     }
 
     @Override
-    public void close() {}
+    public void close() {
+      if (bypass != null) {
+        bypass.close();
+      }
+    }
   }
 }

@@ -16,8 +16,11 @@ final class GapWalk implements KeyWalk {
   private final Gaps gaps;
   private final Bytes end;
 
-  /** The lowest row that the walk has not passed. */
+  /** The lowest row that the walk had not passed when {@link #segment} began. */
   private Bytes position;
+
+  /** The row of the last step; null if that step found none. */
+  private @Nullable Bytes last;
 
   /** The walk from one gap to the next, which ends at {@link #segmentEnd}. */
   private @Nullable MergedWalk segment;
@@ -34,9 +37,11 @@ final class GapWalk implements KeyWalk {
 
   @Override
   public boolean next() {
+    Bytes previous = last;
     Bytes start = position;
+    last = null;
     long tombstones = 0;
-    while (position.compareTo(end) < 0) {
+    while (segment != null || position.compareTo(end) < 0) {
       if (segment == null) {
         KeyRange stretch = gaps.firstStretch(new KeyRange(position, end), false);
         tombstones += stretch.from().equals(position) ? 0 : MIN_TOMBSTONES;
@@ -50,20 +55,20 @@ final class GapWalk implements KeyWalk {
       boolean isFound = segment.next();
       tombstones += segment.tombstones();
       if (isFound) {
-        passed(start, row(), tombstones);
-        position = row().successor();
+        last = row();
+        passed(previous, start, last, tombstones);
         return true;
       }
       close();
       position = segmentEnd;
     }
-    passed(start, end, tombstones);
+    passed(previous, start, end, tombstones);
     return false;
   }
 
-  private void passed(Bytes from, Bytes to, long tombstones) {
+  private void passed(@Nullable Bytes previous, Bytes start, Bytes to, long tombstones) {
     if (tombstones >= MIN_TOMBSTONES) {
-      gaps.add(from, to);
+      gaps.add(previous == null ? start : previous.successor(), to);
     }
   }
 

@@ -57,6 +57,26 @@ class CachedBaseTest {
   }
 
   @Test
+  void aWalkThatExceedsTheCacheSeesAllRowsAndEvictsNothing() {
+    String padding = "x".repeat(4_000);
+    int rows = (int) (CachedBase.MAX_BYTES / padding.length());
+    for (int i = 0; i < rows; i++) {
+      byte[] row = row("long" + i + padding);
+      database.write(batch -> batch.put(row, row("1")));
+    }
+    Base base = database.base();
+    CachedBase cached = new CachedBase(base);
+    cached.get(row("hot"));
+
+    assertThat(walk(cached, row("long"), row("m"), rows + 1))
+        .hasSize(rows)
+        .isEqualTo(walk(base, row("long"), row("m"), rows + 1));
+    assertThat(cached.spanAt(Bytes.wrap(row("hot")))).isNotNull();
+    assertThat(walk(cached, row("long"), row("m"), rows / 2)).hasSize(rows / 2);
+    assertThat(database.openCursors).isZero();
+  }
+
+  @Test
   void aFailedReadIsNotCachedAsAMissingRow() {
     database.write(batch -> batch.put(row("b"), row("1")));
     Base cached = new CachedBase(database.base());
