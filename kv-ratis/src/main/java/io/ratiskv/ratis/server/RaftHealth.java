@@ -1,7 +1,9 @@
 package io.ratiskv.ratis.server;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -28,6 +30,7 @@ public final class RaftHealth {
   private final Delay applying = new Delay();
   private final Delay flushing = new Delay();
 
+  private final Gain gain = new Gain();
   private volatile Progress progress = new Progress(false, Duration.ZERO, false);
 
   /**
@@ -36,8 +39,34 @@ public final class RaftHealth {
    * @param hasCaughtUp whether it has reached the end of the leader's log since it started
    * @param delay how long it has been waiting to apply an entry that it knows of
    * @param isStalled whether that delay is too long for a working cluster
+   * @param gainPerSecond by how many entries its lag has recently shrunk; negative if it has grown
    */
-  public record Progress(boolean hasCaughtUp, Duration delay, boolean isStalled) {}
+  public record Progress(
+      boolean hasCaughtUp, Duration delay, boolean isStalled, long gainPerSecond) {
+    public Progress(boolean hasCaughtUp, Duration delay, boolean isStalled) {
+      this(hasCaughtUp, delay, isStalled, 0);
+    }
+  }
+
+  /** Measures how fast a lag shrinks, over a time that includes a few snapshots. */
+  static final class Gain {
+    private static final long WINDOW_NANOS = Duration.ofSeconds(15).toNanos();
+
+    private record Sample(long lag, long nanos) {}
+
+    private final Deque<Sample> samples = new ArrayDeque<>();
+
+    /** Records the current lag, and returns the entries gained per second. */
+    long measure(long lag, long now) {
+      samples.add(new Sample(lag, now));
+      while (now - samples.element().nanos() > WINDOW_NANOS) {
+        samples.remove();
+      }
+      Sample oldest = samples.element();
+      long nanos = now - oldest.nanos();
+      return nanos == 0 ? 0 : Math.round((oldest.lag() - lag) * 1e9 / nanos);
+    }
+  }
 
   /** Measures how long one log index takes to catch up with an earlier value of another. */
   static final class Delay {
@@ -95,7 +124,14 @@ public final class RaftHealth {
     Duration delay =
         applying.measure(
             division.getInfo().getLastAppliedIndex(), due < 0 ? due : Math.max(due, last), now);
-    progress = new Progress(hasCaughtUp(due), delay, delay.compareTo(timeouts.stall()) > 0);
+    long gained = 0;
+    if (due < 0 || raft.machine().isLoading()) {
+      // The lag is about to jump, which says nothing about the speed.
+      gain.samples.clear();
+    } else {
+      gained = gain.measure(due - division.getInfo().getLastAppliedIndex(), now);
+    }
+    progress = new Progress(hasCaughtUp(due), delay, delay.compareTo(timeouts.stall()) > 0, gained);
 
     Duration flush = flushing.measure(log.getFlushIndex(), last, now);
     if (flush.compareTo(timeouts.hungDisk()) >= 0 && fasterThan(flush, voters) > needed) {

@@ -36,6 +36,14 @@ class RaftHealthTest {
   }
 
   @Test
+  void theGainIsThatOfTheLastSecondsAndNegativeWhileTheLagGrows() {
+    RaftHealth.Gain gain = new RaftHealth.Gain();
+    assertThat(gain.measure(1_000, 0)).isZero();
+    assertThat(gain.measure(2_000, TimeUnit.SECONDS.toNanos(10))).isEqualTo(-100);
+    assertThat(gain.measure(1_500, TimeUnit.SECONDS.toNanos(20))).isEqualTo(50);
+  }
+
+  @Test
   void aLeaderWithASlowDiskTransfersLeadershipOnlyToMuchFasterFollowers() {
     List<PeerLink> followers = List.of(writing(5), writing(400), writing(2_500));
 

@@ -132,19 +132,32 @@ public record StatusReport(
             false, "knows no leader" + (silent.isEmpty() ? "" : ", and can't reach " + silent));
       }
       String follows = "follows " + leader.getServer();
+      String obstacle = obstacle(raft, progress, stalled);
+      if (raft.lag() <= MAX_LAG_ENTRIES) {
+        return new Readiness(obstacle.isEmpty(), follows + obstacle);
+      }
+      long gain = progress.gainPerSecond();
+      return new Readiness(
+          false,
+          "%s%s, and is %s log entries behind: %s"
+              .formatted(
+                  follows,
+                  obstacle,
+                  raft.lag(),
+                  gain > 0
+                      ? "gaining %s per second, about %s s left".formatted(gain, raft.lag() / gain)
+                      : "not gaining"));
+    }
+
+    /** Returns why a follower is not ready, apart from its lag; empty if there is no reason. */
+    private static String obstacle(RaftStatus raft, RaftHealth.Progress progress, String stalled) {
       if (!raft.votes()) {
-        return new Readiness(
-            false, follows + ", but doesn't vote: it is being added, or was removed");
+        return ", but doesn't vote: it is being added, or was removed";
       }
       if (!progress.hasCaughtUp()) {
-        return new Readiness(false, follows + ", but has not caught up with its log yet");
+        return ", but has not caught up with its log yet";
       }
-      if (progress.isStalled()) {
-        return new Readiness(false, follows + ", but replication is stalled: " + stalled);
-      }
-      return raft.lag() > MAX_LAG_ENTRIES
-          ? new Readiness(false, follows + ", and is " + raft.lag() + " log entries behind")
-          : new Readiness(true, follows);
+      return progress.isStalled() ? ", but replication is stalled: " + stalled : "";
     }
   }
 }

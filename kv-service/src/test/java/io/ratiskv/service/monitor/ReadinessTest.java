@@ -30,7 +30,7 @@ class ReadinessTest {
         .isEqualTo(new Readiness(false, "knows no leader, and can't reach n2 (why)"));
     assertThat(of(Role.FOLLOWER, false, N1, false, 0).words()).contains("doesn't vote");
     assertThat(of(Role.FOLLOWER, false, N1, true, 1001))
-        .isEqualTo(new Readiness(false, "follows n1, and is 1001 log entries behind"));
+        .isEqualTo(new Readiness(false, "follows n1, and is 1001 log entries behind: not gaining"));
   }
 
   @Test
@@ -46,6 +46,17 @@ class ReadinessTest {
     assertThat(Readiness.of(follower, stalled, "").isReady()).isFalse();
     assertThat(Readiness.of(follower, new Progress(false, Duration.ZERO, false), ""))
         .isEqualTo(new Readiness(false, "follows n1, but has not caught up with its log yet"));
+  }
+
+  @Test
+  void aServerThatCatchesUpReportsItsRemainingEntriesAndItsSpeed() {
+    RaftStatus joiner = new RaftStatus("", Role.FOLLOWER, false, N1, true, 7, 42, 42, 6000, -1);
+    assertThat(Readiness.of(joiner, new Progress(false, Duration.ZERO, false, 200), "").words())
+        .isEqualTo(
+            "follows n1, but has not caught up with its log yet, and is 6000 log entries behind:"
+                + " gaining 200 per second, about 30 s left");
+    assertThat(Readiness.of(joiner, new Progress(false, Duration.ZERO, false, -5), "").words())
+        .endsWith("6000 log entries behind: not gaining");
   }
 
   private static Readiness of(
