@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.NewCluster;
@@ -16,15 +17,19 @@ import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.TestHooks;
 import io.ratiskv.service.storage.DataFolderException;
+import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -92,6 +97,56 @@ class KvServerTest {
     assertThatThrownBy(() -> start(false))
         .isInstanceOfSatisfying(DataFolderException.class, e -> assertThat(e.isDataLost()).isTrue())
         .hasMessageContaining("found neither");
+  }
+
+  @Test
+  void aServerStopsEvenIfAnEntryFailsWhileRatisWaitsForIt() throws Exception {
+    CompletableFuture<Fatal.Reason> failed = new CompletableFuture<>();
+    CompletableFuture<Void> mayReturn = new CompletableFuture<>();
+    KvServer server =
+        KvServer.start(
+            config(false),
+            (reason, message, cause) -> {
+              failed.complete(reason);
+              mayReturn.join();
+            });
+    await().until(() -> server.status().now().getReady());
+    EntryListener failing =
+        new EntryListener() {
+          @Override
+          public void started(KvState state) {
+            throw new IllegalStateException("expected by the test");
+          }
+        };
+    var unused =
+        server.status().raft().submit(new EntryMessage(LogEntry.getDefaultInstance(), failing));
+    assertThat(failed.get(60, TimeUnit.SECONDS)).isEqualTo(Fatal.Reason.APPLY_FAILED);
+
+    FutureTask<Boolean> kill =
+        new FutureTask<>(
+            () -> {
+              server.kill();
+              return true;
+            });
+    new Thread(kill).start();
+    await()
+        .until(
+            () ->
+                Thread.getAllStackTraces().values().stream()
+                    .flatMap(Arrays::stream)
+                    .anyMatch(frame -> frame.getMethodName().equals("stopAndJoin")));
+    mayReturn.complete(null);
+
+    assertThat(kill.get(60, TimeUnit.SECONDS)).isTrue();
+    await()
+        .until(
+            () ->
+                Thread.getAllStackTraces().keySet().stream()
+                    .map(Thread::getName)
+                    .noneMatch(
+                        name ->
+                            name.startsWith(
+                                server.status().raft().ratisMemberId() + "-StateMachineUpdater")));
   }
 
   /** On a first start, minutes can pass between checking the ports and binding them. */

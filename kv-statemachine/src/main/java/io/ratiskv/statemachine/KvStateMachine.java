@@ -290,6 +290,7 @@ public final class KvStateMachine extends BaseStateMachine {
 
   @Override
   public void reinitialize() throws IOException {
+    // No exception class is named: it would reset the life cycle, and close() would do nothing.
     getLifeCycle()
         .startAndTransition(
             () -> {
@@ -303,8 +304,7 @@ public final class KvStateMachine extends BaseStateMachine {
                     e);
                 throw e;
               }
-            },
-            IOException.class);
+            });
   }
 
   /** Frees the old data, so that the heap need not hold it together with the new data. */

@@ -21,6 +21,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
@@ -61,6 +64,10 @@ class DiskSnapshotsTest {
             () -> slowestCommitIndex,
             LongSteps.logged(),
             (reason, message, cause) -> halts.add(reason));
+    snapshots.init(storage());
+  }
+
+  private RaftStorage storage() {
     RaftStorageDirectory directory =
         new RaftStorageDirectory() {
           @Override
@@ -73,12 +80,11 @@ class DiskSnapshotsTest {
             return true;
           }
         };
-    snapshots.init(
-        (RaftStorage)
-            Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {RaftStorage.class},
-                (proxy, getStorageDir, arguments) -> directory));
+    return (RaftStorage)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {RaftStorage.class},
+            (proxy, getStorageDir, arguments) -> directory);
   }
 
   private SnapshotReader.Loaded restart() throws IOException {
@@ -110,6 +116,33 @@ class DiskSnapshotsTest {
       client.put("a", 1);
       seal();
     }
+  }
+
+  /** An embedded member restarts in the same process, which must not hold the database's lock. */
+  @Test
+  void aStateMachineClosesItsDatabaseEvenAfterAFailedInstall() throws IOException {
+    sealEach(1);
+    snapshots.close();
+    KvStateMachine machine =
+        new KvStateMachine(
+            new SnapshotPolicy(SEAL_BYTES, SnapshotPolicy.NEVER),
+            new StorageConfig(StorageConfig.Engine.ROCKSDB, 64 << 20),
+            (reason, message, cause) -> halts.add(reason),
+            members -> {},
+            () -> {});
+    RaftServer server =
+        (RaftServer)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {RaftServer.class},
+                (proxy, getId, arguments) -> RaftPeerId.valueOf("n1"));
+    machine.initialize(server, RaftGroupId.randomId(), storage());
+    machine.pause();
+    assertThatThrownBy(machine::reinitialize).hasMessageContaining("has no snapshot");
+    machine.close();
+
+    assertThat(halts).containsExactly(Fatal.Reason.SNAPSHOT_INSTALL_FAILED);
+    assertThat(restart().state().keys()).isEqualTo(1);
   }
 
   /** Leaves the snapshot of another server in {@code sm/}, with a key "b" of this length. */
