@@ -288,6 +288,19 @@ public final class KvStateMachine extends BaseStateMachine {
     getLifeCycle().transition(LifeCycle.State.PAUSED);
   }
 
+  /**
+   * Halts the server if Ratis has paused this machine for an install that then failed, because
+   * nothing would resume it. Thread-safe.
+   */
+  public void installFailed(Exception cause) {
+    if (getLifeCycleState().isPausingOrPaused()) {
+      fatal.halt(
+          Fatal.Reason.SNAPSHOT_INSTALL_FAILED,
+          "could not store the snapshot that the leader sent: " + cause.getMessage(),
+          cause);
+    }
+  }
+
   @Override
   public void reinitialize() throws IOException {
     // No exception class is named: it would reset the life cycle, and close() would do nothing.
@@ -297,7 +310,7 @@ public final class KvStateMachine extends BaseStateMachine {
               try {
                 dropState();
                 switchTo(files.install());
-              } catch (IOException e) {
+              } catch (IOException | RuntimeException | Error e) {
                 fatal.halt(
                     Fatal.Reason.SNAPSHOT_INSTALL_FAILED,
                     "could not load the snapshot that the leader sent: " + e.getMessage(),

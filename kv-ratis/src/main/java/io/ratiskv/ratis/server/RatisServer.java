@@ -27,12 +27,10 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.LifeCycle;
-import org.apache.ratis.util.MemoizedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Starts and stops the Ratis server of one data directory. */
@@ -51,9 +49,7 @@ public final class RatisServer implements Closeable {
   private final RaftServer server;
   private final AtomicReference<@Nullable FormerCluster> formerCluster = new AtomicReference<>();
   private volatile RaftServer.@Nullable Division started;
-
-  /** Holds Ratis's {@code StateMachineUpdater}; null before {@link #start}. */
-  private volatile @Nullable Object updaters;
+  private volatile @Nullable ApplyingThread applying;
 
   /**
    * Creates a server that waits for {@link #start}.
@@ -103,20 +99,12 @@ public final class RatisServer implements Closeable {
             .build();
   }
 
-  /**
-   * Reports a failure of the state machine. On the applying thread, this also tells Ratis to stop
-   * where it is. A {@code close} that has begun would otherwise wait forever for the committed
-   * entries ({@code StateMachineUpdater.stopAndJoin}).
-   */
-  @SuppressWarnings("unchecked") // The cast matches the declared type of the Ratis field.
+  /** Reports a failure of the state machine. */
   private void halt(Fatal.Reason reason, String message, Throwable cause) {
     guard.halt(reason, message, cause);
-    // Before its thread runs, asking for the updater would create it.
-    Object updater =
-        updaters instanceof MemoizedSupplier<?> one && one.isInitialized() ? one.get() : null;
-    if (updater != null && Thread.currentThread().equals(RatisInternals.get(updater, "updater"))) {
-      ((AtomicReference<Long>) RatisInternals.get(updater, "stopIndex"))
-          .set(RaftLog.INVALID_LOG_INDEX);
+    ApplyingThread thread = applying;
+    if (thread != null) {
+      thread.stopIfCurrent();
     }
   }
 
@@ -140,8 +128,7 @@ public final class RatisServer implements Closeable {
     try {
       guard.start(server, group);
       Elections.attach(server.getDivision(group));
-      Object state = RatisInternals.get(server.getDivision(group), "state");
-      updaters = RatisInternals.get(state, "stateMachineUpdater");
+      applying = new ApplyingThread(server.getDivision(group));
       server.start();
       RaftServer.Division division = server.getDivision(group);
       started = division;

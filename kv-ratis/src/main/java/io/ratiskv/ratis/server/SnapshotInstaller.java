@@ -62,6 +62,11 @@ final class SnapshotInstaller {
       }
       return server.getRaftServer().installSnapshot(chunk.build());
     }
+    ApplyingThread applying = new ApplyingThread(server);
+    if (!applying.isRunning()) {
+      // At the end of a load, Ratis would overwrite the request for the next one.
+      throw new IOException("the previous snapshot is still being loaded");
+    }
     RaftLog log = server.getRaftLog();
     await(() -> log.getFlushIndex() >= log.getNextIndex() - 1, server);
     if (!isNeeded(last, server)) {
@@ -73,7 +78,15 @@ final class SnapshotInstaller {
     }
     truncate(last.getIndex(), server);
     addMembers(request, chunk, server);
-    InstallSnapshotReplyProto reply = server.getRaftServer().installSnapshot(chunk.build());
+    InstallSnapshotReplyProto reply;
+    try {
+      reply = server.getRaftServer().installSnapshot(chunk.build());
+    } catch (IOException | RuntimeException e) {
+      if (applying.isRunning() && server.getStateMachine() instanceof KvStateMachine machine) {
+        machine.installFailed(e);
+      }
+      throw e;
+    }
     if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
       lastInstalled = last;
       // Ratis has renamed the snapshot's directory into this one.

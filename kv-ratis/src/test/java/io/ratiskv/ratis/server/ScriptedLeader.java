@@ -13,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
@@ -33,6 +34,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.thirdparty.com.google.common.util.concurrent.Uninterruptibles;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -68,20 +70,25 @@ abstract class ScriptedLeader {
     start(checked, RaftServers.JOINER);
   }
 
+  /** Starts n1 with our workarounds and this state machine. */
+  void start(StateMachine machine) throws IOException {
+    servers = RaftServers.start(directory, 1, true, ScriptedLeader::neverTimeOut, () -> machine);
+    connect();
+  }
+
   void start(boolean checked, int count) throws IOException {
-    servers =
-        RaftServers.start(
-            directory,
-            count,
-            checked,
-            properties -> {
-              RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
-                  properties, RaftServers.millis(600_000));
-              RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
-                  properties, RaftServers.millis(700_000));
-              RaftServerConfigKeys.Rpc.setTimeoutMin(properties, RaftServers.millis(600_000));
-              RaftServerConfigKeys.Rpc.setTimeoutMax(properties, RaftServers.millis(700_000));
-            });
+    servers = RaftServers.start(directory, count, checked, ScriptedLeader::neverTimeOut);
+    connect();
+  }
+
+  private static void neverTimeOut(RaftProperties properties) {
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, RaftServers.millis(600_000));
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, RaftServers.millis(700_000));
+    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, RaftServers.millis(600_000));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, RaftServers.millis(700_000));
+  }
+
+  private void connect() {
     int port = servers.running().get(0).getServerRpc().getInetSocketAddress().getPort();
     channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
   }
