@@ -79,18 +79,18 @@ public class OursDriver extends Driver {
 
   /** Each step changes 100 keys or lists 20,000, and counts as one call. */
   private void churn(int keys) {
-    every(200, step -> write("expiring/" + step + "/", Expiry.after(Duration.ofMinutes(1))));
+    every(500, step -> write("expiring/" + step + "/", Expiry.after(Duration.ofMinutes(1))));
     every(
-        200,
+        500,
         step -> {
           write("deleted/" + step / 200 + "/" + step + "/", null);
           if (step % 200 == 0) {
             kv.deleteRange(KeyRange.prefix("deleted/"));
           }
         });
-    every(2_000, step -> scan(keys, 0));
+    every(10_000, step -> scan(keys, 0));
     // A slow scan keeps old data on disk for about a minute.
-    every(2_000, step -> scan(keys, 3));
+    every(10_000, step -> scan(keys, 3));
   }
 
   private void write(String prefix, Expiry expiry) {

@@ -162,10 +162,10 @@ def rejoin(kv, keys):
 
 
 def soak():
-    keys = int(2 * GB * args.scale / (KEY_BYTES + 1024))
+    keys = int(GB * args.scale / (KEY_BYTES + 1024))
     with ours("soak") as kv:
         kv.start_with(keys, 1024)
-        for load in f"put 256 {keys} 1024 300", f"get 256 {keys} 1024 300", f"churn {keys}":
+        for load in f"put 256 {keys} 1024 50", f"get 256 {keys} 1024 50", f"churn {keys}":
             kv.ask(load)
         say("minute", "calls", *(f"n{i}: memory MiB, disk MiB, files" for i in SERVERS))
         for minute in range(1, args.minutes + 1):
