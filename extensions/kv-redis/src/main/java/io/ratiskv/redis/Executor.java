@@ -8,6 +8,7 @@ import io.netty.channel.EventLoopGroup;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.LimitExceededException;
+import io.ratiskv.client.OverloadedException;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.TransactionResult;
 import java.nio.ByteBuffer;
@@ -224,7 +225,7 @@ final class Executor {
                         .thenCompose(unused -> runRound(members, names, startNanos)))
         .exceptionallyCompose(
             failure -> {
-              if (members.size() > 1 && isRefused(failure)) {
+              if (members.size() > 1 && (isRefused(failure) || isOverloaded(failure))) {
                 // One member caused the rejection. Bisect the round so that the others still
                 // succeed.
                 int half = members.size() / 2;
@@ -299,6 +300,11 @@ final class Executor {
             ? completedFuture(List.<GetResult>of())
             : kv.getAll(names.stream().map(Call::bytesOf).toArray(byte[][]::new)))
         .thenApply(values -> new ReadKeys(names, values, System.currentTimeMillis()));
+  }
+
+  /** Returns whether a member may have needed values that were too large to receive. */
+  private static boolean isOverloaded(Throwable failure) {
+    return failure.getCause() instanceof OverloadedException;
   }
 
   /** Returns whether the servers or the Ratis KV client rejected the write itself. */

@@ -1,5 +1,6 @@
 package io.ratiskv.service.http;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.apache.ratis.thirdparty.io.netty.handler.timeout.IdleState.ALL_IDLE;
 
@@ -170,19 +171,46 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
     if (body.size() > SMALL_BYTES && upload == null && request != null) {
       long length = HttpUtil.getContentLength(request, (long) Limits.MAX_VALUE_BYTES);
-      upload = server.uploads.reserve(length, () -> channel.eventLoop().execute(this::resume));
-      channel.config().setAutoRead(upload.isGranted());
+      upload = server.uploads.reserve(length, this::resume);
+      if (!upload.isGranted()) {
+        awaitMemory(upload);
+      }
     }
     return null;
+  }
+
+  /** Stops reading. The wait is limited, because a disconnect is not noticed meanwhile. */
+  private void awaitMemory(UploadMemory.Reservation reservation) {
+    channel.config().setAutoRead(false);
+    Runnable giveUp =
+        () -> {
+          if (state == State.READING && reservation.equals(upload) && waitsForMemory()) {
+            refuse(
+                Answer.text(
+                    503,
+                    "not applied: the uploads in progress take a sixteenth of the heap, which is"
+                        + " the limit; retry later"));
+            channel.config().setAutoRead(true);
+          }
+        };
+    channel.eventLoop().schedule(giveUp, server.uploads.maxWait.toNanos(), NANOSECONDS);
   }
 
   /** Continues with a body that has waited for memory. The wait does not count as idle time. */
   private void resume() {
     IdleStateHandler idle = channel.pipeline().get(IdleStateHandler.class);
-    if (state == State.READING && !waitsForMemory() && idle != null) {
+    if (idle != null) {
       idle.resetReadTimeout();
-      channel.config().setAutoRead(true);
     }
+    // Later, because another connection is releasing its memory.
+    channel
+        .eventLoop()
+        .execute(
+            () -> {
+              if (state == State.READING && !waitsForMemory()) {
+                channel.config().setAutoRead(true);
+              }
+            });
   }
 
   private boolean waitsForMemory() {

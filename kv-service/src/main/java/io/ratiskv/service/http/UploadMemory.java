@@ -1,5 +1,6 @@
 package io.ratiskv.service.http;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicLong;
@@ -11,6 +12,9 @@ import java.util.concurrent.atomic.AtomicLong;
 final class UploadMemory {
   /** The bytes that are not reserved; negative once the last upload has exceeded the limit. */
   final AtomicLong free;
+
+  /** How long an upload may wait. */
+  volatile Duration maxWait = Duration.ofSeconds(10);
 
   /** Each has a permit of the server, which bounds their number. */
   private final Deque<Reservation> waiting = new ArrayDeque<>();

@@ -128,6 +128,21 @@ class HttpServerTest {
   }
 
   @Test
+  void anUploadThatWaitsTooLongForMemoryIsRejectedAndFreesItsPermit() throws IOException {
+    int permits = server.permits.availablePermits();
+    server.uploads.free.set(0);
+    server.uploads.maxWait = Duration.ofMillis(100);
+    assertThat(
+            send(
+                "PUT /kv/a HTTP/1.1\r\nHost: here\r\nContent-Length: 100000\r\n\r\n"
+                    + "x".repeat(100_000)))
+        .startsWith("HTTP/1.1 503 ")
+        .contains("not applied");
+    await().until(() -> server.permits.availablePermits() == permits);
+    assertThat(server.uploads.free).hasValue(0);
+  }
+
+  @Test
   void unknownPathsAreNotFound() throws IOException {
     assertThat(ask("GET /livez HTTP/1.1")).startsWith("HTTP/1.1 200 ").endsWith("alive\n");
     assertThat(ask("GET /livez?x=1 HTTP/1.1")).endsWith("alive\n");
