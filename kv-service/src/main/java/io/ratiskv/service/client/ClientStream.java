@@ -6,11 +6,8 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.Welcome;
 import io.ratiskv.service.config.ServiceLimits;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Queue;
 import java.util.Set;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
@@ -43,16 +40,13 @@ final class ClientStream {
   /** The feature level last reported to the client. Guarded by this, as are all fields below. */
   private int featureLevel = FeatureLevel.NEWEST;
 
-  /** The read responses that still have unsent pages. */
-  private final Queue<Iterator<ServerMessage>> pages = new ArrayDeque<>();
-
-  /** Resumes the reads from disk that wait for the client. Each retains old data on disk. */
+  /** Resumes the reads that wait for the client. Each retains old values. */
   private final List<Runnable> deferred = new ArrayList<>();
 
   /** When the first of {@link #deferred} began to wait, by {@link System#nanoTime}. */
   private long deferredNanos;
 
-  /** The read from disk that may send full pages; null if there is none. */
+  /** The read that may send full pages; null if there is none. */
   private @Nullable Object largeRead;
 
   private int pending;
@@ -165,12 +159,6 @@ final class ClientStream {
     awaitNext();
   }
 
-  /** Responds to a request with several messages, each built only when it can be sent. */
-  synchronized void respond(Iterator<ServerMessage> messages) {
-    pages.add(messages);
-    proceed();
-  }
-
   /** Sends a message of a response, but not its last one. */
   synchronized void sendPart(ServerMessage message) {
     send(message);
@@ -182,7 +170,7 @@ final class ClientStream {
 
   /**
    * Returns false if the stream is closed or can send now. Otherwise returns true, and runs {@code
-   * resume} once one of these holds. It runs with this stream's lock held, so it must be quick.
+   * resume} once one of these holds. It runs with this stream's lock held, so it must not block.
    */
   synchronized boolean deferUntilReady(Runnable resume) {
     if (closed || out.isReady()) {
@@ -221,7 +209,7 @@ final class ClientStream {
     deferred.add(resume);
   }
 
-  /** Closes the stream if a read from disk has waited for the client as long as a scan may. */
+  /** Closes the stream if a read has waited for the client as long as a scan may. */
   synchronized void failIfStalled(long nowNanos) {
     if (!deferred.isEmpty() && nowNanos - deferredNanos >= Scans.TIMEOUT.toNanos()) {
       fail(
@@ -233,8 +221,10 @@ final class ClientStream {
   }
 
   private void resumeDeferred() {
-    deferred.forEach(Runnable::run);
+    // A read may defer itself again.
+    List<Runnable> resumed = List.copyOf(deferred);
     deferred.clear();
+    resumed.forEach(Runnable::run);
   }
 
   /** Responds to a request with a refusal, and records it in the metrics. */
@@ -249,15 +239,6 @@ final class ClientStream {
 
   private synchronized void proceed() {
     resumeDeferred();
-    while (!closed && out.isReady() && !pages.isEmpty()) {
-      Iterator<ServerMessage> first = pages.element();
-      if (first.hasNext()) {
-        send(first.next());
-      } else {
-        pages.remove();
-        pending--;
-      }
-    }
     awaitNext();
   }
 
@@ -303,7 +284,6 @@ final class ClientStream {
 
   private synchronized void end() {
     closed = true;
-    pages.clear();
     resumeDeferred();
     open.remove(this);
   }

@@ -1,8 +1,10 @@
 package io.ratiskv.service.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.LogEntry;
@@ -11,15 +13,18 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operations;
 import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.ReadResult;
+import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
+import java.lang.ref.WeakReference;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
 class ClientReadTest {
-  private final KvState state = KvState.empty(0, FeatureLevel.EXPIRY);
+  private KvState state = KvState.empty(0, FeatureLevel.EXPIRY);
 
   private void apply(long index, long timeMillis, Command.Builder command) {
     LogEntry entry =
@@ -50,17 +55,13 @@ class ClientReadTest {
         .toList();
   }
 
-  @Test
-  void aReadReportsTheRemainingTtlByTheLeadersClock() {
+  /** Applies operations at the cluster time 1000. */
+  private void write(Operation.Builder... all) {
     OpenSession open =
         OpenSession.newBuilder().setNonce(ByteString.copyFromUtf8("0123456789abcdef")).build();
     apply(1, 900, Command.newBuilder().setOpen(open));
-    Operations operations =
-        Operations.newBuilder()
-            .addOperation(operation(Operation.Kind.PUT, "short"))
-            .addOperation(operation(Operation.Kind.PUT, "stays"))
-            .addOperation(operation(Operation.Kind.EXPIRE, "short").setMillis(5000))
-            .build();
+    Operations.Builder operations = Operations.newBuilder();
+    List.of(all).forEach(operations::addOperation);
     apply(
         2,
         1000,
@@ -70,9 +71,48 @@ class ClientReadTest {
                     .setSession(1)
                     .setSequence(1)
                     .setFirstUnanswered(1)
-                    .setOperations(operations.toByteString())));
+                    .setOperations(operations.build().toByteString())));
+  }
+
+  @Test
+  void aReadReportsTheRemainingTtlByTheLeadersClock() {
+    write(
+        operation(Operation.Kind.PUT, "short"),
+        operation(Operation.Kind.PUT, "stays"),
+        operation(Operation.Kind.EXPIRE, "short").setMillis(5000));
 
     assertThat(expiresAfter(4000)).containsExactly(0L, 2000L, 0L);
     assertThat(expiresAfter(7000)).as("due, and not deleted yet").containsExactly(0L, 1L, 0L);
+  }
+
+  @Test
+  void aSlowClientGetsOnePageWheneverItIsReadyAndRetainsNoState() {
+    ByteString page = ByteString.copyFrom(new byte[Limits.READ_PAGE_BYTES]);
+    write(operation(Operation.Kind.PUT, "large").setValue(page));
+    FakeClient client = new FakeClient();
+    client.whenSent(() -> client.setReady(false));
+    for (int id = 1; id <= 2; id++) {
+      List<ByteString> keys = Collections.nCopies(2, ByteString.copyFromUtf8("large"));
+      client.read(Read.newBuilder().setId(id).addAllKeys(keys).build()).serve(state);
+    }
+    WeakReference<KvState> replaced = new WeakReference<>(state);
+    state = KvState.empty();
+    await()
+        .until(
+            () -> {
+              System.gc();
+              return replaced.get() == null;
+            });
+
+    for (int sent = 1; sent < 4; sent++) {
+      assertThat(client.sent()).hasSize(sent);
+      client.setReady(true);
+    }
+
+    assertThat(client.sent())
+        .map(ServerMessage::getRead)
+        .allMatch(reply -> reply.getResults(0).getValue().equals(page))
+        .map(reply -> reply.getId() + "/" + reply.getFirst())
+        .containsExactly("1/0", "1/1", "2/0", "2/1");
   }
 }

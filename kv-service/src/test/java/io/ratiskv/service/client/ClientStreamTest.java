@@ -3,10 +3,8 @@ package io.ratiskv.service.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
-import io.ratiskv.protocol.v1.ReadReply;
 import io.ratiskv.protocol.v1.ServerMessage;
 import java.util.HashSet;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ClientStreamTest {
@@ -39,22 +37,5 @@ class ClientStreamTest {
     call.setReady(true);
 
     assertThat(call.requested()).isEqualTo(2);
-  }
-
-  @Test
-  void thePagesOfAReadAreSentOnlyWhenTheClientIsReady() {
-    stream.start();
-    stream.received();
-    call.setReady(false);
-
-    stream.respond(List.of(page(1), page(2)).iterator());
-    assertThat(call.sent()).isEmpty();
-    call.setReady(true);
-
-    assertThat(call.sent()).containsExactly(page(1), page(2));
-  }
-
-  private static ServerMessage page(long id) {
-    return ServerMessage.newBuilder().setRead(ReadReply.newBuilder().setId(id)).build();
   }
 }

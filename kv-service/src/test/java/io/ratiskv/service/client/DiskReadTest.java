@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.OpenSession;
@@ -118,6 +119,24 @@ class DiskReadTest {
 
     await().until(() -> call.failure() != null && references.get() == 0);
     assertThat(call.sent()).isEmpty();
+  }
+
+  @Test
+  void aReadWhoseDataWasRevokedIsRejectedAsRetryableAndItsStreamStaysOpen() throws IOException {
+    call.setReady(false);
+    read("a", "b");
+    put("b", "new");
+    seal();
+    disk.releasePrevious();
+    disk.limitPinned(0);
+
+    call.setReady(true);
+
+    await().until(() -> !call.sent().isEmpty() || call.failure() != null);
+    assertThat(call.failure()).isNull();
+    assertThat(call.sent()).hasSize(1);
+    assertThat(call.sent().get(0).getRefusal().getCode()).isEqualTo(Code.UNAVAILABLE);
+    assertThat(call.sent().get(0).getRefusal().hasRead()).isTrue();
   }
 
   private void read(String... keys) {

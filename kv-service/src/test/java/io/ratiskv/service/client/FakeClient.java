@@ -26,6 +26,10 @@ public final class FakeClient {
     return stream;
   }
 
+  void setReady(boolean isReady) {
+    call.setReady(isReady);
+  }
+
   public List<ServerMessage> sent() {
     return call.sent();
   }
@@ -82,7 +86,7 @@ public final class FakeClient {
     return read(Read.newBuilder().setId(id).addKeys(ByteString.copyFromUtf8(key)).build());
   }
 
-  public Request read(Read read) {
+  public Request.ReadOnly read(Read read) {
     return new ClientRead(stream, read, Set.of(), () -> 0);
   }
 }

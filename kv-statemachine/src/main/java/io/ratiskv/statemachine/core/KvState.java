@@ -277,12 +277,9 @@ public final class KvState {
     return store.values() instanceof Layers;
   }
 
-  /**
-   * Captures the current values of some keys without blocking. The state must be {@linkplain
-   * #isOnDisk on disk}, and the caller must close the result.
-   */
+  /** Captures the current values of some keys without blocking. The caller must close it. */
   public Lookup lookUp(List<Bytes> keys) {
-    return ((Layers) store.values()).lookUp(keys);
+    return store.values().lookUp(keys);
   }
 
   /**

@@ -47,7 +47,8 @@ final class Layers implements Values {
     return valueOf(row, changeOf(row));
   }
 
-  Lookup lookUp(List<Bytes> keys) {
+  @Override
+  public Lookup lookUp(List<Bytes> keys) {
     return new Lookup(current(), base, keys);
   }
 

@@ -1,15 +1,19 @@
 package io.ratiskv.statemachine.core;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values of some keys at one log position, for a disk engine. Creating it searches only the
- * heap. Another thread can then read the rest from disk while entries are applied. It retains old
- * data on disk until it is closed. Not thread-safe.
+ * The values of some keys at one log position. Creating it searches only the heap. With a disk
+ * engine, another thread can then read the rest while entries are applied, and old data stays on
+ * disk until the lookup is closed. Not thread-safe.
  */
 public final class Lookup implements AutoCloseable {
-  private final Base base;
+  /** Null for the memory engine. */
+  private final @Nullable Base base;
+
   private final @Nullable Value[] values;
 
   /** The rows that neither the trees nor the cache have; null at the other positions. */
@@ -17,6 +21,15 @@ public final class Lookup implements AutoCloseable {
 
   private boolean needsDisk;
   private boolean isClosed;
+
+  Lookup(RadixTree tree, List<Bytes> keys) {
+    base = null;
+    values = new Value[keys.size()];
+    missed = new Bytes[keys.size()];
+    for (int i = 0; i < values.length; i++) {
+      values[i] = tree.get(keys.get(i));
+    }
+  }
 
   Lookup(LayerView view, CachedBase base, List<Bytes> keys) {
     this.base = base;
@@ -54,7 +67,7 @@ public final class Lookup implements AutoCloseable {
    */
   public @Nullable Value take(int position) {
     Bytes row = missed[position];
-    Value value = row == null ? values[position] : LayerView.read(base, row);
+    Value value = row == null ? values[position] : LayerView.read(requireNonNull(base), row);
     values[position] = null;
     return value;
   }
@@ -62,7 +75,7 @@ public final class Lookup implements AutoCloseable {
   /** Releases the data. Idempotent. */
   @Override
   public void close() {
-    if (!isClosed) {
+    if (!isClosed && base != null) {
       isClosed = true;
       base.release();
     }

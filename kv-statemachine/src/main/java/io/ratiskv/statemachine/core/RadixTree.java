@@ -2,6 +2,7 @@ package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.v1.Selector;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +52,11 @@ final class RadixTree implements Values {
   @Override
   public @Nullable Value get(Bytes key) {
     return get(root, key);
+  }
+
+  @Override
+  public Lookup lookUp(List<Bytes> keys) {
+    return new Lookup(this, keys);
   }
 
   /** Returns the value of a key in the tree with this root; null if there is none. */

@@ -1,6 +1,7 @@
 package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.v1.Selector;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  */
 interface Values {
   @Nullable Value get(Bytes key);
+
+  /** Captures the current values of some keys without blocking. The caller must close it. */
+  Lookup lookUp(List<Bytes> keys);
 
   /** Puts a value, and returns the previous one; null if there was none. */
   @Nullable Value put(Bytes key, Value value);
