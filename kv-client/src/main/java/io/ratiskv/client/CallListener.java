@@ -1,8 +1,8 @@
 package io.ratiskv.client;
 
 /**
- * A listener that is notified when a call completes, typically to record metrics. Scans and counts
- * are not reported.
+ * A listener that is notified when a call completes, typically to record metrics. Scans, counts and
+ * stale reads are not reported.
  *
  * <p>The listener is invoked before the call's future completes, concurrently from several threads,
  * including the caller's and the client's network threads. It must return quickly and must not call

@@ -25,6 +25,7 @@ import io.ratiskv.protocol.v1.Transaction;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Function;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
@@ -91,6 +92,21 @@ final class Calls {
     OperationFactory.checkKey(key, "key");
     PendingRead call = new PendingRead(List.of(ByteString.copyFrom(key)), timeoutNanos, direct);
     return submit(Kind.GET, call, results -> new GetResult(results.get(0)));
+  }
+
+  /** Starts a stale get, which no listener sees. The result is empty if it needs a scan instead. */
+  KvFuture<Optional<StaleReads.Result>> getStale(byte[] key) {
+    OperationFactory.checkKey(key, "key");
+    PendingRead call = PendingRead.stale(ByteString.copyFrom(key), timeoutNanos);
+    return new Calls(engine, null, timeoutNanos, true)
+        .submit(
+            Kind.GET,
+            call,
+            results ->
+                results.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(
+                        new StaleReads.Result(new GetResult(results.get(0)), call.storeVersion())));
   }
 
   KvFuture<List<GetResult>> getAll(List<byte[]> keys) {

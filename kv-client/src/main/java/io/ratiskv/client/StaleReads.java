@@ -40,13 +40,21 @@ public final class StaleReads {
   }
 
   /**
-   * Reads a key.
+   * Reads a key. Concurrent gets share requests, if the server runs release 0.5.0 or later.
    *
    * @throws KvException if no endpoint responds within the client's timeout, or access is denied
    */
   public Result get(byte[] key) {
+    long startNanos = System.nanoTime();
+    return calls.getStale(key).await().orElseGet(() -> getByScan(key, startNanos));
+  }
+
+  /** Reads a key from a server that has no stale gets, in the time that the call has left. */
+  private Result getByScan(byte[] key, long startNanos) {
+    long leftNanos = Math.max(1, calls.timeoutNanos() - (System.nanoTime() - startNanos));
     List<Entry> found = new ArrayList<>(1);
-    long version = scan(Scan.of(KeyRange.only(key)), found::add);
+    long version =
+        new StaleReads(calls.withTimeout(leftNanos)).scan(Scan.of(KeyRange.only(key)), found::add);
     return new Result(GetResult.of(found.isEmpty() ? null : found.get(0)), version);
   }
 

@@ -46,6 +46,9 @@ final class AddressedTransport implements Transport {
   private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
   private final Set<Call<?, ?>> open = ConcurrentHashMap.newKeySet();
 
+  /** Whether the servers accept stale gets, as they do from release 0.5.0. */
+  volatile boolean servesStaleGets;
+
   /** A fake server, which is the leader unless {@link #following} is called. */
   static final class Server {
     /** The calls that this server has served, excluding Hello messages. */
@@ -53,7 +56,7 @@ final class AddressedTransport implements Transport {
 
     volatile String cluster = "c";
 
-    /** The code with which this server rejects scans; null to serve them. */
+    /** The code with which this server rejects scans and stale gets; null to serve them. */
     volatile Code refusal;
 
     private final String advertised;
@@ -91,13 +94,20 @@ final class AddressedTransport implements Transport {
           : welcome.setLeader(Messages.leader(leader.advertised, leader.advertised));
     }
 
-    private void answer(Call<ClientMessage, ServerMessage> call, ClientMessage message) {
-      if (!message.hasHello()) {
+    private void answer(
+        Call<ClientMessage, ServerMessage> call, ClientMessage message, boolean servesStaleGets) {
+      if (message.hasStaleRead() && refusal != null) {
+        call.reply(Messages.refused(message, refusal));
+      } else if (message.hasStaleRead()) {
+        served.add("stale get");
+        call.reply(Messages.found(message.getStaleRead(), 0, List.of(advertised)));
+      } else if (!message.hasHello()) {
         served.add(message.hasRead() ? "read" : "write");
         call.reply(Messages.found(message.getRead(), 0, List.of(advertised)));
       } else if (List.of("", cluster).contains(message.getHello().getCluster())) {
         session = message.getHello().getWantsEndpoints() ? call : session;
-        call.reply(ServerMessage.newBuilder().setWelcome(welcome()).build());
+        Welcome.Builder welcome = welcome().setServesStaleReads(servesStaleGets);
+        call.reply(ServerMessage.newBuilder().setWelcome(welcome).build());
       } else {
         call.reply(Messages.refused(message, Code.WRONG_CLUSTER));
       }
@@ -140,7 +150,8 @@ final class AddressedTransport implements Transport {
   @Override
   public Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener) {
     attempts.merge(endpoint.toString(), 1, Integer::sum);
-    return new Call<>(endpoint, listener, (call, message) -> call.server.answer(call, message));
+    return new Call<>(
+        endpoint, listener, (call, message) -> call.server.answer(call, message, servesStaleGets));
   }
 
   @Override

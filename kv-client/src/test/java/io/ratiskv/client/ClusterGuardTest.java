@@ -15,6 +15,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which cluster, and which of its servers, each kind of call reaches. */
 @Timeout(30)
@@ -124,8 +126,10 @@ class ClusterGuardTest {
     assertThat(leader()).isEqualTo("h2:2");
   }
 
-  @Test
-  void everyKindOfCallFailsAfterAClusterResetIfResetsAreRejected() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void everyKindOfCallFailsAfterAClusterResetIfResetsAreRejected(boolean hasStaleGets) {
+    network.servesStaleGets = hasStaleGets;
     network.put(new Server("h1:1", OWN));
     kv = builder("h1:1").rejectClusterReset(true).build();
     staleServer();
@@ -145,8 +149,10 @@ class ClusterGuardTest {
     assertThat(reset.served).isEmpty();
   }
 
-  @Test
-  void staleReadsContinueAfterAClusterResetByDefault() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void staleReadsContinueAfterAClusterResetByDefault(boolean hasStaleGets) {
+    network.servesStaleGets = hasStaleGets;
     network.put(new Server("h1:1", OWN));
     kv = builder("h1:1").build();
     staleServer();
@@ -154,11 +160,13 @@ class ClusterGuardTest {
     Server reset = network.put(new Server("h1:1", OTHER));
 
     staleServer();
-    assertThat(reset.served).contains("scan in 2");
+    assertThat(reset.served).contains(hasStaleGets ? "stale get" : "scan in 2");
   }
 
-  @Test
-  void staleReadsSkipAServerOfAnotherClusterAndAServerThatRejectsThem() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void staleReadsSkipAServerOfAnotherClusterAndAServerThatRejectsThem(boolean hasStaleGets) {
+    network.servesStaleGets = hasStaleGets;
     network.put(new Server("h3:3", OWN));
     kv = builder("h1:1", "h2:2", "h3:3").build();
     leader();
@@ -169,8 +177,10 @@ class ClusterGuardTest {
     assertThat(leftover.served).isEmpty();
   }
 
-  @Test
-  void staleReadsReturnToTheFirstEndpointWhenItRecovers() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void staleReadsReturnToTheFirstEndpointWhenItRecovers(boolean hasStaleGets) {
+    network.servesStaleGets = hasStaleGets;
     Server second = network.put(new Server("h2:2", OWN).following(null));
     kv = builder("h1:1", "h2:2").build();
     assertThat(staleServer()).isEqualTo("h2:2");
@@ -189,8 +199,10 @@ class ClusterGuardTest {
     assertThat(staleServer()).isEqualTo("h2:2");
   }
 
-  @Test
-  void aClientUsesDiscoveredMembersWhenItsEndpointsAreDown() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aClientUsesDiscoveredMembersWhenItsEndpointsAreDown(boolean hasStaleGets) {
+    network.servesStaleGets = hasStaleGets;
     Server first = network.put(new Server("h1:1", OWN));
     kv = builder("h1:1").build();
     leader();

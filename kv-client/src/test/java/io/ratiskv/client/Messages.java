@@ -133,6 +133,7 @@ final class Messages {
               .setSession(message.getBatch().getSession());
       case READ ->
           refusal.setRead(message.getRead().getId()).setSession(message.getRead().getSession());
+      case STALE_READ -> refusal.setRead(message.getStaleRead().getId());
       case CLOSE ->
           refusal
               .setClosing(message.getClose().getSession())

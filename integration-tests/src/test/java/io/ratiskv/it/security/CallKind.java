@@ -16,11 +16,13 @@ import io.ratiskv.client.Lease;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Resolution;
+import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.protocol.FeatureLevel;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -118,10 +120,18 @@ enum CallKind {
       }
     }
   },
-  STALE_READ(Needs.LOCAL_STATE, "Scan.stale") {
+  STALE_READ(Needs.LOCAL_STATE, "STALE_READ") {
     @Override
     void make(Caller c) {
       assertThat(c.kv().stale().get(SECRET).value().valueAsString()).isEqualTo(PASSWORD);
+    }
+  },
+  STALE_SCAN(Needs.LOCAL_STATE, "Scan.stale") {
+    @Override
+    void make(Caller c) {
+      List<String> values = new ArrayList<>();
+      c.kv().stale().scan(Scan.of(KeyRange.prefix(SECRET)), e -> values.add(e.valueAsString()));
+      assertThat(values).containsExactly(PASSWORD);
     }
   },
 

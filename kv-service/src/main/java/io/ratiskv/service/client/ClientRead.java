@@ -14,6 +14,7 @@ import java.util.function.LongSupplier;
 /**
  * A client's read request. An exception while sending the response closes the client's stream.
  *
+ * @param isStale whether it is served from the local state, without a leadership check
  * @param denied the positions of the keys that the client may not read
  * @param clusterMillis supplies the cluster time, to compute the remaining TTL of expiring keys
  * @param arrivedNanos the arrival time, from {@link System#nanoTime}
@@ -21,13 +22,24 @@ import java.util.function.LongSupplier;
 record ClientRead(
     ClientStream stream,
     Read read,
+    boolean isStale,
     Set<Integer> denied,
     LongSupplier clusterMillis,
     int bytes,
     long arrivedNanos)
     implements Request.ReadOnly {
-  ClientRead(ClientStream stream, Read read, Set<Integer> denied, LongSupplier clusterMillis) {
-    this(stream, read, denied, clusterMillis, read.getSerializedSize(), System.nanoTime());
+  ClientRead(
+      ClientStream stream,
+      Read read,
+      boolean isStale,
+      Set<Integer> denied,
+      LongSupplier clusterMillis) {
+    this(stream, read, isStale, denied, clusterMillis, read.getSerializedSize(), System.nanoTime());
+  }
+
+  /** A stale read counts as a scan, which is what older clients send for it. */
+  private Kind kind() {
+    return isStale ? Kind.SCAN : Kind.READ;
   }
 
   @Override
@@ -44,9 +56,11 @@ record ClientRead(
         refused(Refusals.of(code, read.getAfterSequence(), applied + 1));
         return;
       }
-      stream.metrics.read(read.getKeysCount());
+      if (!isStale) {
+        stream.metrics.read(read.getKeysCount());
+      }
       Outcome outcome = denied.isEmpty() ? Outcome.DONE : Outcome.DENIED;
-      stream.metrics.ended(Kind.READ, outcome, arrivedNanos);
+      stream.metrics.ended(kind(), outcome, arrivedNanos);
       ReadPages.start(this, state);
     } catch (RuntimeException e) {
       stream.failUnexpectedly(e);
@@ -56,6 +70,6 @@ record ClientRead(
   /** A read has no effect, so its outcome is never unknown. */
   @Override
   public void refused(Refusal.Builder refusal) {
-    stream.refuse(Kind.READ, refusal.setRead(read.getId()).setUnknown(false), arrivedNanos);
+    stream.refuse(kind(), refusal.setRead(read.getId()).setUnknown(false), arrivedNanos);
   }
 }

@@ -175,6 +175,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
         case FENCE ->
             write(Command.newBuilder().setFence(withoutUnknownFields(message.getFence())));
         case READ -> read(withoutUnknownFields(message.getRead()));
+        case STALE_READ -> readStale(withoutUnknownFields(message.getStaleRead()));
         default -> stream.fail(Status.UNIMPLEMENTED.withDescription("unknown message type"));
       }
     }
@@ -221,7 +222,8 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
               .setServer(identity.server())
               .setEpoch(epoch.getAsLong())
               .setMembers(committer.raft().size())
-              .setFeatureLevel(featureLevel);
+              .setFeatureLevel(featureLevel)
+              .setServesStaleReads(true);
       if (leader != null) {
         welcome.setLeader(leader);
       }
@@ -288,21 +290,48 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       if (read.getSession() != 0) {
         stream.uses(read.getSession());
       }
-      Refusal.Builder refusal;
-      try {
-        check(read);
-        refusal = access.checkRateLimit();
-      } catch (MalformedException e) {
-        refusal = Refusals.of(e);
-      }
+      Refusal.Builder refusal = admit(read);
       if (refusal == null) {
         refusal = committer.checkLeader();
       }
       if (refusal == null) {
         refusal = access.checkSessionOwner(read.getSession());
       }
+      enqueue(request(read, false, refusal), refusal);
+    }
+
+    private void readStale(Read read) {
+      Refusal.Builder refusal =
+          read.getSession() == 0 && read.getAfterSequence() == 0
+              ? admit(read)
+              : Refusals.of(Code.MALFORMED, "a stale read cannot wait for a session's writes");
+      ClientRead request = request(read, true, refusal);
+      if (refusal == null) {
+        // As in enqueue, a thread that is still responding holds locks.
+        refusal =
+            stream.isHeldByThisThread()
+                ? committer.offerStale(request)
+                : committer.offerStaleAndServe(request);
+      }
+      if (refusal != null) {
+        request.refused(refusal);
+      }
+    }
+
+    /** Validates a read and counts it against the quota. Returns a refusal or null. */
+    private Refusal.@Nullable Builder admit(Read read) {
+      try {
+        check(read);
+        return access.checkRateLimit();
+      } catch (MalformedException e) {
+        return Refusals.of(e);
+      }
+    }
+
+    /** Creates the request for a read, and applies the access rules unless it is rejected. */
+    private ClientRead request(Read read, boolean isStale, Refusal.@Nullable Builder refusal) {
       Set<Integer> denied = refusal == null ? access.deniedReads(read.getKeysList()) : Set.of();
-      enqueue(new ClientRead(stream, read, denied, committer.clock()::millis), refusal);
+      return new ClientRead(stream, read, isStale, denied, committer.clock()::millis);
     }
 
     private static void check(Read read) throws MalformedException {

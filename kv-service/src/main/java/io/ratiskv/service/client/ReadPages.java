@@ -161,13 +161,19 @@ final class ReadPages {
     if (value == null) {
       return ReadResult.getDefaultInstance();
     }
-    return ReadResult.newBuilder()
-        .setFound(true)
-        .setValue(value.toByteString())
-        .setVersion(value.version())
-        .setExpiresAfterMillis(ttlMillis[position])
-        .setHasTtl(value.expires() && !value.isLeased())
-        .build();
+    ReadResult.Builder result =
+        ReadResult.newBuilder()
+            .setFound(true)
+            .setValue(value.toByteString())
+            .setVersion(value.version());
+    if (request.isStale()) {
+      stream.metrics.scanned(1);
+    } else {
+      result
+          .setExpiresAfterMillis(ttlMillis[position])
+          .setHasTtl(value.expires() && !value.isLeased());
+    }
+    return result.build();
   }
 
   /** Lets the client retry if the data was revoked or closed; otherwise closes the stream. */

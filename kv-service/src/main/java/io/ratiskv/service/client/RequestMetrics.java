@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class RequestMetrics {
   private final Map<Kind, OfKind> kinds = new EnumMap<>(Kind.class);
   private final Counter keysRead;
+  private final LongAdder entriesScanned = new LongAdder();
 
   enum Kind {
     BATCH,
@@ -117,6 +118,15 @@ public final class RequestMetrics {
 
   void read(int keys) {
     keysRead.inc(keys);
+  }
+
+  void scanned(int entries) {
+    entriesScanned.add(entries);
+  }
+
+  /** Returns the total number of entries that scans and stale reads have sent. */
+  long entriesScanned() {
+    return entriesScanned.sum();
   }
 
   /** Returns the total number of keys read. */

@@ -32,7 +32,6 @@ public final class Scans extends RangeCalls<Scans.Scan> {
   private static final Duration CHECK_PERIOD = Duration.ofMillis(200);
 
   private final Duration timeout;
-  private final AtomicLong entries = new AtomicLong();
   private final AtomicLong timeouts = new AtomicLong();
 
   /** Computes the delay between pages; tests replace it. Called only by the scan thread. */
@@ -58,9 +57,9 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     begin(new Scan(request, out), access);
   }
 
-  /** Returns the total number of entries sent. */
+  /** Returns the total number of entries sent, including those of stale reads. */
   public long entries() {
-    return entries.get();
+    return requests.entriesScanned();
   }
 
   /** Returns the number of scans that timed out because their client read nothing. */
@@ -109,10 +108,10 @@ public final class Scans extends RangeCalls<Scans.Scan> {
         isThrottled = true;
         later(this::resume);
       } else if (page.getDone()) {
-        entries.addAndGet(page.getEntriesCount());
+        requests.scanned(page.getEntriesCount());
         complete(page);
       } else if (register(this)) {
-        entries.addAndGet(page.getEntriesCount());
+        requests.scanned(page.getEntriesCount());
         send(page);
         isThrottled = true;
         long delayNanos = pace.applyAsLong(System.nanoTime() - begin, requests.writes().count());

@@ -168,12 +168,30 @@ public final class Committer {
             Refusal.Builder unable = checkServing();
             if (unable != null) {
               read.refused(unable);
-            } else if (!raft.readAt(0, read::serve)) {
-              read.refused(Refusals.of(Code.UNAVAILABLE, Lifecycle.LOADING.reason()));
+            } else {
+              serveStale(read);
             }
           });
     }
     return refusal;
+  }
+
+  /**
+   * Like {@link #offerStale}, but serves the read on the calling thread unless an entry is being
+   * applied, which saves a thread handoff. The caller must not hold a lock.
+   */
+  public Refusal.@Nullable Builder offerStaleAndServe(Request.ReadOnly read) {
+    Refusal.Builder refusal = checkServing();
+    if (refusal != null || raft.tryBetweenEntries(() -> serveStale(read))) {
+      return refusal;
+    }
+    return offerStale(read);
+  }
+
+  private void serveStale(Request.ReadOnly read) {
+    if (!raft.readAt(0, read::serve)) {
+      read.refused(Refusals.of(Code.UNAVAILABLE, Lifecycle.LOADING.reason()));
+    }
   }
 
   private static Refusal.Builder stopping() {

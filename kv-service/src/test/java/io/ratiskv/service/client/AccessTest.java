@@ -36,6 +36,7 @@ class AccessTest {
   private final FakeRaft raft = new FakeRaft();
   private final FakeCall<ServerMessage> call = new FakeCall<>();
   private final Committer committer = raft.committer();
+  private ClientLimits limits = ClientLimits.DEFAULT;
 
   @BeforeEach
   void start() {
@@ -54,7 +55,7 @@ class AccessTest {
 
   private StreamObserver<ClientMessage> greeted(Principal client, String... rules) {
     AccessRules access = AccessRules.parse(List.of(rules));
-    Quotas quotas = new Quotas(ClientLimits.DEFAULT, System::nanoTime);
+    Quotas quotas = new Quotas(limits, () -> 0);
     RequestMetrics metrics = new RequestMetrics(new PrometheusRegistry());
     KvGrpcService service =
         new KvGrpcService(
@@ -199,5 +200,23 @@ class AccessTest {
     assertThat(call.sent().get(1).getRead().getResultsList())
         .containsExactly(
             ReadResult.newBuilder().setDenied(true).build(), ReadResult.getDefaultInstance());
+  }
+
+  @Test
+  void aStaleReadObeysTheAccessRulesAndTheRateLimit() {
+    limits = new ClientLimits(1, 1, 1);
+    StreamObserver<ClientMessage> handler = greeted("client/billing read billing/");
+    Read.Builder read =
+        Read.newBuilder()
+            .addKeys(ByteString.copyFromUtf8("other"))
+            .addKeys(ByteString.copyFromUtf8("billing/1"));
+
+    handler.onNext(ClientMessage.newBuilder().setStaleRead(read).build());
+    handler.onNext(ClientMessage.newBuilder().setStaleRead(read).build());
+
+    assertThat(call.sent().get(1).getRead().getResultsList())
+        .containsExactly(
+            ReadResult.newBuilder().setDenied(true).build(), ReadResult.getDefaultInstance());
+    assertThat(call.sent().get(2).getRefusal().getCode()).isEqualTo(Code.OVERLOADED);
   }
 }

@@ -49,7 +49,7 @@ class ClientReadTest {
             .addKeys(ByteString.copyFromUtf8("stays"))
             .build();
     FakeClient client = new FakeClient();
-    new ClientRead(client.stream(), read, Set.of(), () -> now).serve(state);
+    new ClientRead(client.stream(), read, false, Set.of(), () -> now).serve(state);
     return client.sent().get(0).getRead().getResultsList().stream()
         .map(ReadResult::getExpiresAfterMillis)
         .toList();
@@ -83,6 +83,22 @@ class ClientReadTest {
 
     assertThat(expiresAfter(4000)).containsExactly(0L, 2000L, 0L);
     assertThat(expiresAfter(7000)).as("due, and not deleted yet").containsExactly(0L, 1L, 0L);
+  }
+
+  @Test
+  void aStaleReadReportsNoExpiryAndCountsAsAScan() {
+    write(
+        operation(Operation.Kind.PUT, "short"),
+        operation(Operation.Kind.EXPIRE, "short").setMillis(5000));
+    Read read = Read.newBuilder().addKeys(ByteString.copyFromUtf8("short")).build();
+    FakeClient client = new FakeClient();
+
+    new ClientRead(client.stream(), read, true, Set.of(), () -> 0).serve(state);
+
+    assertThat(client.sent().get(0).getRead().getResultsList())
+        .containsExactly(ReadResult.newBuilder().setFound(true).setVersion(1).build());
+    assertThat(client.stream().metrics.entriesScanned()).isEqualTo(1);
+    assertThat(client.stream().metrics.keysRead()).isZero();
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.ratiskv.service.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.FeatureLevel;
@@ -21,6 +22,8 @@ import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.AfterEach;
@@ -112,9 +115,10 @@ class ConnectHandlerTest {
     StreamObserver<ClientMessage> handler = greeted();
     handler.onNext(open());
     handler.onNext(read());
+    handler.onNext(staleRead(read().getRead()));
 
     assertThat(call.sent().get(0).getWelcome().hasLeader()).isFalse();
-    assertThat(call.sent().subList(1, 3))
+    assertThat(call.sent().subList(1, 4))
         .extracting(message -> message.getRefusal().getMessage())
         .containsOnly(phase.reason());
     assertThat(raft.nothingSubmitted()).isTrue();
@@ -127,6 +131,51 @@ class ConnectHandlerTest {
     greeted().onNext(expire());
 
     assertThat(call.sent().get(1).getRefusal().getCode()).isEqualTo(Code.NOT_LEADER);
+  }
+
+  @Test
+  void aFollowerServesAStaleReadAndRedirectsALinearizableOneOnTheSameStream() throws Exception {
+    applyEntry(FeatureLevel.NEWEST);
+    raft.loseLeadership();
+    StreamObserver<ClientMessage> handler = greeted();
+
+    handler.onNext(staleRead(read().getRead()));
+    handler.onNext(read());
+
+    assertThat(call.sent().get(0).getWelcome().getServesStaleReads()).isTrue();
+    assertThat(call.sent().get(1).getRead().getResultsCount()).isEqualTo(1);
+    assertThat(call.sent().get(2).getRefusal().getCode()).isEqualTo(Code.NOT_LEADER);
+  }
+
+  /** The responding thread holds the stream's lock, which the applying thread may need. */
+  @Test
+  void aStaleReadThatArrivesDuringAResponseIsServedByAnotherThread() throws Exception {
+    StreamObserver<ClientMessage> handler = greeted();
+    handler.onNext(read());
+    List<Thread> senders = new CopyOnWriteArrayList<>();
+    call.whenSent(() -> senders.add(Thread.currentThread()));
+    call.whenRequested(
+        () -> {
+          call.whenRequested(() -> {});
+          handler.onNext(staleRead(read().getRead()));
+        });
+
+    raft.nextLeadershipCheck().accept(0);
+
+    await().until(() -> senders.size() == 2);
+    assertThat(senders.get(1)).isNotSameAs(Thread.currentThread());
+  }
+
+  @Test
+  void aStaleReadWithoutKeysOrWithASessionIsMalformed() {
+    StreamObserver<ClientMessage> handler = greeted();
+
+    handler.onNext(staleRead(Read.getDefaultInstance()));
+    handler.onNext(staleRead(read().getRead().toBuilder().setSession(1).build()));
+
+    assertThat(call.sent().subList(1, 3))
+        .extracting(message -> message.getRefusal().getCode())
+        .containsOnly(Code.MALFORMED);
   }
 
   @Test
@@ -202,6 +251,10 @@ class ConnectHandlerTest {
     return ClientMessage.newBuilder()
         .setOpen(OpenSession.newBuilder().setNonce(ByteString.copyFrom(new byte[16])))
         .build();
+  }
+
+  private static ClientMessage staleRead(Read read) {
+    return ClientMessage.newBuilder().setStaleRead(read).build();
   }
 
   private static ClientMessage read() {

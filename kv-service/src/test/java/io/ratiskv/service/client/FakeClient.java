@@ -87,6 +87,6 @@ public final class FakeClient {
   }
 
   public Request.ReadOnly read(Read read) {
-    return new ClientRead(stream, read, Set.of(), () -> 0);
+    return new ClientRead(stream, read, false, Set.of(), () -> 0);
   }
 }

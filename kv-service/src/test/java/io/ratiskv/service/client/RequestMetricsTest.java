@@ -46,7 +46,7 @@ class RequestMetricsTest {
   void aReadIsTimedAndItsKeysAreCounted() {
     Read read =
         Read.newBuilder().addKeys(ByteString.copyFromUtf8("k")).addKeys(ByteString.EMPTY).build();
-    new ClientRead(stream, read, Set.of(), () -> 0, 1, System.nanoTime() - 3_000_000_000L)
+    new ClientRead(stream, read, false, Set.of(), () -> 0, 1, System.nanoTime() - 3_000_000_000L)
         .serve(KvState.empty());
 
     assertThat(Metrics.text(metrics))

@@ -22,6 +22,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The core of one client, shared by its synchronous and asynchronous views.
@@ -58,6 +59,7 @@ public final class Engine implements Connection.Owner {
   private final Completions completions;
   private final PendingCalls calls;
   private final LeaderConnection leader;
+  private final StaleGets stale;
 
   /** The scans and watches that are still open, as of the last tick. */
   private final Set<StreamCall<?>> streams = ConcurrentHashMap.newKeySet();
@@ -86,8 +88,9 @@ public final class Engine implements Connection.Owner {
             settings.callbackExecutor(),
             () -> step(now -> {}));
     completions.limitReads(settings.maxBufferedReadBytes());
-    this.calls = new PendingCalls(completions, tuning);
     this.leader = new LeaderConnection(settings, transport, this, this::clusterReset);
+    this.stale = new StaleGets(completions, leader, () -> step(now -> {}));
+    this.calls = new PendingCalls(completions, stale, tuning);
   }
 
   /**
@@ -106,7 +109,7 @@ public final class Engine implements Connection.Owner {
     step(
         now -> {
           completions.accepted();
-          if (closed || (closing && !call.bypassesLimits())) {
+          if (closed || (closing && (call.isStale() || !call.bypassesLimits()))) {
             completions.giveUp(call, CLOSED);
           } else {
             calls.add(call);
@@ -204,6 +207,8 @@ public final class Engine implements Connection.Owner {
             } else {
               failOverdue(now);
             }
+          } else {
+            stale.received(from, message, now);
           }
         },
         false,
@@ -220,6 +225,8 @@ public final class Engine implements Connection.Owner {
           if (which == leader.connection()) {
             leader.closed(which, why, now);
             failOverdue(now);
+          } else {
+            stale.closed(which, why, now);
           }
         });
   }
@@ -230,7 +237,10 @@ public final class Engine implements Connection.Owner {
     streams.removeIf(stream -> stream.tick(start));
     step(
         now -> {
-          failOverdue(now);
+          calls.fail(
+              call -> call.isStale() ? stale.overdue(call, now) : overdue(call, now),
+              leader.connection());
+          stale.check(now);
           leader.check(!streams.isEmpty(), now);
           if (completions.hasUndelivered() && !closed) {
             ticker.scheduleBy(now + tuning.sweepNanos());
@@ -238,17 +248,18 @@ public final class Engine implements Connection.Owner {
         });
   }
 
-  /** Fails the calls that have timed out, or that cannot succeed because of a fatal failure. */
+  /** Fails the overdue calls, except stale gets: another server may be about to serve those. */
   private void failOverdue(long now) {
-    calls.fail(
-        call -> {
-          Failure fatal = leader.fatalFailureSince(call.createdNanos());
-          boolean isTimedOut = now - call.createdNanos() >= call.timeoutNanos();
-          return fatal == null && isTimedOut
-              ? Failure.timedOut(call.timeoutNanos(), leader.lastFailureSince(call.createdNanos()))
-              : fatal;
-        },
-        leader.connection());
+    calls.fail(call -> call.isStale() ? null : overdue(call, now), leader.connection());
+  }
+
+  /** Returns the failure of a call that has timed out or met a fatal failure; otherwise null. */
+  private @Nullable Failure overdue(PendingCall<?> call, long now) {
+    Failure fatal = leader.fatalFailureSince(call.createdNanos());
+    boolean isTimedOut = now - call.createdNanos() >= call.timeoutNanos();
+    return fatal == null && isTimedOut
+        ? Failure.timedOut(call.timeoutNanos(), leader.lastFailureSince(call.createdNanos()))
+        : fatal;
   }
 
   private void step(LongConsumer change) {
@@ -285,6 +296,7 @@ public final class Engine implements Connection.Owner {
   }
 
   private void pump(long now) {
+    stale.pump(now);
     Connection connection = leader.connection();
     if (connection == null) {
       if (needsConnection()) {
@@ -321,7 +333,7 @@ public final class Engine implements Connection.Owner {
     } else if (isActive || !streams.isEmpty()) {
       wait = Math.max(sweep, Math.min(QUIET_SWEEPS * sweep, calls.deadlineNanos() - now));
     }
-    long next = now + wait;
+    long next = stale.backoffEndOr(now + wait, now);
     if (connection != null) {
       return connection.isReady() ? calls.backoffEndOr(next, now) : next;
     }
@@ -334,7 +346,12 @@ public final class Engine implements Connection.Owner {
    */
   public void close(long timeoutNanos) {
     long end = System.nanoTime() + timeoutNanos;
-    step(now -> closing = true);
+    step(
+        now -> {
+          closing = true;
+          // Like scans, stale gets do not delay the close.
+          calls.fail(call -> call.isStale() ? CLOSED : null, leader.connection());
+        });
     closeTasks.forEach(Runnable::run);
     CloseDeadline deadline = new CloseDeadline(end);
     if (await(() -> completions.unsettled() == 0, deadline)) {

@@ -72,6 +72,11 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
     return false;
   }
 
+  /** Returns whether the call is a stale get, which needs no leader. */
+  boolean isStale() {
+    return false;
+  }
+
   /** Returns the write's ID on the servers; null for a read, or a write that was not sent yet. */
   public @Nullable WriteId id() {
     return null;

@@ -25,6 +25,7 @@ final class PendingCalls {
   private final Resolves resolves;
   private final Writes writes;
   private final Reads reads;
+  private final StaleGets stale;
 
   /** In call order. Settled calls are removed by the next tick, or earlier from the head. */
   private final ArrayDeque<PendingCall<?>> calls = new ArrayDeque<>();
@@ -35,11 +36,12 @@ final class PendingCalls {
   private long lastTicket;
   private boolean sessionClosed;
 
-  PendingCalls(Completions completions, Tuning tuning) {
+  PendingCalls(Completions completions, StaleGets stale, Tuning tuning) {
     this.completions = completions;
+    this.stale = stale;
     resolves = new Resolves(completions, tuning);
     writes = new Writes(completions, resolves, tuning);
-    reads = new Reads(completions, tuning);
+    reads = new Reads(completions, writes, tuning);
   }
 
   void add(PendingCall<?> call) {
@@ -51,6 +53,8 @@ final class PendingCalls {
     call.setTicket(++lastTicket);
     if (call instanceof PendingWrite write) {
       writes.add(write);
+    } else if (call instanceof PendingRead read && read.isStale()) {
+      stale.add(read);
     } else if (call instanceof PendingRead read) {
       reads.add(read);
     } else if (call instanceof PendingResolve resolve) {
@@ -73,7 +77,10 @@ final class PendingCalls {
     return calls.isEmpty();
   }
 
-  /** Returns whether there are calls to send, or a session to keep alive. */
+  /**
+   * Returns whether there are calls to send, or a session to keep alive. Stale gets count too: the
+   * search for the leader discovers the other members, and detects fatal failures.
+   */
   boolean needConnection() {
     return completions.unsettled() > 0 || writes.hasSession();
   }
@@ -99,7 +106,7 @@ final class PendingCalls {
   void pump(Connection to, long now) {
     resolves.pump(to, writes, now);
     writes.pump(to, now);
-    reads.pump(to, writes, now);
+    reads.pump(to, now);
   }
 
   /**
@@ -125,6 +132,7 @@ final class PendingCalls {
     if (completions.unsettled() < before) {
       writes.queue.removeSettled();
       reads.queue.removeSettled();
+      stale.removeSettled();
       resolves.removeSettled(on);
     }
   }
@@ -179,7 +187,7 @@ final class PendingCalls {
           writes.onRefusal(batch, refusal, by, now);
         }
       }
-      case READ -> reads.onRefusal(refusal, writes, by, now);
+      case READ -> reads.onRefusal(refusal, by, now);
       case CLOSING -> sessionClosed = true;
       case SUBJECT_NOT_SET -> {
         // The refusal concerns the whole stream, not a request.

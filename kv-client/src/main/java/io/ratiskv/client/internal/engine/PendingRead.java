@@ -10,12 +10,21 @@ import org.jspecify.annotations.Nullable;
 public final class PendingRead extends PendingCall<List<ReadResult>> {
   private final List<ByteString> keys;
   private final int bytes;
+  private final boolean isStale;
+
+  /** Set before the call is settled with results. */
+  private long storeVersion;
 
   /** Why the results have no values; null if they have. Set before the call is settled. */
   private @Nullable Failure droppedValues;
 
   public PendingRead(List<ByteString> keys, long timeoutNanos, boolean direct) {
+    this(keys, false, timeoutNanos, direct);
+  }
+
+  private PendingRead(List<ByteString> keys, boolean isStale, long timeoutNanos, boolean direct) {
     super(timeoutNanos, direct);
+    this.isStale = isStale;
     this.keys = keys;
     this.bytes = keys.stream().mapToInt(ByteString::size).sum();
   }
@@ -31,6 +40,34 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
 
   List<ByteString> keys() {
     return keys;
+  }
+
+  /**
+   * Creates a stale get, for a thread that waits for it. It ends without a result if the server
+   * needs a scan instead.
+   */
+  public static PendingRead stale(ByteString key, long timeoutNanos) {
+    return new PendingRead(List.of(key), true, timeoutNanos, true);
+  }
+
+  /** Returns the version of the last write, to any key, that the results include. */
+  public long storeVersion() {
+    return storeVersion;
+  }
+
+  void setStoreVersion(long version) {
+    storeVersion = version;
+  }
+
+  @Override
+  boolean isStale() {
+    return isStale;
+  }
+
+  /** Writes that wait for a quorum must not displace stale gets, which their threads bound. */
+  @Override
+  boolean bypassesLimits() {
+    return isStale;
   }
 
   @Override

@@ -21,9 +21,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the reads. A read waits until the writes called before it have been sent, and is batched
- * with other queued reads. A read without a response is retried under a new ID, which is safe
- * because it has no side effects. Guarded by the engine's lock.
+ * Sends the linearizable reads, or the stale gets. A read is batched with other queued reads, and a
+ * linearizable one waits until the writes called before it have been sent. A read without a
+ * response is retried under a new ID, which is safe because it has no side effects. Guarded by the
+ * engine's lock.
  */
 final class Reads {
   /**
@@ -70,10 +71,15 @@ final class Reads {
   private final TreeMap<Long, Request> inFlight = new TreeMap<>();
 
   private final Completions completions;
+
+  /** The writes that the reads must see; null if the reads are stale. */
+  private final @Nullable Writes writes;
+
   private long lastId;
 
-  Reads(Completions completions, Tuning tuning) {
+  Reads(Completions completions, @Nullable Writes writes, Tuning tuning) {
     this.completions = completions;
+    this.writes = writes;
     this.backoff = new Backoff(tuning);
   }
 
@@ -82,6 +88,18 @@ final class Reads {
       completions.settle(read, List.of(), null);
     } else {
       queue.add(read);
+    }
+  }
+
+  /** Returns whether no read is queued or in flight. */
+  boolean isEmpty() {
+    return queue.isEmpty() && inFlight.isEmpty();
+  }
+
+  /** Settles the queued reads with no results, so that their callers read in another way. */
+  void settleQueuedWithoutResults(long now) {
+    while (!queue.isEmpty()) {
+      queue.take(read -> true, now).forEach(read -> completions.settle(read, List.of(), null));
     }
   }
 
@@ -103,11 +121,12 @@ final class Reads {
   }
 
   /** Sends the reads that are due. Must be called after {@link Writes#pump}. */
-  void pump(Connection to, Writes writes, long now) {
+  void pump(Connection to, long now) {
     while (!backoff.isOn(now)
         && queue.isDue(inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)
-        && writes.areAllSent(to)) {
-      List<PendingRead> reads = queue.take(read -> !writes.mustPrecede(read), now);
+        && (writes == null || writes.areAllSent(to))) {
+      List<PendingRead> reads =
+          queue.take(read -> writes == null || !writes.mustPrecede(read), now);
       if (reads.isEmpty()) {
         return;
       }
@@ -115,11 +134,11 @@ final class Reads {
       Request request =
           new Request(
               ++lastId,
-              writes.sessionForReads(),
+              writes == null ? 0 : writes.sessionForReads(),
               now,
               new ArrayList<>(reads),
               Arrays.asList(new ReadResult[keys]));
-      long after = request.session == 0 ? 0 : writes.lastSequence();
+      long after = writes == null || request.session == 0 ? 0 : writes.lastSequence();
       inFlight.put(request.id, request);
       to.send(request.id, now, () -> message(request, reads, after));
     }
@@ -133,15 +152,15 @@ final class Reads {
    * Builds the request. The transport calls this without the lock, so it reads only immutable
    * state.
    */
-  private static ClientMessage message(
-      Request request, List<PendingRead> reads, long afterSequence) {
+  private ClientMessage message(Request request, List<PendingRead> reads, long afterSequence) {
     Read.Builder read =
         Read.newBuilder()
             .setId(request.id)
             .setSession(request.session)
             .setAfterSequence(afterSequence);
     reads.forEach(call -> read.addAllKeys(call.keys()));
-    return ClientMessage.newBuilder().setRead(read).build();
+    ClientMessage.Builder message = ClientMessage.newBuilder();
+    return (writes == null ? message.setStaleRead(read) : message.setRead(read)).build();
   }
 
   private void end(Request request, Connection by) {
@@ -178,7 +197,7 @@ final class Reads {
     int completed = 0;
     int next = request.begin();
     for (PendingRead read : request.reads) {
-      isComplete &= settle(read, request.results, next);
+      isComplete &= settle(read, request.results, next, reply.getVersion());
       completed += isComplete ? 1 : 0;
       next += read.weight();
     }
@@ -212,7 +231,8 @@ final class Reads {
   /**
    * Settles a read if all its results, starting at {@code begin}, have arrived; else returns false.
    */
-  private boolean settle(PendingRead read, List<@Nullable ReadResult> results, int begin) {
+  private boolean settle(
+      PendingRead read, List<@Nullable ReadResult> results, int begin, long storeVersion) {
     List<ReadResult> own = new ArrayList<>(read.weight());
     boolean isDenied = false;
     for (int i = begin; i < begin + read.weight(); i++) {
@@ -223,6 +243,7 @@ final class Reads {
       isDenied |= result.getDenied();
       own.add(result);
     }
+    read.setStoreVersion(storeVersion);
     completions.settle(read, own, isDenied ? Refusals.FORBIDDEN : null);
     return true;
   }
@@ -232,12 +253,12 @@ final class Reads {
     request.reads.forEach(read -> completions.fail(read, why));
   }
 
-  void onRefusal(Refusal refusal, Writes writes, Connection by, long now) {
+  void onRefusal(Refusal refusal, Connection by, long now) {
     Request request = inFlight.get(refusal.getRead());
     if (request == null) {
       return;
     }
-    if (refusal.getCode() == Code.SESSION_EXPIRED) {
+    if (writes != null && refusal.getCode() == Code.SESSION_EXPIRED) {
       // The session's writes can no longer be applied, so the read need not wait for them.
       writes.expire(request.session, by);
     } else if (!Refusals.isRetryable(refusal.getCode())) {

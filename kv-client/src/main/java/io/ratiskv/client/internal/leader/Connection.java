@@ -18,7 +18,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * One stream to a server, and the requests on it. The engine ignores messages from all connections
- * except its current one.
+ * except its current ones: that to the leader, and that for stale gets.
  */
 public final class Connection implements Transport.Listener<ServerMessage> {
   /** Receives the connection's events, on the transport's threads. */
@@ -129,7 +129,7 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   }
 
   /** Returns how long the oldest request has been pending, not counting slow transfers. */
-  long stalledNanos(long now) {
+  public long stalledNanos(long now) {
     return pending.isEmpty()
         ? 0
         : Math.min(now - pending.values().iterator().next(), now - transferNanos);

@@ -90,7 +90,7 @@ public final class LeaderConnection {
     this.guard = new ClusterGuard(settings, transport, onReset);
     this.finder = new LeaderFinder(settings.endpoints(), tuning);
     this.search = new MemberSearch(guard, finder, tuning);
-    this.stale = new StaleRoute(guard, tuning);
+    this.stale = new StaleRoute(guard, owner, tuning);
   }
 
   public @Nullable Connection connection() {

@@ -9,14 +9,17 @@ import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.Welcome;
 import org.jspecify.annotations.Nullable;
 
-/** A connection that only fetches a server's {@link Welcome}. Its owner polls it. */
-final class Probe implements Transport.Listener<ServerMessage> {
+/** A connection that fetches a server's {@link Welcome}. Its creator polls it. */
+final class Probe implements Connection.Owner {
   private final Endpoint endpoint;
   private final long deadlineNanos;
   private final Runnable onChange;
-  private final Transport.Stream<ClientMessage> stream;
+  private final Connection connection;
   private volatile @Nullable Welcome welcome;
   private volatile @Nullable Failure failure;
+
+  /** Receives the connection's events after {@link #share}; null before. */
+  private volatile Connection.@Nullable Owner user;
 
   /**
    * Connects to a server and sends the Hello.
@@ -32,8 +35,14 @@ final class Probe implements Transport.Listener<ServerMessage> {
     this.endpoint = endpoint;
     this.deadlineNanos = deadlineNanos;
     this.onChange = onChange;
-    this.stream = transport.connect(endpoint, this);
-    stream.send(() -> hello);
+    this.connection = new Connection(endpoint, transport, this, System.nanoTime());
+    connection.send(() -> hello);
+  }
+
+  /** Returns the connection, for requests of {@code owner}. The Welcome must have arrived. */
+  Connection share(Connection.Owner owner) {
+    user = owner;
+    return connection;
   }
 
   Endpoint endpoint() {
@@ -57,12 +66,17 @@ final class Probe implements Transport.Listener<ServerMessage> {
 
   /** Closes the connection. Returns the server's Welcome, or null if none has arrived. */
   @Nullable Welcome finish() {
-    stream.cancel();
+    connection.close();
     return welcome;
   }
 
   @Override
-  public void onMessage(ServerMessage message, Runnable consumed) {
+  public void received(Connection from, ServerMessage message, Runnable consumed) {
+    Connection.Owner owner = user;
+    if (owner != null) {
+      owner.received(from, message, consumed);
+      return;
+    }
     if (message.hasWelcome()) {
       welcome = message.getWelcome();
     } else if (welcome == null && message.hasRefusal()) {
@@ -73,9 +87,13 @@ final class Probe implements Transport.Listener<ServerMessage> {
   }
 
   @Override
-  public void onClosed(Failure why) {
+  public void closed(Connection which, Failure why) {
     if (failure == null) {
       failure = why;
+    }
+    Connection.Owner owner = user;
+    if (owner != null) {
+      owner.closed(which, why);
     }
     onChange.run();
   }

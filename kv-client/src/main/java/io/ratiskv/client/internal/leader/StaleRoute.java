@@ -15,13 +15,23 @@ import org.jspecify.annotations.Nullable;
  * of the preferred servers every few seconds. Thread-safe.
  *
  * <p>The probe of the chosen server stays open. If it closes, the server may have been replaced,
- * which a read would not detect on a server before release 0.4.0.
+ * which a scan would not detect on a server before release 0.4.0. Stale gets use the probe's own
+ * connection, so they reach exactly the server that was admitted.
  */
 public final class StaleRoute {
+  /**
+   * The server for stale reads.
+   *
+   * @param route for scans
+   * @param connection for gets; null if the server needs a scan for each
+   */
+  public record Server(Route route, @Nullable Connection connection) {}
+
   /** A server in use, and its position among the client's servers. */
-  private record Choice(Route route, Probe probe, int position, long sinceNanos) {}
+  private record Choice(Server server, Probe probe, int position, long sinceNanos) {}
 
   private final ClusterGuard guard;
+  private final Connection.Owner owner;
   private final long silenceNanos;
 
   /** Guarded by {@code this}, as are the fields below. */
@@ -42,23 +52,25 @@ public final class StaleRoute {
   private Failure lastFailure = new Failure(Kind.UNAVAILABLE, "no server has responded yet");
   private boolean closed;
 
-  StaleRoute(ClusterGuard guard, Tuning tuning) {
+  StaleRoute(ClusterGuard guard, Connection.Owner owner, Tuning tuning) {
     this.guard = guard;
+    this.owner = owner;
     this.silenceNanos = tuning.silenceNanos();
     this.backoff = new Backoff(tuning);
   }
 
   /**
-   * Returns the route, or null while there is none. The caller must then poll periodically.
+   * Returns the server, or null while there is none. The caller must then poll periodically.
    *
-   * @param waiter if there is no route, runs once on a transport thread when a probe has a result,
+   * @param waiter if there is no server, runs once on a transport thread when a probe has a result,
    *     so that the caller can poll early
    */
-  public synchronized @Nullable Route get(Runnable waiter, long now) {
+  public synchronized @Nullable Server get(Runnable waiter, long now) {
     if (closed) {
       return null;
     }
-    if (choice != null && (choice.probe.failure() != null || !guard.isCurrent(choice.route))) {
+    if (choice != null
+        && (choice.probe.failure() != null || !guard.isCurrent(choice.server.route))) {
       abandon(choice, now);
       position = 0;
       dueNanos = now;
@@ -77,7 +89,7 @@ public final class StaleRoute {
       waiters.add(waiter);
       return null;
     }
-    return choice.route;
+    return choice.server;
   }
 
   private void evaluate(Probe probe, long now) {
@@ -97,7 +109,11 @@ public final class StaleRoute {
         if (choice != null) {
           abandon(choice, now);
         }
-        choice = new Choice(admitted.route(), probe, position, now);
+        // Only a scan names the epoch, which a server that did not know its own must check later.
+        boolean servesGets =
+            welcome.getServesStaleReads() && welcome.getEpoch() == admitted.route().epoch();
+        Server chosen = new Server(admitted.route(), servesGets ? probe.share(owner) : null);
+        choice = new Choice(chosen, probe, position, now);
         awaitReturn(now);
       }
     }
@@ -105,7 +121,7 @@ public final class StaleRoute {
 
   /** Reports that a read has failed on this route, so that later reads use the next server. */
   public synchronized void failed(Route route, Failure why, long now) {
-    if (choice != null && choice.route == route) {
+    if (choice != null && choice.server.route == route) {
       position = choice.position;
       abandon(choice, now);
       skip(why, now);

@@ -7,6 +7,7 @@ import io.ratiskv.client.internal.leader.Backoff;
 import io.ratiskv.client.internal.leader.LeaderConnection;
 import io.ratiskv.client.internal.leader.LeaderFinder;
 import io.ratiskv.client.internal.leader.Route;
+import io.ratiskv.client.internal.leader.StaleRoute;
 import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
@@ -170,7 +171,7 @@ public abstract class StreamCall<A extends MessageLite> {
       return;
     }
     long now = System.nanoTime();
-    Route route = usesLeader() ? leader.route() : leader.stale().get(begin, now);
+    Route route = usesLeader() ? leader.route() : staleRoute(now);
     if (route != null && (route != failedRoute || nextAttemptNanos - now <= 0)) {
       tries++;
       Attempt next = new Attempt(route, usesLeader());
@@ -182,6 +183,11 @@ public abstract class StreamCall<A extends MessageLite> {
         lost(next, "could not be reached: " + e, false, e);
       }
     }
+  }
+
+  private @Nullable Route staleRoute(long now) {
+    StaleRoute.Server server = leader.stale().get(begin, now);
+    return server == null ? null : server.route();
   }
 
   private boolean usesLeader() {

@@ -1,0 +1,278 @@
+package io.ratiskv.client;
+
+import static io.ratiskv.client.Harness.failure;
+import static io.ratiskv.client.Harness.result;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.ratiskv.client.ScriptedTransport.Session;
+import io.ratiskv.protocol.v1.ClientMessage;
+import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.protocol.v1.Progress;
+import io.ratiskv.protocol.v1.ReadResult;
+import io.ratiskv.protocol.v1.ScanReply;
+import io.ratiskv.protocol.v1.ServerMessage;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests how stale gets are batched, and when they leave a server. */
+@Timeout(60)
+class StaleGetsTest {
+  private static final long EPOCH = 5;
+  private static final long STORE_VERSION = 42;
+
+  private final ScriptedTransport transport = new ScriptedTransport();
+  private final List<Thread> callers = new CopyOnWriteArrayList<>();
+  private final KvClientBuilder builder = Harness.scripted(transport);
+  private KvClient kv;
+  private Session leader;
+
+  @AfterEach
+  void close() {
+    kv.close();
+  }
+
+  /** Connects to the leader first, so that all later connections are those for stale reads. */
+  private void connect() {
+    kv = builder.build();
+    CompletableFuture<GetResult> get = kv.async().get("k");
+    leader = transport.welcome(EPOCH);
+    leader.reply(Messages.found(leader.takeRead(), 0, List.of("v")));
+    result(get);
+  }
+
+  private CompletableFuture<StaleReads.Result> get(String key) {
+    return get(kv, key);
+  }
+
+  private CompletableFuture<StaleReads.Result> get(KvClient client, String key) {
+    return CompletableFuture.supplyAsync(
+        () -> client.stale().get(key),
+        task -> {
+          Thread caller = new Thread(task);
+          callers.add(caller);
+          caller.start();
+        });
+  }
+
+  private Session welcome(String endpoint) {
+    return welcome(endpoint, EPOCH, true);
+  }
+
+  private Session welcome(String endpoint, long epoch, boolean servesStaleReads) {
+    Session session = transport.accept();
+    assertThat(session.endpoint()).hasToString(endpoint);
+    ServerMessage.Builder message = Messages.welcomeWithoutLeader().toBuilder();
+    message.getWelcomeBuilder().setEpoch(epoch).setServesStaleReads(servesStaleReads);
+    session.reply(message.build());
+    return session;
+  }
+
+  /** Responds to the next request with each key as its own value, and returns the keys. */
+  private static List<String> serve(Session server) {
+    ClientMessage request = server.take();
+    assertThat(request.hasStaleRead()).as("a stale read, not %s", request).isTrue();
+    List<String> keys =
+        request.getStaleRead().getKeysList().stream().map(ByteString::toStringUtf8).toList();
+    ServerMessage.Builder reply = Messages.found(request.getStaleRead(), 0, keys).toBuilder();
+    reply.getReadBuilder().setVersion(STORE_VERSION);
+    server.reply(reply.build());
+    return keys;
+  }
+
+  private static String value(CompletableFuture<StaleReads.Result> get) {
+    return result(get).value().valueAsString();
+  }
+
+  @Test
+  void concurrentGetsShareARequestAndReportTheStoreVersion() {
+    connect();
+    var gets = Stream.of("a", "b", "c").map(this::get).toList();
+    await().until(() -> callers.stream().allMatch(StaleGetsTest::awaitsResult));
+
+    assertThat(serve(welcome("h1:1"))).containsExactlyInAnyOrder("a", "b", "c");
+
+    assertThat(gets).map(StaleGetsTest::value).containsExactly("a", "b", "c");
+    assertThat(gets).allMatch(get -> result(get).storeVersion() == STORE_VERSION);
+  }
+
+  private static boolean awaitsResult(Thread caller) {
+    return Stream.of(caller.getStackTrace())
+        .anyMatch(frame -> frame.getMethodName().equals("await"));
+  }
+
+  @Test
+  void aLinearizableGetGoesToTheLeaderAndAStaleGetWaitsForNoWrite() {
+    connect();
+    var unused = kv.async().put("k", "never acknowledged");
+    var stale = get("stale");
+    Session follower = welcome("h1:1");
+    var linearizable = kv.async().get("linearizable");
+
+    assertThat(serve(follower)).containsExactly("stale");
+
+    assertThat(value(stale)).isEqualTo("stale");
+    follower.assertNothingSent();
+    assertThat(linearizable).isNotDone();
+    leader.open(9);
+    leader.takeBatch();
+    assertThat(leader.takeRead().getKeys(0).toStringUtf8()).isEqualTo("linearizable");
+  }
+
+  @Test
+  void anOlderServerGetsAStaleScanAndNoOtherRequest() {
+    assertReadsByScan(EPOCH, false);
+  }
+
+  /** The server may yet join another cluster, and only a scan names the expected epoch. */
+  @Test
+  void aServerThatDoesNotKnowItsEpochGetsAStaleScan() {
+    assertReadsByScan(0, true);
+  }
+
+  private void assertReadsByScan(long epoch, boolean servesStaleReads) {
+    connect();
+    var get = get("k");
+    Session server = welcome("h1:1", epoch, servesStaleReads);
+
+    var scan = transport.acceptScan();
+    assertThat(scan.take().getStale()).isTrue();
+    scan.reply(ScanReply.newBuilder().setVersion(STORE_VERSION).setDone(true).build());
+
+    assertThat(result(get).storeVersion()).isEqualTo(STORE_VERSION);
+    server.assertNothingSent();
+  }
+
+  @Test
+  void aGetInFlightFallsBackToAScanIfTheNextServerIsOlder() {
+    connect();
+    var get = get("k");
+    Session first = welcome("h1:1");
+    first.take();
+    first.disconnect();
+    welcome("h2:2", EPOCH, false);
+
+    var scan = transport.acceptScan();
+    scan.reply(ScanReply.newBuilder().setDone(true).build());
+
+    assertThat(scan.endpoint()).hasToString("h2:2");
+    assertThat(result(get).value().found()).isFalse();
+  }
+
+  @Test
+  void anUnavailableServerIsLeftAtOnceAndItsLateResponseIsIgnored() {
+    connect();
+    var get = get("k");
+    Session first = welcome("h1:1");
+    ClientMessage request = first.take();
+    first.reply(Messages.refused(request, Code.UNAVAILABLE));
+    Session second = welcome("h2:2");
+
+    first.reply(Messages.found(request.getStaleRead(), 0, List.of("late")));
+    serve(second);
+
+    assertThat(value(get)).isEqualTo("k");
+    assertThat(first.isCancelled()).isTrue();
+  }
+
+  @Test
+  void anOverloadedServerIsLeftAfterThreeAttempts() {
+    connect();
+    var get = get("k");
+    Session first = welcome("h1:1");
+    for (int attempt = 0; attempt < 3; attempt++) {
+      first.reply(Messages.refused(first.take(), Code.OVERLOADED));
+    }
+
+    serve(welcome("h2:2"));
+
+    assertThat(value(get)).isEqualTo("k");
+  }
+
+  @Test
+  void aServerThatOnlyReportsProgressIsLeft() {
+    builder.tuning(Harness.SILENCE_LONGER_THAN_A_PAUSE).timeout(Duration.ofSeconds(30));
+    connect();
+    var get = get("k");
+    Session first = welcome("h1:1");
+    ServerMessage progress =
+        ServerMessage.newBuilder().setProgress(Progress.getDefaultInstance()).build();
+    await()
+        .until(
+            () -> {
+              first.reply(progress);
+              return first.isCancelled();
+            });
+
+    serve(welcome("h2:2"));
+
+    assertThat(value(get)).isEqualTo("k");
+  }
+
+  @Test
+  void aForbiddenKeyFailsItsGetAndTheServerStaysInUse() {
+    connect();
+    var denied = get("secret");
+    Session server = welcome("h1:1");
+    ServerMessage.Builder reply =
+        Messages.found(server.take().getStaleRead(), 0, List.of()).toBuilder();
+    reply.getReadBuilder().addResults(ReadResult.newBuilder().setDenied(true));
+    server.reply(reply.build());
+    failure(denied, AccessDeniedException.class);
+
+    var allowed = get("k");
+    serve(server);
+
+    assertThat(value(allowed)).isEqualTo("k");
+  }
+
+  @Test
+  void aGetFailsAtItsDeadlineOrWhenItIsInterrupted() {
+    connect();
+    failure(get(kv.withTimeout(Duration.ofMillis(50)), "k"), DeadlineExceededException.class);
+
+    Thread.currentThread().interrupt();
+    assertThatThrownBy(() -> kv.stale().get("k")).isInstanceOf(KvInterruptedException.class);
+    assertThat(Thread.interrupted()).isTrue();
+  }
+
+  /** Without a quorum, writes accumulate up to the limit just when stale reads are needed. */
+  @Test
+  void aGetIsNeitherLimitedByPendingCallsNorReportedToTheListener() {
+    List<CallListener.Kind> reported = new CopyOnWriteArrayList<>();
+    builder.maxPendingOperations(1).callListener((kind, end, nanos) -> reported.add(kind));
+    connect();
+    reported.clear();
+    var pending = kv.async().put("k", "never acknowledged");
+
+    var get = get("k");
+    serve(welcome("h1:1"));
+
+    assertThat(value(get)).isEqualTo("k");
+    assertThat(pending).isNotDone();
+    assertThat(reported).isEmpty();
+  }
+
+  @Test
+  void aPendingGetDoesNotDelayTheClose() {
+    builder.closeTimeout(Duration.ofHours(1)).timeout(Duration.ofHours(1));
+    connect();
+    var get = get("k");
+    Session server = welcome("h1:1");
+    server.take();
+
+    kv.close();
+
+    failure(get, ClientClosedException.class);
+    failure(get("k"), ClientClosedException.class);
+    assertThat(server.isCancelled()).isTrue();
+  }
+}
