@@ -176,7 +176,10 @@ final class ReadPages {
     return result.build();
   }
 
-  /** Lets the client retry if the data was revoked or closed; otherwise closes the stream. */
+  /**
+   * Lets the client retry if the data is unavailable, for example because it was revoked. The
+   * engine itself reports a fault of the disk. Any other failure closes the stream.
+   */
   private void fail(RuntimeException cause) {
     if (cause instanceof StorageException storage && !storage.isCorruption()) {
       LOG.debug("Rejecting a read: {}", cause.getMessage());

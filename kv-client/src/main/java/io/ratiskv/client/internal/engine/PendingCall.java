@@ -67,7 +67,10 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
     return 1;
   }
 
-  /** Returns whether the call is accepted even if the client is overloaded or closing. */
+  /**
+   * Returns whether the call is accepted even if the client is overloaded and, unless it is stale,
+   * while the client is closing.
+   */
   boolean bypassesLimits() {
     return false;
   }
