@@ -73,8 +73,8 @@ public final class PeerRpcType implements RpcType {
 
     /**
      * Prepares the replacement of a member's appender, which has failed. Ratis 3.3.0 would send the
-     * member a snapshot as if it were new, and keep counting the failed appender's progress toward
-     * commits ({@code LeaderStateImpl.restart}).
+     * member a snapshot as if it were new. A leader that is being removed would also keep counting
+     * the failed appender's progress toward commits ({@code LeaderStateImpl.restart}).
      */
     private static void resume(
         RaftServer.Division division, LeaderState state, FollowerInfo member) {

@@ -250,15 +250,19 @@ class RaftRulesTest extends ScriptedLeader {
   }
 
   @Test
-  void aFollowerStillCountsTowardACommitAfterItsAppenderHasFailed() throws Exception {
+  void aMemberIsNotTreatedAsNewAfterItsAppenderHasFailed() throws Exception {
     start(true, 2);
     appendAndAwait(entries(1, 0, 1));
     startElection();
     await().until(n1().getInfo()::isLeaderReady);
     AtomicBoolean hasFailed = new AtomicBoolean();
+    AtomicBoolean isTreatedAsNew = new AtomicBoolean();
     CodeInjectionForTesting.put(
         SEND_REQUEST,
         (server, to, args) -> {
+          if (args[0] instanceof AppendEntriesRequestProto append && append.getInitializing()) {
+            isTreatedAsNew.set(true);
+          }
           if (args[0] instanceof AppendEntriesRequestProto append
               && append.getEntriesCount() > 0
               && append.getServerRequest().getReplyId().toStringUtf8().equals("n2")
@@ -272,6 +276,7 @@ class RaftRulesTest extends ScriptedLeader {
 
     assertThat(write).succeedsWithin(Duration.ofSeconds(10)).matches(RaftClientReply::isSuccess);
     assertThat(hasFailed).isTrue();
+    assertThat(isTreatedAsNew).isFalse();
   }
 
   @ParameterizedTest
