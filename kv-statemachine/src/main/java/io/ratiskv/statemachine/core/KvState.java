@@ -111,8 +111,8 @@ public final class KvState {
       executor.beginEntry(featureLevel, read.getMaxDataBytes(), read.getMaxWork());
       int prefetched = 0;
       for (int i = 0; i < decoded.requests().size(); i++) {
-        if (i == prefetched && store.values() instanceof Layers layers) {
-          prefetched = Prefetch.next(layers, decoded.requests(), i);
+        if (i == prefetched && isOnDisk()) {
+          prefetched = Prefetch.next(store.values(), decoded.requests(), i);
         }
         reply(i, execute(index, decoded.requests().get(i)), listener);
       }
@@ -274,7 +274,7 @@ public final class KvState {
 
   /** Returns whether a disk engine holds the data, so that applying an entry may block on it. */
   public boolean isOnDisk() {
-    return store.values() instanceof Layers;
+    return store.values().isOnDisk();
   }
 
   /** Captures the current values of some keys without blocking. The caller must close it. */

@@ -52,6 +52,11 @@ final class Layers implements Values {
     return new Lookup(current(), base, keys);
   }
 
+  @Override
+  public boolean isOnDisk() {
+    return true;
+  }
+
   private @Nullable RowChange changeOf(Bytes row) {
     return (RowChange) active.get(row);
   }
@@ -76,7 +81,8 @@ final class Layers implements Values {
   }
 
   /** Reads the keys that the trees do not have, and keeps them until the next call or seal. */
-  void prefetch(List<Bytes> keys) {
+  @Override
+  public void prefetch(List<Bytes> keys) {
     fetched = new HashMap<>();
     List<Bytes> rows = new ArrayList<>();
     for (Bytes key : keys) {

@@ -21,13 +21,13 @@ final class Prefetch {
    *
    * @return the position of the first request after {@code from} that is not covered
    */
-  static int next(Layers layers, List<EntryDecoder.Request> requests, int from) {
+  static int next(Values values, List<EntryDecoder.Request> requests, int from) {
     List<Bytes> keys = new ArrayList<>();
     int end = from;
     while (end < requests.size() && keys.size() < KEYS_AT_ONCE) {
       addKeys(requests.get(end++).operations(), keys);
     }
-    layers.prefetch(keys);
+    values.prefetch(keys);
     return end;
   }
 

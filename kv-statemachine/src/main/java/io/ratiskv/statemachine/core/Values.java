@@ -14,6 +14,14 @@ interface Values {
   /** Captures the current values of some keys without blocking. The caller must close it. */
   Lookup lookUp(List<Bytes> keys);
 
+  /** Returns whether a read or a write may block on the disk. Thread-safe. */
+  default boolean isOnDisk() {
+    return false;
+  }
+
+  /** Prepares for reads and writes of these keys, instead of the previous ones. */
+  default void prefetch(List<Bytes> keys) {}
+
   /** Puts a value, and returns the previous one; null if there was none. */
   @Nullable Value put(Bytes key, Value value);
 
