@@ -1,7 +1,7 @@
 package io.ratiskv.ratis.server;
 
 import io.ratiskv.ratis.server.RatisInternals.Call;
-import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.metrics.Timekeeper;
@@ -88,16 +88,38 @@ final class Elections implements Timekeeper {
   /** Returns whether a committed configuration that Ratis has seen since its start lists it. */
   private boolean wasMember() {
     long committed = server.getRaftLog().getLastCommittedIndex();
-    Object manager =
-        RatisInternals.get(RatisInternals.get(server, "state"), "configurationManager");
+    Object manager = configurationManager(server);
     synchronized (manager) {
-      return ((Map<?, ?>) RatisInternals.get(manager, "configurations"))
-          .values().stream()
-              .map(RaftConfiguration.class::cast)
-              .anyMatch(
-                  each ->
-                      each.getLogEntryIndex() <= committed && each.getPeer(server.getId()) != null);
+      return configurations(manager).headMap(committed, true).values().stream()
+          .anyMatch(each -> each.getPeer(server.getId()) != null);
     }
+  }
+
+  /**
+   * Forgets the configurations of a log that a snapshot has replaced, except the current one. They
+   * would count as committed, although another leader may have overwritten their entries.
+   *
+   * @param committed the commit index before the snapshot
+   */
+  static void forgetConfigurationsAfter(long committed, RaftServer.Division server) {
+    Object manager = configurationManager(server);
+    synchronized (manager) {
+      NavigableMap<Long, RaftConfiguration> later =
+          configurations(manager).tailMap(committed, false);
+      while (later.size() > 1) {
+        later.pollFirstEntry();
+      }
+    }
+  }
+
+  private static Object configurationManager(RaftServer.Division server) {
+    return RatisInternals.get(RatisInternals.get(server, "state"), "configurationManager");
+  }
+
+  /** Returns the configurations by log index. The caller must hold the manager's lock. */
+  @SuppressWarnings("unchecked") // The cast matches the declared type of the Ratis field.
+  private static NavigableMap<Long, RaftConfiguration> configurations(Object manager) {
+    return (NavigableMap<Long, RaftConfiguration>) RatisInternals.get(manager, "configurations");
   }
 
   private @Nullable Object step(Object election, Call call) throws Throwable {

@@ -78,6 +78,7 @@ final class SnapshotInstaller {
     }
     truncate(last.getIndex(), server);
     addMembers(request, chunk, server);
+    long committed = log.getLastCommittedIndex();
     InstallSnapshotReplyProto reply;
     try {
       reply = server.getRaftServer().installSnapshot(chunk.build());
@@ -89,6 +90,7 @@ final class SnapshotInstaller {
     }
     if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
       lastInstalled = last;
+      Elections.forgetConfigurationsAfter(committed, server);
       // Ratis has renamed the snapshot's directory into this one.
       Path group = server.getRaftStorage().getStorageDir().getRoot().toPath();
       DurableFiles.forceDirectory(group);

@@ -292,6 +292,29 @@ class RaftRulesTest extends ScriptedLeader {
     assertThat(info.isAlive()).isEqualTo(checked);
   }
 
+  @Test
+  void aJoiningServerKeepsRunningIfASnapshotReplacesTheEntryThatAddsIt() throws Exception {
+    startAsJoiner(true);
+    appendAndAwait(entries(1, 0, 1).addEntries(members(1, "n1", "n2").setTerm(1)));
+    installAndAwait(chunk(true).setLastRaftConfigurationLogEntryProto(members(3, "n2")));
+    appendAndAwait(entries(2, 6, 1).setLeaderCommit(6));
+
+    startElection();
+
+    DivisionInfo info = n1().getInfo();
+    await().until(() -> info.isFollower() || !info.isAlive());
+    assertThat(info.isAlive()).isTrue();
+  }
+
+  private static LogEntryProto.Builder members(long index, String... ids) {
+    LogEntryProto.Builder entry = LogEntryProto.newBuilder().setIndex(index);
+    for (String id : ids) {
+      RaftPeer peer = RaftPeer.newBuilder().setId(id).setAddress("127.0.0.1:1").build();
+      entry.getConfigurationEntryBuilder().addPeers(peer.getRaftPeerProto());
+    }
+    return entry;
+  }
+
   /** Waits until n1's election thread waits for its votes, and returns it. */
   private Thread awaitElectionThread() throws IOException {
     String name = n1().getMemberId().toString();
