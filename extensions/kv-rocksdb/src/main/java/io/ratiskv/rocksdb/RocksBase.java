@@ -19,6 +19,9 @@ import org.rocksdb.Status;
 
 /** A {@link Base} that is a RocksDB snapshot. Each read and each cursor holds a reference to it. */
 final class RocksBase implements Base {
+  /** A bulk cursor buffers this much of each level, and of each file of level 0. */
+  private static final int READAHEAD_BYTES = 512 << 10;
+
   private final RocksDB db;
   private final NativeGuard guard;
 
@@ -62,9 +65,18 @@ final class RocksBase implements Base {
 
   @Override
   public Cursor cursor(byte[] from, byte[] end, boolean descending) {
+    return open(from, end, descending, false);
+  }
+
+  @Override
+  public Cursor bulkCursor(byte[] from, byte[] end) {
+    return open(from, end, false, true);
+  }
+
+  private Cursor open(byte[] from, byte[] end, boolean descending, boolean isBulk) {
     retain();
     try {
-      return guard.call(() -> new RocksCursor(from, end, descending));
+      return guard.call(() -> new RocksCursor(from, end, descending, isBulk));
     } catch (RuntimeException e) {
       release();
       throw e;
@@ -100,13 +112,16 @@ final class RocksBase implements Base {
     private byte[] row = {};
     private byte[] value = {};
 
-    RocksCursor(byte[] from, byte[] end, boolean descending) {
+    RocksCursor(byte[] from, byte[] end, boolean descending, boolean isBulk) {
       this.descending = descending;
       // The bounds keep RocksDB from passing tombstones outside the range.
       Slice lower = new Slice(from);
       Slice upper = new Slice(end);
       ReadOptions bounded = new ReadOptions();
       bounded.setSnapshot(snapshot).setIterateLowerBound(lower).setIterateUpperBound(upper);
+      if (isBulk) {
+        bounded.setReadaheadSize(READAHEAD_BYTES).setFillCache(false);
+      }
       iterator = db.newIterator(bounded);
       guard.register(
           this,

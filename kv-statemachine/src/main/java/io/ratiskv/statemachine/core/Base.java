@@ -26,6 +26,14 @@ public interface Base {
   Cursor cursor(byte[] from, byte[] end, boolean descending);
 
   /**
+   * Like an ascending {@link #cursor}, for megabytes of rows that are read only once. It may read
+   * far ahead, and bypass caches.
+   */
+  default Cursor bulkCursor(byte[] from, byte[] end) {
+    return cursor(from, end, false);
+  }
+
+  /**
    * Reports rows that contradict each other, just as the database reports a wrong checksum. Returns
    * the exception to throw.
    */

@@ -94,7 +94,8 @@ public final class DiskState {
       end = latest.beginExport();
     }
     try {
-      LayerView values = new LayerView(LayerView.NO_CHANGES, LayerView.NO_CHANGES, latest);
+      LayerView values =
+          new LayerView(LayerView.NO_CHANGES, LayerView.NO_CHANGES, new SequentialBase(latest));
       return new SnapshotExport(MetaRow.read(latest).view(latest, values), end);
     } catch (IOException | RuntimeException e) {
       end.run();

@@ -83,6 +83,11 @@ final class RevocableBase implements Base {
   }
 
   @Override
+  public Cursor bulkCursor(byte[] from, byte[] end) {
+    return readable().bulkCursor(from, end);
+  }
+
+  @Override
   public StorageException corrupt(String fault) {
     return base.corrupt(fault);
   }

@@ -14,7 +14,7 @@ import java.util.Objects;
  */
 public final class SnapshotExport extends InputStream {
   /** After this many bytes, the walk releases the files that compactions have replaced. */
-  private static final int BYTES_PER_PAUSE = 4 << 20;
+  private static final int BYTES_PER_PAUSE = 16 << 20;
 
   private final SnapshotSummary summary;
   private final ByteArrayOutputStream written = new ByteArrayOutputStream();
