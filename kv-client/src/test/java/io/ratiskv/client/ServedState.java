@@ -61,7 +61,7 @@ final class ServedState {
       case READ -> {
         return read(message.getRead());
       }
-      case HELLO, KIND_NOT_SET -> {
+      case HELLO, STALE_READ, KIND_NOT_SET -> {
         return List.of();
       }
     }
