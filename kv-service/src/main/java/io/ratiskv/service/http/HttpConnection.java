@@ -68,6 +68,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   /** The memory for the request's body, if that is large; released with the permit. */
   private UploadMemory.@Nullable Reservation upload;
 
+  /** Cancelled with the permit, because it would keep the body of a closed connection. */
+  private @Nullable Future<?> uploadDeadline;
+
   HttpConnection(HttpServer server, Channel channel) {
     this.server = server;
     this.channel = channel;
@@ -193,7 +196,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             channel.config().setAutoRead(true);
           }
         };
-    channel.eventLoop().schedule(giveUp, server.uploads.maxWait.toNanos(), NANOSECONDS);
+    uploadDeadline =
+        channel.eventLoop().schedule(giveUp, server.uploads.maxWait.toNanos(), NANOSECONDS);
   }
 
   /** Continues with a body that has waited for memory. The wait does not count as idle time. */
@@ -268,6 +272,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (hasPermit) {
       hasPermit = false;
       server.permits.release();
+      if (uploadDeadline != null) {
+        uploadDeadline.cancel(false);
+      }
       if (upload != null) {
         upload.release();
         upload = null;

@@ -59,6 +59,10 @@ public final class SnapshotExport extends InputStream {
     if (unread.hasRemaining()) {
       return true;
     }
+    if (walk.isRevoked()) {
+      // Open cursors would keep the data. The next step fails instead.
+      walk.pause();
+    }
     while (written.size() == 0 && !isComplete) {
       if (sessions.hasNext()) {
         writer.nextSession(sessions);

@@ -70,6 +70,23 @@ class OldBasesTest {
   }
 
   @Test
+  void anExportThatIsRevokedHalfwayClosesItsCursorsAtItsNextSection() throws IOException {
+    for (String key : List.of("b", "c", "d")) {
+      client.send(put(key, "x".repeat(SnapshotFormat.SECTION_BYTES)));
+    }
+    overwrite("1");
+    try (SnapshotExport export = disk.export()) {
+      assertThat(export.readNBytes(SnapshotFormat.SECTION_BYTES)).isNotEmpty();
+      overwrite("2");
+
+      disk.limitPinned(0);
+
+      assertThatThrownBy(export::readAllBytes).isInstanceOf(StorageException.class);
+      assertThat(replica.database().openCursors).isZero();
+    }
+  }
+
+  @Test
   void aRevokedExportFailsInsteadOfEndingEarly() throws IOException {
     try (SnapshotExport export = disk.export()) {
       overwrite("1");
