@@ -117,6 +117,18 @@ class DiskStateTest {
   }
 
   @Test
+  void aLateTtlDoesNotHideEarlierOnesThatTheIndexHasNotCached() {
+    int keys = DiskExpiryIndex.MAX_CACHED_DEADLINES + 10;
+    sendEach(keys, i -> put(job(i), ""));
+    sendEach(keys, i -> Leases.expire(job(i), 1_000 + i));
+    client.send(delete(job(0)), put("late", ""), Leases.expire("late", 100_000));
+
+    disk.replica().tick(state.timeMillis() + 50_000);
+
+    assertThat(state.keys()).isOne();
+  }
+
+  @Test
   void sessionsWithLargeRepliesAreSealedInSeveralRowsAndExportedUnchanged() throws IOException {
     client.send(put("a", "x".repeat(50_000)));
     for (int i = 0; i < 12; i++) {
@@ -165,6 +177,18 @@ class DiskStateTest {
     seal.finish();
     assertThat(Stream.of("a", "b", "c").map(disk.replica()::value))
         .containsExactly("old+", "absent", "new");
+  }
+
+  @Test
+  void aWriteDuringASealSeesTheChangeThatIsBeingSealed() throws IOException {
+    client.send(put("a", "old"));
+    disk.seal();
+    client.send(put("a", "sealed"));
+    var unused = disk.beginSeal();
+
+    client.send(append("a", "+"));
+
+    assertThat(disk.replica().value("a")).isEqualTo("sealed+");
   }
 
   @Test
