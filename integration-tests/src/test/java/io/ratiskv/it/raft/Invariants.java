@@ -2,6 +2,7 @@ package io.ratiskv.it.raft;
 
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -45,6 +46,7 @@ final class Invariants {
 
   private final Lineage lineage = new Lineage();
   private final NavigableMap<Long, Leader> leaders = new TreeMap<>();
+  private final Set<Long> termsWithEntries = new HashSet<>();
   private final Map<Ballot, String> votes = new HashMap<>();
   private final NavigableMap<TermIndex, Members> configurations = new TreeMap<>();
 
@@ -90,6 +92,19 @@ final class Invariants {
     checkComplete(term, committedBy(term - 1));
   }
 
+  /**
+   * Forgets the elections that a server won after the term in which it restarts. It syncs its own
+   * vote after it has won, so a crash may lose that vote, but only before the term's first entry.
+   */
+  synchronized void restartedInTerm(String server, long term) {
+    for (long won : List.copyOf(leaders.keySet())) {
+      if (won > term && leaders.get(won).id().equals(server) && !termsWithEntries.contains(won)) {
+        leaders.remove(won);
+        votes.remove(new Ballot(server, won));
+      }
+    }
+  }
+
   private void checkComplete(long term, TermIndex entry) {
     Leader leader = leaders.get(term);
     check(
@@ -102,6 +117,7 @@ final class Invariants {
 
   /** Logs with the same index and term are equal up to there, and only a leader creates entries. */
   synchronized void appended(String server, TermIndex previous, TermIndex entry, int hash) {
+    termsWithEntries.add(entry.getTerm());
     Leader leader = leaders.get(entry.getTerm());
     check(
         lineage.isKnown(entry) || (leader != null && leader.id().equals(server)),

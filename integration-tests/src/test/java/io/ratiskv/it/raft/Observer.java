@@ -122,6 +122,7 @@ final class Observer {
     synchronized (raft) {
       trace.add(node.id, "has started in term " + node.term() + " with " + node.lastEntry());
       checkLog(node);
+      invariants.restartedInTerm(node.id, node.term());
       invariants.restarted(node.id, node.snapshot(), node.lastEntry());
       checkMembers(node);
     }
