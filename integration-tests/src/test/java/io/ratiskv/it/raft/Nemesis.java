@@ -189,7 +189,7 @@ final class Nemesis implements AutoCloseable {
     scheduler.disconnect(node);
   }
 
-  /** Partitions a server in both directions or in one, in place of any earlier partition. */
+  /** Partitions a server in both directions or in one. Replaces any earlier partition. */
   private void isolate(Node node) {
     int directions = random.nextInt(6);
     scheduler.cut.clear();
