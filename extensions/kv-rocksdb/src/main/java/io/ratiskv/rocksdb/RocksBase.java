@@ -3,6 +3,7 @@ package io.ratiskv.rocksdb;
 import io.ratiskv.statemachine.core.Base;
 import io.ratiskv.statemachine.core.StorageException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -21,6 +22,9 @@ import org.rocksdb.Status;
 final class RocksBase implements Base {
   /** A bulk cursor buffers this much of each level, and of each file of level 0. */
   private static final int READAHEAD_BYTES = 512 << 10;
+
+  /** Enough for any row with an inline value. */
+  private static final int SHORT_BYTES = 512;
 
   private final RocksDB db;
   private final NativeGuard guard;
@@ -107,13 +111,20 @@ final class RocksBase implements Base {
   private final class RocksCursor implements Cursor {
     private final RocksIterator iterator;
     private final boolean descending;
+    private final boolean isBulk;
+
+    /** Receives short rows and values, because JNI is slow to allocate an array. */
+    private final byte[] buffer = new byte[SHORT_BYTES];
+
     private boolean hasStarted;
+    private boolean isAtRow;
     private boolean isClosed;
     private byte[] row = {};
     private byte[] value = {};
 
     RocksCursor(byte[] from, byte[] end, boolean descending, boolean isBulk) {
       this.descending = descending;
+      this.isBulk = isBulk;
       // The bounds keep RocksDB from passing tombstones outside the range.
       Slice lower = new Slice(from);
       Slice upper = new Slice(end);
@@ -142,11 +153,13 @@ final class RocksBase implements Base {
     }
 
     private boolean advance() throws RocksDBException {
-      if (hasStarted && !iterator.isValid()) {
+      if (hasStarted && !isAtRow) {
         throw new IllegalStateException("the cursor has ended or failed");
       }
-      // The level is per thread, and enables the count in tombstones().
-      db.setPerfLevel(PerfLevel.ENABLE_COUNT);
+      if (!isBulk) {
+        // The level is per thread, and enables the count in tombstones().
+        db.setPerfLevel(PerfLevel.ENABLE_COUNT);
+      }
       if (hasStarted && descending) {
         iterator.prev();
       } else if (hasStarted) {
@@ -157,13 +170,16 @@ final class RocksBase implements Base {
         iterator.seekToFirst();
       }
       hasStarted = true;
-      if (!iterator.isValid()) {
+      isAtRow = iterator.isValid();
+      if (!isAtRow) {
         // After a failed read, the iterator looks as if it had ended.
         iterator.status();
         return false;
       }
-      row = iterator.key();
-      value = iterator.value();
+      int length = iterator.key(buffer);
+      row = length > SHORT_BYTES ? iterator.key() : Arrays.copyOf(buffer, length);
+      length = iterator.value(buffer);
+      value = length > SHORT_BYTES ? iterator.value() : Arrays.copyOf(buffer, length);
       return true;
     }
 

@@ -1,8 +1,10 @@
 package io.ratiskv.rocksdb;
 
 import io.ratiskv.statemachine.core.Database;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import org.rocksdb.DirectSlice;
 import org.rocksdb.EnvOptions;
 import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.RocksDB;
@@ -13,6 +15,24 @@ final class RocksLoader implements Database.Loader {
   /** A file is ingested once it has this many bytes before compression. */
   private static final long FILE_BYTES = 64 << 20;
 
+  /** The longest row or value that passes through a {@link NativeBytes}. */
+  private static final int SHORT_BYTES = 512;
+
+  /** Passes bytes to RocksDB without JNI's access to arrays, which is a quarter of an import. */
+  private static final class NativeBytes {
+    private final ByteBuffer buffer = ByteBuffer.allocateDirect(SHORT_BYTES);
+    private final DirectSlice slice = new DirectSlice(buffer, SHORT_BYTES);
+
+    /** Returns a copy that is valid until the next call. */
+    DirectSlice of(byte[] bytes) {
+      buffer.put(0, bytes);
+      slice.setLength(bytes.length);
+      return slice;
+    }
+  }
+
+  private final NativeBytes shortRow = new NativeBytes();
+  private final NativeBytes shortValue = new NativeBytes();
   private final RocksDB db;
   private final NativeGuard guard;
   private final String file;
@@ -33,6 +53,8 @@ final class RocksLoader implements Database.Loader {
         () -> {
           writer.close();
           environment.close();
+          shortRow.slice.close();
+          shortValue.slice.close();
         });
   }
 
@@ -43,7 +65,11 @@ final class RocksLoader implements Database.Loader {
           if (bytes == 0) {
             writer.open(file);
           }
-          writer.put(row, value);
+          if (row.length > SHORT_BYTES || value.length > SHORT_BYTES) {
+            writer.put(row, value);
+          } else {
+            writer.put(shortRow.of(row), shortValue.of(value));
+          }
         });
     bytes += row.length + value.length;
     if (bytes >= FILE_BYTES) {

@@ -99,7 +99,7 @@ final class RocksSettings implements AutoCloseable {
                 // Index keys share their common prefix, as the keys of a data block do.
                 .setIndexBlockRestartInterval(16)
                 // A long value starts a new block, so that reading its neighbour does not read it.
-                .setBlockSizeDeviation(99));
+                .setBlockSizeDeviation(94));
   }
 
   /**

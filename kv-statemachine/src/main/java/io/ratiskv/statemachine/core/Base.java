@@ -27,7 +27,7 @@ public interface Base {
 
   /**
    * Like an ascending {@link #cursor}, for megabytes of rows that are read only once. It may read
-   * far ahead, and bypass caches.
+   * far ahead, bypass caches, and not count tombstones.
    */
   default Cursor bulkCursor(byte[] from, byte[] end) {
     return cursor(from, end, false);

@@ -24,6 +24,9 @@ final class SnapshotWriter {
 
   private final CodedOutputStream expiries = CodedOutputStream.newInstance(expiryContent);
 
+  /** The total of {@link #items} before the current section. Both may overflow. */
+  private int sectionStart;
+
   /** The number of entries in the current section. */
   private int entries;
 
@@ -153,9 +156,8 @@ final class SnapshotWriter {
     }
   }
 
-  private boolean isFull() throws IOException {
-    items.flush();
-    return content.size() >= SnapshotFormat.SECTION_BYTES;
+  private boolean isFull() {
+    return items.getTotalBytesWritten() - sectionStart >= SnapshotFormat.SECTION_BYTES;
   }
 
   private void endSectionIfFull(byte type) throws IOException {
@@ -166,6 +168,7 @@ final class SnapshotWriter {
 
   private void endSection(byte type) throws IOException {
     items.flush();
+    sectionStart = items.getTotalBytesWritten();
     if (content.size() > 0) {
       section(type, content.toByteArray());
       content.reset();

@@ -269,7 +269,10 @@ public class Value extends RadixTree.Branch {
 
   /** Returns the bytes after the stored ones, without copying them. */
   ByteString heapPart() {
-    Chunks all = chunks();
+    if (chunks == null) {
+      return UnsafeByteOperations.unsafeWrap(last);
+    }
+    Chunks all = chunks;
     ByteString joined = ByteString.EMPTY;
     for (byte[] chunk : all.full) {
       joined = joined.concat(UnsafeByteOperations.unsafeWrap(chunk));
