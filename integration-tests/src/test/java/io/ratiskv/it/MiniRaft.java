@@ -3,7 +3,7 @@ package io.ratiskv.it;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
-import io.ratiskv.ratis.server.RaftPorts;
+import io.ratiskv.ratis.server.transport.RaftPorts;
 import io.ratiskv.service.config.Member;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;

@@ -3,8 +3,8 @@ package io.ratiskv.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.ServerMessage;
-import io.ratiskv.statemachine.core.Bytes;
-import io.ratiskv.statemachine.core.Value;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.testing.OnRequest;
 import java.io.IOException;
 import java.time.Duration;

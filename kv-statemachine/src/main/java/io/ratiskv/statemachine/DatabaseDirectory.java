@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.DatabaseProvider.Mode;
-import io.ratiskv.statemachine.core.Database;
-import io.ratiskv.statemachine.core.DiskState;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.SnapshotExport;
-import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.SnapshotSummary;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.Database;
+import io.ratiskv.statemachine.core.database.StorageException;
+import io.ratiskv.statemachine.core.disk.DiskState;
+import io.ratiskv.statemachine.core.snapshot.SnapshotExport;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;

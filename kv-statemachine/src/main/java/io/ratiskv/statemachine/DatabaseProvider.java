@@ -1,7 +1,7 @@
 package io.ratiskv.statemachine;
 
-import io.ratiskv.statemachine.core.Database;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.Database;
+import io.ratiskv.statemachine.core.database.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ServiceLoader;

@@ -4,12 +4,12 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.statemachine.DatabaseDirectory.Opened;
 import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
-import io.ratiskv.statemachine.core.Database;
-import io.ratiskv.statemachine.core.DiskState;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.SnapshotExport;
-import io.ratiskv.statemachine.core.SnapshotReader;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.Database;
+import io.ratiskv.statemachine.core.database.StorageException;
+import io.ratiskv.statemachine.core.disk.DiskState;
+import io.ratiskv.statemachine.core.snapshot.SnapshotExport;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

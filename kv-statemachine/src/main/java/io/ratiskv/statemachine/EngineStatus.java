@@ -1,6 +1,6 @@
 package io.ratiskv.statemachine;
 
-import io.ratiskv.statemachine.core.Database;
+import io.ratiskv.statemachine.core.database.Database;
 
 /**
  * The state of a server's storage engine. The counters are 0 for the memory engine.

@@ -1,7 +1,7 @@
 package io.ratiskv.statemachine;
 
-import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.BufferedInputStream;
 import java.io.FilterInputStream;
 import java.io.FilterOutputStream;

@@ -2,10 +2,10 @@ package io.ratiskv.statemachine;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
-import io.ratiskv.statemachine.core.Database;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.SnapshotView;
+import io.ratiskv.statemachine.core.database.Database;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

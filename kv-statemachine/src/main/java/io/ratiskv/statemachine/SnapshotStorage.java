@@ -2,7 +2,7 @@ package io.ratiskv.statemachine;
 
 import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;

@@ -1,8 +1,8 @@
 package io.ratiskv.statemachine;
 
-import io.ratiskv.statemachine.core.Database;
-import io.ratiskv.statemachine.core.DiskState;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.Database;
+import io.ratiskv.statemachine.core.database.StorageException;
+import io.ratiskv.statemachine.core.disk.DiskState;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Lock;
 import java.util.function.Supplier;

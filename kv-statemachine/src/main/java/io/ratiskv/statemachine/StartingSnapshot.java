@@ -1,7 +1,7 @@
 package io.ratiskv.statemachine;
 
-import io.ratiskv.statemachine.core.CorruptSnapshotException;
-import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import io.ratiskv.protocol.v1.OpenSession;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Reply;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.StorageException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

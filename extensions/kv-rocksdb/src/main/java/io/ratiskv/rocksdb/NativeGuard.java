@@ -1,6 +1,6 @@
 package io.ratiskv.rocksdb;
 
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.StorageException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,7 +1,7 @@
 package io.ratiskv.rocksdb;
 
-import io.ratiskv.statemachine.core.Base;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.Base;
+import io.ratiskv.statemachine.core.database.StorageException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.ratiskv.rocksdb;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.ratiskv.statemachine.DatabaseProvider.Mode;
-import io.ratiskv.statemachine.core.Base;
-import io.ratiskv.statemachine.core.Database;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.Base;
+import io.ratiskv.statemachine.core.database.Database;
+import io.ratiskv.statemachine.core.database.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

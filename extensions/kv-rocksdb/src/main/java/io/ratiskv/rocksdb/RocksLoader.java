@@ -1,6 +1,6 @@
 package io.ratiskv.rocksdb;
 
-import io.ratiskv.statemachine.core.Database;
+import io.ratiskv.statemachine.core.database.Database;
 import java.nio.file.Path;
 import java.util.List;
 import org.rocksdb.EnvOptions;

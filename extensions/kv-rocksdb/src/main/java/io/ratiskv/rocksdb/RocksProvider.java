@@ -1,8 +1,8 @@
 package io.ratiskv.rocksdb;
 
 import io.ratiskv.statemachine.DatabaseProvider;
-import io.ratiskv.statemachine.core.Database;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.Database;
+import io.ratiskv.statemachine.core.database.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.ratiskv.rocksdb;
 
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.statemachine.DatabaseProvider;
 import io.ratiskv.statemachine.DatabaseProvider.Mode;
-import io.ratiskv.statemachine.core.Base;
-import io.ratiskv.statemachine.core.Database;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.Base;
+import io.ratiskv.statemachine.core.database.Database;
+import io.ratiskv.statemachine.core.database.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.statemachine.core.Bytes;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.testing.Slow;
 import java.io.File;
 import java.io.IOException;

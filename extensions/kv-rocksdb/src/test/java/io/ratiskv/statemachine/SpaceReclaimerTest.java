@@ -2,11 +2,11 @@ package io.ratiskv.statemachine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.statemachine.core.Bytes;
-import io.ratiskv.statemachine.core.DiskState;
-import io.ratiskv.statemachine.core.KeyRange;
-import io.ratiskv.statemachine.core.KeyWalk;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.disk.DiskState;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.map.KeyWalk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.locks.ReentrantLock;

@@ -17,7 +17,7 @@ import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.StorageConfig.Engine;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;

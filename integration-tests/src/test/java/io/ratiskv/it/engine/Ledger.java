@@ -9,10 +9,10 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.ratis.storage.OfflineData;
-import io.ratiskv.statemachine.core.Bytes;
-import io.ratiskv.statemachine.core.KeyWalk;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.KeyWalk;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -111,7 +111,7 @@ final class Ledger {
       offline.state().writeTo(out);
       KvState state = SnapshotReader.read(file).state();
       Map<String, String> found = new TreeMap<>();
-      var all = new io.ratiskv.statemachine.core.KeyRange(Bytes.utf8(""), Bytes.utf8(""));
+      var all = new io.ratiskv.statemachine.core.map.KeyRange(Bytes.utf8(""), Bytes.utf8(""));
       try (KeyWalk walk = state.walk(all, false)) {
         while (walk.next()) {
           found.put(

@@ -3,6 +3,8 @@ package io.ratiskv.ratis.server;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.PortTls;
 import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.ratis.server.settings.RaftSettings;
+import io.ratiskv.ratis.server.transport.PeerInterceptor;
 import io.ratiskv.ratis.storage.Incarnation;
 import java.io.IOException;
 import java.io.InterruptedIOException;

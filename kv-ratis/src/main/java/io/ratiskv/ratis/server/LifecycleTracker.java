@@ -1,6 +1,7 @@
 package io.ratiskv.ratis.server;
 
 import io.ratiskv.ratis.Lifecycle;
+import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.KvStateMachine;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;

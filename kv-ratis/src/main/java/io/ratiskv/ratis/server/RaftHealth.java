@@ -1,5 +1,9 @@
 package io.ratiskv.ratis.server;
 
+import io.ratiskv.ratis.server.replication.PeerLink;
+import io.ratiskv.ratis.server.settings.Timeouts;
+import io.ratiskv.ratis.server.transport.PeerRpcType;
+import io.ratiskv.ratis.server.transport.RaftPorts;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;

@@ -7,6 +7,7 @@ import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.Lifecycle;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.Raft;
+import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.EngineStatus;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.KvStateMachine;

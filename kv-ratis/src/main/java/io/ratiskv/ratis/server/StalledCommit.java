@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server;
 
+import io.ratiskv.ratis.server.settings.Timeouts;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
 

@@ -3,6 +3,7 @@ package io.ratiskv.ratis.server;
 import io.ratiskv.protocol.HostNames;
 import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Waiting;
+import io.ratiskv.ratis.server.election.FastFailover;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -86,7 +87,7 @@ public final class UnreachablePeers {
    *
    * @throws ConnectException if the connection is refused
    */
-  static void connect(RaftPeer peer, int timeoutMillis) throws IOException {
+  public static void connect(RaftPeer peer, int timeoutMillis) throws IOException {
     try (Socket socket = new Socket(Proxy.NO_PROXY)) {
       socket.connect(HostNames.addresses(peer.getAddress()).get(0), timeoutMillis);
     }

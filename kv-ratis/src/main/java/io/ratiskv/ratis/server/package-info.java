@@ -1,6 +1,8 @@
 /**
- * Runs a Ratis server: its settings, its ports, and the workarounds that {@code
- * docs/ratis-notes.md} lists. Start at {@link io.ratiskv.ratis.server.RatisServer}.
+ * A running Ratis server, as the service uses it. {@link io.ratiskv.ratis.server.RatisServer}
+ * starts it, and {@link io.ratiskv.ratis.server.RatisRaft} adapts it.
+ *
+ * <p>The subpackages hold, by topic, the workarounds that {@code docs/ratis-notes.md} lists.
  */
 @NullMarked
 package io.ratiskv.ratis.server;

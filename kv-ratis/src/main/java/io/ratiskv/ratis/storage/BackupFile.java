@@ -24,8 +24,8 @@ public final class BackupFile {
    *
    * @return a summary of the backup
    * @throws FileAlreadyExistsException if the file exists; it isn't changed
-   * @throws io.ratiskv.statemachine.core.CorruptSnapshotException if the content isn't an intact
-   *     snapshot
+   * @throws io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException if the content isn't an
+   *     intact snapshot
    * @throws IOException thrown by {@code content}, or if the file can't be written
    */
   public static SnapshotSummary write(Path file, DurableFiles.Content content) throws IOException {

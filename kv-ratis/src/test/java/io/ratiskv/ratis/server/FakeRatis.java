@@ -13,9 +13,9 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 
 /** A Ratis server whose methods the test stubs by name. */
-final class FakeRatis extends Stubs<FakeRatis> {
+public final class FakeRatis extends Stubs<FakeRatis> {
   /** Creates a follower that knows no leader and is the only member. */
-  FakeRatis(String id) {
+  public FakeRatis(String id) {
     answer(
         "getMemberId", RaftGroupMemberId.valueOf(RaftPeerId.valueOf(id), RaftGroupId.randomId()));
     answer("getId", RaftPeerId.valueOf(id));
@@ -32,7 +32,7 @@ final class FakeRatis extends Stubs<FakeRatis> {
     return this;
   }
 
-  FakeRatis members(RaftPeer... members) {
+  public FakeRatis members(RaftPeer... members) {
     answer(
         "getPeer",
         id -> Stream.of(members).filter(each -> each.getId().equals(id)).findAny().orElse(null));
@@ -43,7 +43,7 @@ final class FakeRatis extends Stubs<FakeRatis> {
     return new RatisRaft(division());
   }
 
-  RaftServer.Division division() {
+  public RaftServer.Division division() {
     return stub(RaftServer.Division.class);
   }
 

@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.ratis.server.replication.PeerLink;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.ratis.server.settings.RaftSettings;
+import io.ratiskv.ratis.server.transport.RaftPorts;
 import io.ratiskv.statemachine.PendingTruncations;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,7 +48,7 @@ import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 
 /** Real Ratis servers n1, n2, n3 in this JVM, with a state machine that keeps nothing. */
-final class RaftServers implements AutoCloseable {
+public final class RaftServers implements AutoCloseable {
   /** The count that starts only n1, without a configuration. */
   static final int JOINER = -1;
 
@@ -112,14 +114,14 @@ final class RaftServers implements AutoCloseable {
    *
    * @param checked whether their ports have our interceptors; if not, they are stock Ratis
    */
-  static RaftServers start(
+  public static RaftServers start(
       Path directory, int count, boolean checked, Consumer<RaftProperties> settings)
       throws IOException {
     return start(directory, count, checked, settings, EmptyStateMachine::new);
   }
 
   /** Starts servers with custom state machines. */
-  static RaftServers start(
+  public static RaftServers start(
       Path directory,
       int count,
       boolean checked,
@@ -164,7 +166,7 @@ final class RaftServers implements AutoCloseable {
   }
 
   /** Stalls a server's log worker in each truncation until the latch is released. */
-  static void stallTruncations(RaftServer.Division server, CountDownLatch disk) {
+  public static void stallTruncations(RaftServer.Division server, CountDownLatch disk) {
     ((EmptyStateMachine) server.getStateMachine()).disk = disk;
   }
 
@@ -173,30 +175,30 @@ final class RaftServers implements AutoCloseable {
     ((EmptyStateMachine) server.getStateMachine()).hiddenFor.set(times);
   }
 
-  static TimeDuration millis(long count) {
+  public static TimeDuration millis(long count) {
     return TimeDuration.valueOf(count, TimeUnit.MILLISECONDS);
   }
 
-  RaftGroupId groupId() {
+  public RaftGroupId groupId() {
     return id;
   }
 
   /** Returns the running servers. */
-  List<RaftServer> running() {
+  public List<RaftServer> running() {
     return List.copyOf(servers);
   }
 
-  RaftServer.Division division(RaftServer server) throws IOException {
+  public RaftServer.Division division(RaftServer server) throws IOException {
     return server.getDivision(id);
   }
 
-  void end(RaftServer server) throws IOException {
+  public void end(RaftServer server) throws IOException {
     servers.remove(server);
     server.close();
   }
 
   /** Waits until all running servers agree on a leader, and that leader is ready. */
-  RaftServer awaitLeader(Duration atMost) {
+  public RaftServer awaitLeader(Duration atMost) {
     RaftPeerId leader =
         await().atMost(atMost).until(this::leader, Optional::isPresent).orElseThrow();
     return servers.stream().filter(each -> each.getId().equals(leader)).findAny().orElseThrow();

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A fixture with the real follower n1, whose timers never fire. The test acts as the leader n2. */
-abstract class ScriptedLeader {
+public abstract class ScriptedLeader {
   private static final String LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
 
   static final String SEND_REQUEST = GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST;
@@ -56,12 +56,12 @@ abstract class ScriptedLeader {
 
   @TempDir Path directory;
 
-  final CountDownLatch disk = new CountDownLatch(1);
+  public final CountDownLatch disk = new CountDownLatch(1);
   final BlockingQueue<Object> replies = new LinkedBlockingQueue<>();
-  RaftServers servers;
-  ManagedChannel channel;
+  public RaftServers servers;
+  public ManagedChannel channel;
 
-  void start(boolean checked) throws IOException {
+  public void start(boolean checked) throws IOException {
     start(checked, 1);
   }
 
@@ -71,12 +71,12 @@ abstract class ScriptedLeader {
   }
 
   /** Starts n1 with our workarounds and this state machine. */
-  void start(StateMachine machine) throws IOException {
+  public void start(StateMachine machine) throws IOException {
     servers = RaftServers.start(directory, 1, true, ScriptedLeader::neverTimeOut, () -> machine);
     connect();
   }
 
-  void start(boolean checked, int count) throws IOException {
+  public void start(boolean checked, int count) throws IOException {
     servers = RaftServers.start(directory, count, checked, ScriptedLeader::neverTimeOut);
     connect();
   }
@@ -103,7 +103,7 @@ abstract class ScriptedLeader {
     servers.close();
   }
 
-  void stallDisk() {
+  public void stallDisk() {
     CodeInjectionForTesting.put(
         LOG_WORKER,
         (server, from, args) -> {
@@ -116,7 +116,7 @@ abstract class ScriptedLeader {
         });
   }
 
-  RaftRpcRequestProto to(String server) {
+  public RaftRpcRequestProto to(String server) {
     return RaftRpcRequestProto.newBuilder()
         .setRequestorId(ByteString.copyFromUtf8("n2"))
         .setReplyId(ByteString.copyFromUtf8(server))
@@ -125,7 +125,7 @@ abstract class ScriptedLeader {
         .build();
   }
 
-  <A> StreamObserver<A> observer(Function<A, Object> result) {
+  public <A> StreamObserver<A> observer(Function<A, Object> result) {
     return new StreamObserver<>() {
       @Override
       public void onNext(A reply) {
@@ -143,11 +143,11 @@ abstract class ScriptedLeader {
   }
 
   /** Sends the first entry of the log on a new stream. */
-  void append() {
+  public void append() {
     append(1);
   }
 
-  void append(long term) {
+  public void append(long term) {
     append(term, 1);
   }
 
@@ -190,12 +190,12 @@ abstract class ScriptedLeader {
         .build();
   }
 
-  RaftServer.Division n1() throws IOException {
+  public RaftServer.Division n1() throws IOException {
     return servers.division(servers.running().get(0));
   }
 
   /** Makes n1 a candidate, as a leadership transfer does. */
-  void startElection() throws IOException {
+  public void startElection() throws IOException {
     TermIndex last = requireNonNull(n1().getRaftLog().getLastEntryTermIndex());
     TermIndex leaders = TermIndex.valueOf(n1().getInfo().getCurrentTerm(), last.getIndex());
     assertThat(last).as("Ratis takes the leader's term from its last entry").isEqualTo(leaders);
@@ -224,14 +224,14 @@ abstract class ScriptedLeader {
     return released;
   }
 
-  void send(AppendEntriesRequestProto.Builder request) {
+  public void send(AppendEntriesRequestProto.Builder request) {
     RaftServerProtocolServiceGrpc.newStub(channel)
         .appendEntries(observer(AppendEntriesReplyProto::getResult))
         .onNext(request.setServerRequest(to("n1")).build());
   }
 
   /** Replaces five entries on n1's disk with one of term 2. The truncation waits for the disk. */
-  RaftServer.Division replaceEntriesWhileTheDiskHangs() throws Exception {
+  public RaftServer.Division replaceEntriesWhileTheDiskHangs() throws Exception {
     RaftServer.Division n1 = servers.division(servers.running().get(0));
     append(1, 5);
     assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
@@ -242,7 +242,7 @@ abstract class ScriptedLeader {
   }
 
   /** Sends the first entry, and resends it while the first copy is waiting for the disk. */
-  void appendAndResend() throws IOException {
+  public void appendAndResend() throws IOException {
     RaftLog log = servers.division(servers.running().get(0)).getRaftLog();
     append();
     await().until(() -> log.getNextIndex() == 1);
@@ -257,11 +257,11 @@ abstract class ScriptedLeader {
     var unused = install(true);
   }
 
-  StreamObserver<InstallSnapshotRequestProto> install(boolean isLastChunk) {
+  public StreamObserver<InstallSnapshotRequestProto> install(boolean isLastChunk) {
     return send(chunk(isLastChunk));
   }
 
-  InstallSnapshotRequestProto.Builder chunk(boolean isLast) {
+  public InstallSnapshotRequestProto.Builder chunk(boolean isLast) {
     return InstallSnapshotRequestProto.newBuilder()
         .setServerRequest(to("n1"))
         .setLeaderTerm(2)
@@ -272,7 +272,8 @@ abstract class ScriptedLeader {
                 .setDone(isLast));
   }
 
-  StreamObserver<InstallSnapshotRequestProto> send(InstallSnapshotRequestProto.Builder chunk) {
+  public StreamObserver<InstallSnapshotRequestProto> send(
+      InstallSnapshotRequestProto.Builder chunk) {
     var stream =
         RaftServerProtocolServiceGrpc.newStub(channel)
             .installSnapshot(observer(InstallSnapshotReplyProto::getResult));
@@ -280,11 +281,11 @@ abstract class ScriptedLeader {
     return stream;
   }
 
-  Object reply() throws InterruptedException {
+  public Object reply() throws InterruptedException {
     return replies.poll(10, TimeUnit.SECONDS);
   }
 
-  boolean votesFor(String candidate, long term, long lastIndex) {
+  public boolean votesFor(String candidate, long term, long lastIndex) {
     return RaftServerProtocolServiceGrpc.newBlockingStub(channel)
         .requestVote(
             RequestVoteRequestProto.newBuilder()

@@ -3,8 +3,8 @@ package io.ratiskv.ratis.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ratiskv.statemachine.core.CorruptSnapshotException;
-import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -4,11 +4,11 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Entry;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
-import io.ratiskv.statemachine.core.Bytes;
-import io.ratiskv.statemachine.core.KeyRange;
-import io.ratiskv.statemachine.core.KeyWalk;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.Value;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.map.KeyWalk;
+import io.ratiskv.statemachine.core.map.Value;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 

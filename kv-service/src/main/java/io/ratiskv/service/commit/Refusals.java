@@ -3,7 +3,7 @@ package io.ratiskv.service.commit;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.ratis.ServerIdentity;
-import io.ratiskv.statemachine.core.MalformedException;
+import io.ratiskv.statemachine.core.decode.MalformedException;
 import org.jspecify.annotations.Nullable;
 
 /** Creates refusals (error responses). Messages are for people; programs use code and numbers. */

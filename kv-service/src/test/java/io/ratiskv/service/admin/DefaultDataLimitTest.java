@@ -7,7 +7,7 @@ import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.monitor.DiskUsage;
 import io.ratiskv.statemachine.EngineStatus;
 import io.ratiskv.statemachine.StorageConfig.Engine;
-import io.ratiskv.statemachine.core.Database;
+import io.ratiskv.statemachine.core.database.Database;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package io.ratiskv.service.client;
 
 import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.statemachine.core.Base;
-import io.ratiskv.statemachine.core.Database;
-import io.ratiskv.statemachine.core.DiskState;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.Base;
+import io.ratiskv.statemachine.core.database.Database;
+import io.ratiskv.statemachine.core.database.StorageException;
+import io.ratiskv.statemachine.core.disk.DiskState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

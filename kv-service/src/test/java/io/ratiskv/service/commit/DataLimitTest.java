@@ -17,7 +17,7 @@ import io.ratiskv.service.client.FakeClient;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.OperationDecoder;
+import io.ratiskv.statemachine.core.decode.OperationDecoder;
 import java.time.Duration;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.statemachine.EngineStatus;
 import io.ratiskv.statemachine.StorageConfig.Engine;
-import io.ratiskv.statemachine.core.Database;
+import io.ratiskv.statemachine.core.database.Database;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;

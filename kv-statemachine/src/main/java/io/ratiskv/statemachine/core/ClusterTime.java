@@ -16,13 +16,13 @@ import io.ratiskv.protocol.Limits;
  * @param ahead how far this term's readings are ahead of the time; {@link #UNKNOWN} until the next
  *     reading
  */
-record ClusterTime(long millis, long term, long ahead) {
-  static final long UNKNOWN = -1;
+public record ClusterTime(long millis, long term, long ahead) {
+  public static final long UNKNOWN = -1;
 
   /** The maximum time. Adding the longest TTL to a later time would overflow. */
-  static final long MAX_MILLIS = Long.MAX_VALUE - Limits.MAX_EXPIRY_MILLIS;
+  public static final long MAX_MILLIS = Long.MAX_VALUE - Limits.MAX_EXPIRY_MILLIS;
 
-  static final ClusterTime START = new ClusterTime(0, 0, 0);
+  public static final ClusterTime START = new ClusterTime(0, 0, 0);
 
   /**
    * Returns the time after applying an entry.

@@ -1,6 +1,7 @@
 package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.v1.Condition;
+import io.ratiskv.statemachine.core.map.Value;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 

@@ -2,6 +2,7 @@ package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.statemachine.core.map.Value;
 
 /**
  * Enforces the data limit on what an operation has actually changed, before it is committed.

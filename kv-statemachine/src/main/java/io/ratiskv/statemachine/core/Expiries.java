@@ -1,5 +1,8 @@
 package io.ratiskv.statemachine.core;
 
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Expiry;
+import io.ratiskv.statemachine.core.map.Value;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread writes. Any thread may read the time and the counts.
  */
-final class Expiries {
-  static final Expiry NEVER = new Expiry(Long.MAX_VALUE, 0, Bytes.EMPTY);
+public final class Expiries {
+  public static final Expiry NEVER = new Expiry(Long.MAX_VALUE, 0, Bytes.EMPTY);
 
   private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
   private final Map<String, Integer> perPrincipal = new HashMap<>();
@@ -56,7 +59,7 @@ final class Expiries {
   }
 
   /** Sets the cluster time, which must not move backwards. */
-  void advance(ClusterTime to) {
+  public void advance(ClusterTime to) {
     time = to;
   }
 
@@ -116,7 +119,7 @@ final class Expiries {
   }
 
   /** Adds a lease, or replaces it with its renewed copy. */
-  void put(Lease lease) {
+  public void put(Lease lease) {
     Lease old = leases.put(lease.id(), lease);
     if (old == null) {
       perPrincipal.merge(lease.principal(), 1, Integer::sum);

@@ -1,5 +1,7 @@
 package io.ratiskv.statemachine.core;
 
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Expiry;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -8,7 +10,7 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /** An index of the keys that expire, for {@link Expiries}. Not thread-safe. */
-interface ExpiryIndex {
+public interface ExpiryIndex {
   /** Adds a key's TTL or lease, which must not be in the index. */
   void add(Expiry expiry);
 

@@ -9,6 +9,14 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.SetParameters;
+import io.ratiskv.statemachine.core.decode.EntryDecoder;
+import io.ratiskv.statemachine.core.decode.MalformedException;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.map.KeyWalk;
+import io.ratiskv.statemachine.core.map.Lookup;
+import io.ratiskv.statemachine.core.map.Value;
+import io.ratiskv.statemachine.core.watch.ChangeHistory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +67,7 @@ public final class KvState {
   public record DigestAt(long index, long digest) {}
 
   /** Creates the state that a snapshot describes, with its contents. */
-  KvState(SnapshotSummary snapshot, int featureLevel, Store store, SessionTable sessions) {
+  public KvState(SnapshotSummary snapshot, int featureLevel, Store store, SessionTable sessions) {
     this.clusterEpoch = snapshot.epoch();
     this.parameters = snapshot.parameters();
     this.version = snapshot.version();

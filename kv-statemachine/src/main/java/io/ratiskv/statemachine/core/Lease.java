@@ -1,5 +1,8 @@
 package io.ratiskv.statemachine.core;
 
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Expiry;
+
 /**
  * An open lease. A renewal creates a new object. The {@link ExpiryIndex} lists its keys.
  *
@@ -7,7 +10,7 @@ package io.ratiskv.statemachine.core;
  * @param principal the principal that opened the lease; empty if anonymous
  * @param deadlineMillis the cluster time at which the lease expires unless it is renewed
  */
-record Lease(long id, String principal, long deadlineMillis) {
+public record Lease(long id, String principal, long deadlineMillis) {
   Lease until(long newDeadlineMillis) {
     return new Lease(id, principal, newDeadlineMillis);
   }

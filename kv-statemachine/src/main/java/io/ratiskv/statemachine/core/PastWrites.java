@@ -4,6 +4,7 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.TransactionResult;
+import io.ratiskv.statemachine.core.snapshot.SectionReader;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.stream.IntStream;
@@ -17,7 +18,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
  * <p>Immutable. Adding creates a new instance that shares the array; each instance sees only its
  * first {@code count} elements.
  */
-final class PastWrites {
+public final class PastWrites {
   /** The position that marks a whole batch as fenced. */
   private static final int FENCED = Limits.MAX_BATCH_OPERATIONS;
 
@@ -110,7 +111,7 @@ final class PastWrites {
     return result.build().toByteString();
   }
 
-  void write(CodedOutputStream out) throws IOException {
+  public void write(CodedOutputStream out) throws IOException {
     out.writeUInt64NoTag(first);
     out.writeUInt32NoTag(count);
     for (int i = 0; i < count; i++) {
@@ -123,7 +124,7 @@ final class PastWrites {
    *
    * @param next the sequence number that the session executes next
    */
-  static PastWrites read(SectionReader in, long next) throws IOException {
+  public static PastWrites read(SectionReader in, long next) throws IOException {
     long first = in.number("sequence number since which writes are known", 1, next);
     int count = (int) in.number("number of writes without effect", 0, Limits.SESSION_PAST_FAILURES);
     long[] failures = new long[count];

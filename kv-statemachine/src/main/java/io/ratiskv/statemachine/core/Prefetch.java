@@ -3,6 +3,9 @@ package io.ratiskv.statemachine.core;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
+import io.ratiskv.statemachine.core.decode.EntryDecoder;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Values;
 import java.util.ArrayList;
 import java.util.List;
 

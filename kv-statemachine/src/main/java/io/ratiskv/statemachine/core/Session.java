@@ -2,6 +2,7 @@ package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.BatchResult;
+import io.ratiskv.statemachine.core.map.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param past the outcomes of the writes, including those whose replies were dropped; null below
  *     {@link io.ratiskv.protocol.FeatureLevel#PAST_WRITES}
  */
-record Session(
+public record Session(
     long id,
     String principal,
     Bytes nonce,
@@ -37,7 +38,7 @@ record Session(
    * @param fingerprint a hash of the batch's encoded operations
    * @param result an encoded {@link BatchResult}
    */
-  record StoredReply(long fingerprint, ByteString result) {
+  public record StoredReply(long fingerprint, ByteString result) {
     private static final StoredReply OF_FENCE = new StoredReply(0, FENCED.toByteString());
 
     /** Returns whether a fence consumed the sequence number. */

@@ -7,6 +7,7 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.ExpireSession;
 import io.ratiskv.protocol.v1.Fence;
 import io.ratiskv.statemachine.core.Session.StoredReply;
+import io.ratiskv.statemachine.core.map.Bytes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread writes. Any thread may read {@link #all} and the counts.
  */
-final class SessionTable {
+public final class SessionTable {
   /** The sessions by id. Iteration order differs between replicas, so snapshots sort them. */
   private final Map<Long, Session> sessions = new ConcurrentHashMap<>();
 
@@ -59,7 +60,7 @@ final class SessionTable {
    *
    * @param lastId the next session gets the id after it
    */
-  SessionTable(long lastId) {
+  public SessionTable(long lastId) {
     this.lastId = lastId;
   }
 
@@ -224,7 +225,7 @@ final class SessionTable {
   }
 
   /** Adds a new session, or one from a snapshot. */
-  void add(Session session) {
+  public void add(Session session) {
     sessions.put(session.id(), session);
     openers.put(new Opener(session.principal(), session.nonce()), session.id());
     perPrincipal.merge(session.principal(), 1, Integer::sum);
@@ -237,7 +238,7 @@ final class SessionTable {
   }
 
   /** Returns the open sessions by id. */
-  Map<Long, Session> all() {
+  public Map<Long, Session> all() {
     return sessions;
   }
 

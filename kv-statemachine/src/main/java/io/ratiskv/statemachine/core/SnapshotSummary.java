@@ -1,6 +1,8 @@
 package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.statemachine.core.snapshot.SectionReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotFormat;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -48,13 +50,13 @@ public record SnapshotSummary(
   };
 
   /** More operations than a cluster executes between a backup and its restore. */
-  static final long EPOCH_VERSIONS = 1L << 40;
+  public static final long EPOCH_VERSIONS = 1L << 40;
 
   private static final int NUMBERS = 11;
   private static final int LENGTH = Integer.BYTES * (1 + LIMITS.length) + Long.BYTES * NUMBERS;
 
   /** Returns the summary of {@link SnapshotView#inEpoch}. */
-  SnapshotSummary inEpoch(long newEpoch, long newVersion) {
+  public SnapshotSummary inEpoch(long newEpoch, long newVersion) {
     return new SnapshotSummary(
         newEpoch,
         new Parameters(parameters.sessionTtlMillis()),
@@ -68,13 +70,13 @@ public record SnapshotSummary(
         bytes);
   }
 
-  SnapshotSummary withCounts(long newKeys, long newBytes) {
+  public SnapshotSummary withCounts(long newKeys, long newBytes) {
     return new SnapshotSummary(
         epoch, parameters, term, index, digest, version, lastSession, sessions, newKeys, newBytes);
   }
 
   /** Encodes the header section, which holds everything but the retired servers. */
-  byte[] header() {
+  public byte[] header() {
     ByteBuffer header = ByteBuffer.allocate(LENGTH).putInt(SnapshotFormat.VERSION);
     for (int limit : LIMITS) {
       header.putInt(limit);
@@ -89,7 +91,7 @@ public record SnapshotSummary(
    *
    * @param header as {@link #readHeader} returned it
    */
-  static SnapshotSummary of(ByteBuffer header, List<String> retiredServers) {
+  public static SnapshotSummary of(ByteBuffer header, List<String> retiredServers) {
     return new SnapshotSummary(
         header.getLong(),
         new Parameters(header.getLong(), retiredServers),
@@ -104,7 +106,7 @@ public record SnapshotSummary(
   }
 
   /** Reads the next section as a header, and returns a buffer positioned after the limits. */
-  static ByteBuffer readHeader(SectionReader in) throws IOException {
+  public static ByteBuffer readHeader(SectionReader in) throws IOException {
     byte type = in.next();
     ByteBuffer header = ByteBuffer.wrap(in.content());
     if (type != SnapshotFormat.HEADER || header.remaining() < Integer.BYTES) {

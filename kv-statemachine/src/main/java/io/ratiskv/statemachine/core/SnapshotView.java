@@ -1,5 +1,11 @@
 package io.ratiskv.statemachine.core;
 
+import io.ratiskv.statemachine.core.map.FrozenValues;
+import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.map.KeyWalk;
+import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.core.snapshot.WithoutLeases;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
@@ -36,7 +42,7 @@ public record SnapshotView(
    * It has no sessions and no retired servers. Leases remain until they expire. Session ids are
    * still not reused. The digest changes, so that replicas of different epochs never appear equal.
    *
-   * @param version the version after which the new epoch continues; see {@link RestoredVersion}
+   * @param version the version after which the new epoch continues; see {@code RestoredVersion}
    */
   public SnapshotView inEpoch(long epoch, long version) {
     SnapshotSummary next = summary.inEpoch(epoch, version);

@@ -1,6 +1,15 @@
 package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Expiry;
+import io.ratiskv.statemachine.core.map.FrozenValues;
+import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.map.KeyWalk;
+import io.ratiskv.statemachine.core.map.RadixTree;
+import io.ratiskv.statemachine.core.map.Value;
+import io.ratiskv.statemachine.core.map.Values;
+import io.ratiskv.statemachine.core.watch.ChangeHistory;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * store changes. Freezing copies nothing; a frozen tree only takes memory for what is written while
  * it is in use.
  */
-final class Store {
+public final class Store {
   private final Values values;
   private final Expiries expiries;
   private final ChangeHistory history;
@@ -49,9 +58,9 @@ final class Store {
    * @param expiring all their bytes
    * @param leased all bytes of those with a lease
    */
-  record ExpiringSizes(long index, long expiring, long leased) {
+  public record ExpiringSizes(long index, long expiring, long leased) {
     /** Returns the sizes with one more expiring key. */
-    ExpiringSizes plus(Bytes key, Value value) {
+    public ExpiringSizes plus(Bytes key, Value value) {
       long size = expiringSize(key, value);
       return new ExpiringSizes(
           index + KvState.expiryBytes(key.length()),
@@ -61,19 +70,19 @@ final class Store {
   }
 
   /** Creates an empty store in memory whose history starts after a version. */
-  Store(long version) {
+  public Store(long version) {
     this(version, new RadixTree(), new ExpiryIndex.InMemory());
   }
 
   /** Creates a store. If {@code values} is not empty, the caller must call {@link #restore}. */
-  Store(long version, Values values, ExpiryIndex index) {
+  public Store(long version, Values values, ExpiryIndex index) {
     this.values = values;
     this.expiries = new Expiries(index);
     this.history = new ChangeHistory(version);
   }
 
   /** Restores the counts, the time and the leases of the snapshot that the values hold. */
-  void restore(SnapshotView view, ExpiringSizes sizes) {
+  public void restore(SnapshotView view, ExpiringSizes sizes) {
     keys = view.summary().keys();
     bytes = view.summary().bytes();
     expiringBytes = sizes.expiring();
@@ -81,7 +90,7 @@ final class Store {
     expiries.restore(view, sizes.index());
   }
 
-  ExpiringSizes expiringSizes() {
+  public ExpiringSizes expiringSizes() {
     return new ExpiringSizes(expiries.bytes(), expiringBytes, leasedBytes);
   }
 
@@ -89,7 +98,7 @@ final class Store {
     return values.get(key);
   }
 
-  void put(Bytes key, Value value) {
+  public void put(Bytes key, Value value) {
     record(key, value, replace(key, value), value.version());
   }
 
@@ -98,7 +107,7 @@ final class Store {
    *
    * @return the new length of the value, or the length that it would have had
    */
-  int append(Bytes key, Bytes tail, long version) {
+  public int append(Bytes key, Bytes tail, long version) {
     Value old = values.get(key);
     int length = (old == null ? 0 : old.length()) + tail.length();
     if (length <= Limits.MAX_VALUE_BYTES) {
@@ -112,7 +121,7 @@ final class Store {
    *
    * @return whether the key exists
    */
-  boolean expire(Bytes key, @Nullable Expiry expiry) {
+  public boolean expire(Bytes key, @Nullable Expiry expiry) {
     Value old = values.get(key);
     if (old != null) {
       Value now = old.withExpiry(expiry);
@@ -174,7 +183,7 @@ final class Store {
   }
 
   /** Returns the map of keys and values, for reading only. */
-  Values values() {
+  public Values values() {
     return values;
   }
 
@@ -194,7 +203,7 @@ final class Store {
    * Bypasses the history and the undo log, as is needed for loading a snapshot.
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
-  @Nullable Value replace(Bytes key, @Nullable Value now) {
+  public @Nullable Value replace(Bytes key, @Nullable Value now) {
     Value old = now == null ? values.remove(key) : values.put(key, now);
     if ((now == null) != (old == null)) {
       keys = keys + (now == null ? -1 : 1);
@@ -274,11 +283,11 @@ final class Store {
     return values.freeze();
   }
 
-  Expiries expiries() {
+  public Expiries expiries() {
     return expiries;
   }
 
-  ChangeHistory history() {
+  public ChangeHistory history() {
     return history;
   }
 
@@ -306,7 +315,7 @@ final class Store {
   }
 
   /** Returns the total size of the keys and values that were overwritten or deleted. */
-  long overwrittenBytes() {
+  public long overwrittenBytes() {
     return replacedBytes;
   }
 

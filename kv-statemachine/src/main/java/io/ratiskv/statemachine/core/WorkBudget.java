@@ -4,6 +4,8 @@ import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.KeySelection;
 import java.util.List;
 
 /**
@@ -13,7 +15,7 @@ import java.util.List;
  * <p>From feature level 5 on, each operation has its own limits on keys, and batches and entries
  * have limits on work. At lower levels, the operations of a batch share the limits on keys.
  */
-final class WorkBudget {
+public final class WorkBudget {
   /** The units of work for deleting a key, including a possible rollback. */
   private static final int DELETION_UNITS = 16;
 
@@ -38,7 +40,7 @@ final class WorkBudget {
    * Returns the work steps that a leader with a disk engine adds to those of a batch, because each
    * operation and condition may wait for the disk. They decide only when the batch is scheduled.
    */
-  static int stepsOnDisk(List<Operation> batch) {
+  public static int stepsOnDisk(List<Operation> batch) {
     int reads = 0;
     for (Operation operation : batch) {
       Transaction parts = operation.getTransaction();

@@ -4,18 +4,18 @@ import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 
 /** Measures how many bytes the calling thread allocates. */
-final class Allocation {
+public final class Allocation {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
   private Allocation() {}
 
   /** The measured code. */
-  interface Code {
+  public interface Code {
     void run() throws Exception;
   }
 
   /** Returns the bytes that {@code code} allocates. */
-  static long of(Code code) throws Exception {
+  public static long of(Code code) throws Exception {
     long before = THREADS.getCurrentThreadAllocatedBytes();
     code.run();
     return THREADS.getCurrentThreadAllocatedBytes() - before;

@@ -6,31 +6,31 @@ import io.ratiskv.protocol.v1.Operation;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /** A test client with a session on a {@link Replica}, which sends its batches one at a time. */
-final class ClientSession {
+public final class ClientSession {
   private final Replica replica;
   private final String principal;
   private final long id;
   private long sequence;
 
-  ClientSession(Replica replica, String principal) {
+  public ClientSession(Replica replica, String principal) {
     this.replica = replica;
     this.principal = principal;
     this.id = replica.openSession(principal, "nonce");
   }
 
   /** Returns the next batch without applying it, so that it can share an entry with others. */
-  Command batch(Operation... operations) {
+  public Command batch(Operation... operations) {
     sequence++;
     return Entries.batch(principal, id, sequence, sequence, operations);
   }
 
   /** Applies an entry with the next batch, and returns its result. */
-  BatchResult send(Operation... operations) {
+  public BatchResult send(Operation... operations) {
     return result(replica.applyOne(batch(operations)));
   }
 
   /** Applies a batch of one operation, and returns its numeric result. */
-  long number(Operation operation) {
+  public long number(Operation operation) {
     BatchResult result = send(operation);
     if (result.getRefusalsCount() > 0) {
       throw new AssertionError("refused: " + result);

@@ -17,6 +17,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.statemachine.core.map.Bytes;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;

@@ -25,14 +25,14 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 
 /** Builds log entries as a server does, and the expected replies. */
-final class Entries {
-  static final String ALICE = "alice";
-  static final String BOB = "bob";
+public final class Entries {
+  public static final String ALICE = "alice";
+  public static final String BOB = "bob";
 
   private Entries() {}
 
   /** Encodes an entry at the first feature level. */
-  static byte[] entry(io.ratiskv.protocol.v1.Command... commands) {
+  public static byte[] entry(io.ratiskv.protocol.v1.Command... commands) {
     return LogEntry.newBuilder()
         .setFeatureLevel(FeatureLevel.BASIC)
         .addAllCommands(List.of(commands))
@@ -41,7 +41,7 @@ final class Entries {
   }
 
   /** Encodes an entry at the newest feature level with a clock reading, for a {@link Replica}. */
-  static byte[] at(long millis, io.ratiskv.protocol.v1.Command... commands) {
+  public static byte[] at(long millis, io.ratiskv.protocol.v1.Command... commands) {
     return at(Replica.TERM, millis, commands);
   }
 
@@ -57,7 +57,7 @@ final class Entries {
   }
 
   /** Returns the entry with a data limit added. */
-  static byte[] limited(long maxDataBytes, byte[] entry) {
+  public static byte[] limited(long maxDataBytes, byte[] entry) {
     ByteString limit = LogEntry.newBuilder().setMaxDataBytes(maxDataBytes).build().toByteString();
     return ByteString.copyFrom(entry).concat(limit).toByteArray();
   }
@@ -69,12 +69,12 @@ final class Entries {
   }
 
   /** Encodes an entry without commands. */
-  static byte[] barrier() {
+  public static byte[] barrier() {
     return entry();
   }
 
   /** Encodes a barrier with the leader's digest after the entry at {@code index}. */
-  static byte[] barrier(long index, long digest) {
+  public static byte[] barrier(long index, long digest) {
     return LogEntry.newBuilder()
         .setFeatureLevel(FeatureLevel.BASIC)
         .setCheck(DigestCheck.newBuilder().setIndex(index).setDigest(digest))
@@ -82,7 +82,7 @@ final class Entries {
         .toByteArray();
   }
 
-  static io.ratiskv.protocol.v1.Command open(String principal, String nonce) {
+  public static io.ratiskv.protocol.v1.Command open(String principal, String nonce) {
     return io.ratiskv.protocol.v1.Command.newBuilder()
         .setPrincipal(principal)
         .setOpen(OpenSession.newBuilder().setNonce(nonce(nonce)))
@@ -90,19 +90,19 @@ final class Entries {
   }
 
   /** Returns {@code text} padded to the length of a nonce. */
-  static ByteString nonce(String text) {
+  public static ByteString nonce(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     return ByteString.copyFrom(Arrays.copyOf(bytes, Limits.NONCE_BYTES));
   }
 
-  static io.ratiskv.protocol.v1.Command close(String principal, long session) {
+  public static io.ratiskv.protocol.v1.Command close(String principal, long session) {
     return io.ratiskv.protocol.v1.Command.newBuilder()
         .setPrincipal(principal)
         .setClose(CloseSession.newBuilder().setSession(session))
         .build();
   }
 
-  static io.ratiskv.protocol.v1.Command batch(
+  public static io.ratiskv.protocol.v1.Command batch(
       String principal,
       long session,
       long sequence,
@@ -111,7 +111,7 @@ final class Entries {
     return batch(principal, session, sequence, firstUnanswered, operations(operations));
   }
 
-  static io.ratiskv.protocol.v1.Command batch(
+  public static io.ratiskv.protocol.v1.Command batch(
       String principal, long session, long sequence, long firstUnanswered, ByteString operations) {
     return io.ratiskv.protocol.v1.Command.newBuilder()
         .setPrincipal(principal)
@@ -125,28 +125,29 @@ final class Entries {
   }
 
   /** Returns the batch as a leader logs it after denying the operations at these positions. */
-  static io.ratiskv.protocol.v1.Command denying(
+  public static io.ratiskv.protocol.v1.Command denying(
       io.ratiskv.protocol.v1.Command batch, Integer... positions) {
     return batch.toBuilder().addAllDenied(List.of(positions)).build();
   }
 
-  static ByteString operations(io.ratiskv.protocol.v1.Operation... operations) {
+  public static ByteString operations(io.ratiskv.protocol.v1.Operation... operations) {
     return operations(List.of(operations));
   }
 
-  static ByteString operations(List<io.ratiskv.protocol.v1.Operation> operations) {
+  public static ByteString operations(List<io.ratiskv.protocol.v1.Operation> operations) {
     return Operations.newBuilder().addAllOperation(operations).build().toByteString();
   }
 
-  static io.ratiskv.protocol.v1.Operation put(String key, String value) {
+  public static io.ratiskv.protocol.v1.Operation put(String key, String value) {
     return operation(Kind.PUT, ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
   }
 
-  static io.ratiskv.protocol.v1.Operation append(String key, String tail) {
+  public static io.ratiskv.protocol.v1.Operation append(String key, String tail) {
     return operation(Kind.APPEND, ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(tail));
   }
 
-  static io.ratiskv.protocol.v1.Operation operation(Kind kind, ByteString key, ByteString value) {
+  public static io.ratiskv.protocol.v1.Operation operation(
+      Kind kind, ByteString key, ByteString value) {
     return io.ratiskv.protocol.v1.Operation.newBuilder()
         .setKind(kind)
         .setKey(key)
@@ -154,12 +155,12 @@ final class Entries {
         .build();
   }
 
-  static ByteString zeros(int length) {
+  public static ByteString zeros(int length) {
     return ByteString.copyFrom(new byte[length]);
   }
 
   /** Encodes a protobuf varint. */
-  static byte[] varint(int value) {
+  public static byte[] varint(int value) {
     byte[] bytes = new byte[CodedOutputStream.computeUInt32SizeNoTag(value)];
     try {
       CodedOutputStream.newInstance(bytes).writeUInt32NoTag(value);
@@ -208,7 +209,7 @@ final class Entries {
         .build();
   }
 
-  static io.ratiskv.protocol.v1.Command retire(String server) {
+  public static io.ratiskv.protocol.v1.Command retire(String server) {
     return io.ratiskv.protocol.v1.Command.newBuilder()
         .setSetParameters(SetParameters.newBuilder().setRetiredServer(server))
         .build();
@@ -222,7 +223,7 @@ final class Entries {
     return new Reply.Expired(session, removed);
   }
 
-  static Reply opened(long session) {
+  public static Reply opened(long session) {
     return new Reply.Opened(session);
   }
 
@@ -230,7 +231,7 @@ final class Entries {
     return new Reply.Closed(session);
   }
 
-  static Reply refused(Code code, long actual, long limit) {
+  public static Reply refused(Code code, long actual, long limit) {
     return new Reply.Refused(code, actual, limit);
   }
 
@@ -242,15 +243,15 @@ final class Entries {
     return new Reply.Applied(session, sequence, false, result.toByteString());
   }
 
-  static Reply duplicate(long session, long sequence, long version, Integer... numbers) {
+  public static Reply duplicate(long session, long sequence, long version, Integer... numbers) {
     return duplicate(session, sequence, result(version, numbers).build());
   }
 
-  static Reply duplicate(long session, long sequence, BatchResult result) {
+  public static Reply duplicate(long session, long sequence, BatchResult result) {
     return new Reply.Applied(session, sequence, true, result.toByteString());
   }
 
-  static BatchResult.Builder result(long version, Integer... numbers) {
+  public static BatchResult.Builder result(long version, Integer... numbers) {
     return BatchResult.newBuilder()
         .setVersion(version)
         .addAllNumbers(Stream.of(numbers).map(Integer::longValue).toList());
@@ -260,7 +261,7 @@ final class Entries {
     return OperationRefusal.newBuilder().setPosition(position).setCode(Code.DENIED).build();
   }
 
-  static OperationRefusal tooLarge(int position, long actual) {
+  public static OperationRefusal tooLarge(int position, long actual) {
     return OperationRefusal.newBuilder()
         .setPosition(position)
         .setCode(Code.VALUE_TOO_LARGE)

@@ -3,6 +3,10 @@ package io.ratiskv.statemachine.core;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Frozen;
+import io.ratiskv.statemachine.core.map.FrozenValues;
+import io.ratiskv.statemachine.core.map.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -17,6 +17,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.statemachine.core.decode.MalformedException;
+import io.ratiskv.statemachine.core.decode.OperationDecoder;
+import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.watch.ChangeHistory;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -5,16 +5,16 @@ import io.ratiskv.protocol.v1.Operation.Kind;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** Builds the operations on leases and expiring keys. */
-final class Leases {
+public final class Leases {
   private Leases() {}
 
   /** Returns an operation that sets a key's TTL; 0 removes it. */
-  static Operation expire(String key, long millis) {
+  public static Operation expire(String key, long millis) {
     return of(Kind.EXPIRE, 0, millis).toBuilder().setKey(ByteString.copyFromUtf8(key)).build();
   }
 
   /** Returns an operation that attaches a key to a lease. */
-  static Operation attach(String key, long lease) {
+  public static Operation attach(String key, long lease) {
     return of(Kind.EXPIRE, lease, 0).toBuilder().setKey(ByteString.copyFromUtf8(key)).build();
   }
 
@@ -22,15 +22,15 @@ final class Leases {
     return Entries.put(key, value).toBuilder().setKind(Kind.PUT_KEEPING_EXPIRY).build();
   }
 
-  static Operation open(long lease, long millis) {
+  public static Operation open(long lease, long millis) {
     return of(Kind.OPEN_LEASE, lease, millis);
   }
 
-  static Operation renew(long lease, long millis) {
+  public static Operation renew(long lease, long millis) {
     return of(Kind.RENEW_LEASE, lease, millis);
   }
 
-  static Operation close(long lease) {
+  public static Operation close(long lease) {
     return of(Kind.CLOSE_LEASE, lease, 0);
   }
 

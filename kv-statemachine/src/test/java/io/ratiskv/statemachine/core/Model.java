@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * A minimal reference implementation of the replicated state. It shares no code with the
  * implementation under test, and its replies are strings.
  */
-final class Model {
+public final class Model {
   private static final int WINDOW = 8;
 
   /** A batch and its stored reply, for retries. The writes are null if the batch was fenced. */

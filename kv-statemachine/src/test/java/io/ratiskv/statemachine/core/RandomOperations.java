@@ -23,21 +23,21 @@ import java.util.random.RandomGenerator;
  * Generates random operations on a few keys and leases. Some runs also use a value close to the
  * maximum length.
  */
-final class RandomOperations {
+public final class RandomOperations {
   private static final String NEARLY_FULL = "x".repeat((1 << 20) - 200);
 
   private final RandomGenerator random;
   private final Model model;
   private final boolean big;
 
-  RandomOperations(RandomGenerator random, Model model) {
+  public RandomOperations(RandomGenerator random, Model model) {
     this.random = random;
     this.model = model;
     this.big = oneIn(20);
   }
 
   /** Returns the operations of a batch. A transaction that reads values is alone in its batch. */
-  List<Operation> batch() {
+  public List<Operation> batch() {
     if (oneIn(8)) {
       return List.of(transaction(true));
     }

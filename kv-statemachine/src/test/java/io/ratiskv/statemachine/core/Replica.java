@@ -1,6 +1,10 @@
 package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Frozen;
+import io.ratiskv.statemachine.core.map.Value;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -10,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A state to which a test applies the entries of a log, starting at index 1. */
-final class Replica {
-  static final long TERM = 3;
+public final class Replica {
+  public static final long TERM = 3;
 
   private final KvState state;
   private long index;
@@ -21,32 +25,32 @@ final class Replica {
     this.index = index;
   }
 
-  static Replica empty() {
+  public static Replica empty() {
     return new Replica(KvState.empty(), 0);
   }
 
   /** Creates an empty replica at the feature level that supports leases and TTLs. */
-  static Replica withExpiry() {
+  public static Replica withExpiry() {
     return new Replica(KvState.empty(0, FeatureLevel.EXPIRY), 0);
   }
 
-  static Replica of(KvState state, long index) {
+  public static Replica of(KvState state, long index) {
     return new Replica(state, index);
   }
 
-  static Replica restored(byte[] snapshot) throws IOException {
+  public static Replica restored(byte[] snapshot) throws IOException {
     SnapshotReader.Loaded loaded =
         SnapshotReader.read("test.snapshot", new ByteArrayInputStream(snapshot));
     return new Replica(loaded.state(), loaded.index());
   }
 
   /** Applies the next entry, with these commands. */
-  List<Reply> apply(io.ratiskv.protocol.v1.Command... commands) {
+  public List<Reply> apply(io.ratiskv.protocol.v1.Command... commands) {
     return apply(Entries.entry(commands));
   }
 
   /** Applies the next entry and returns the replies in the order of their commands. */
-  List<Reply> apply(byte[] entry) {
+  public List<Reply> apply(byte[] entry) {
     index++;
     List<Reply> replies = new ArrayList<>();
     state.apply(
@@ -69,18 +73,18 @@ final class Replica {
   }
 
   /** Applies the next entry, with one command, and returns its reply. */
-  Reply applyOne(io.ratiskv.protocol.v1.Command command) {
+  public Reply applyOne(io.ratiskv.protocol.v1.Command command) {
     return apply(command).get(0);
   }
 
   /** Applies an empty entry that advances the cluster time. */
-  Replica tick(long millis) {
+  public Replica tick(long millis) {
     apply(Entries.at(millis));
     return this;
   }
 
   /** Opens a session and returns its id. */
-  long openSession(String principal, String nonce) {
+  public long openSession(String principal, String nonce) {
     if (applyOne(Entries.open(principal, nonce)) instanceof Reply.Opened opened) {
       return opened.session();
     }
@@ -95,12 +99,12 @@ final class Replica {
     return this;
   }
 
-  byte[] snapshot() {
+  public byte[] snapshot() {
     SnapshotView view = state.view(TERM, index);
     return write(view);
   }
 
-  static byte[] write(SnapshotView view) {
+  public static byte[] write(SnapshotView view) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try {
       view.writeTo(out);
@@ -111,13 +115,13 @@ final class Replica {
   }
 
   /** Returns the value of {@code key} as text; "absent" if there is none. */
-  String value(String key) {
+  public String value(String key) {
     Value found = state.get(Bytes.utf8(key));
     return found == null ? "absent" : found.toByteString().toStringUtf8();
   }
 
   /** Returns the length of the value of {@code key}; -1 if there is none. */
-  int length(String key) {
+  public int length(String key) {
     Value found = state.get(Bytes.utf8(key));
     return found == null ? -1 : found.length();
   }
@@ -125,7 +129,7 @@ final class Replica {
   /**
    * Returns all keys with their values and versions, in order, in the format of the {@link Model}.
    */
-  List<String> entries() {
+  public List<String> entries() {
     List<String> entries = new ArrayList<>();
     Frozen.forEach(
         state.view(TERM, index).values(),
@@ -138,11 +142,11 @@ final class Replica {
     return entries;
   }
 
-  KvState state() {
+  public KvState state() {
     return state;
   }
 
-  long index() {
+  public long index() {
     return index;
   }
 

@@ -8,11 +8,11 @@ import java.util.random.RandomGenerator;
  * Runs reproducible random trials. A failure reports the trial's seed; {@code -Dseed=…} runs only
  * this trial.
  */
-final class Seeds {
+public final class Seeds {
   private Seeds() {}
 
   /** One trial, whose randomness comes only from {@code random}. */
-  interface Trial {
+  public interface Trial {
     void run(RandomGenerator random) throws Exception;
   }
 
@@ -20,7 +20,7 @@ final class Seeds {
    * Runs up to {@code count} trials with consecutive seeds, or the one trial that {@code -Dseed}
    * names.
    */
-  static void each(int count, Trial trial) {
+  public static void each(int count, Trial trial) {
     Long wanted = Long.getLong("seed");
     long first = TestSeed.next();
     int trials = wanted == null ? TestSeed.trials(count) : 1;
@@ -33,7 +33,7 @@ final class Seeds {
     }
   }
 
-  static byte[] bytes(RandomGenerator random, int length) {
+  public static byte[] bytes(RandomGenerator random, int length) {
     byte[] bytes = new byte[length];
     random.nextBytes(bytes);
     return bytes;

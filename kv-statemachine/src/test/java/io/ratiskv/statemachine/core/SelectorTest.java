@@ -25,6 +25,8 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.Selector;
 import io.ratiskv.protocol.v1.TransactionResult;
+import io.ratiskv.statemachine.core.decode.MalformedException;
+import io.ratiskv.statemachine.core.decode.OperationDecoder;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;

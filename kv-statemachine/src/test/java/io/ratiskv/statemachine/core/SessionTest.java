@@ -15,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.statemachine.core.map.Bytes;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -4,6 +4,8 @@ import static io.ratiskv.statemachine.core.Entries.ALICE;
 import static io.ratiskv.statemachine.core.Entries.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.KeyRange;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,9 @@
 package io.ratiskv.statemachine.core;
 
 import io.ratiskv.statemachine.core.SimWrite.Outcome;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Value;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;

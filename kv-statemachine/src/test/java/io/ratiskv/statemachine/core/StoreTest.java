@@ -3,13 +3,17 @@ package io.ratiskv.statemachine.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Expiry;
+import io.ratiskv.statemachine.core.map.Frozen;
+import io.ratiskv.statemachine.core.map.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-class StoreTest {
+public class StoreTest {
   private final Store store = new Store(0);
 
   @Test
@@ -133,7 +137,7 @@ class StoreTest {
     return Bytes.wrap(new byte[length]);
   }
 
-  static String hex(Bytes bytes) {
+  public static String hex(Bytes bytes) {
     StringBuilder hex = new StringBuilder();
     for (byte b : bytes.array()) {
       hex.append(String.format("%02x", b));

@@ -8,22 +8,22 @@ import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** Builds transactions, and the operations that read, delete and increment. */
-final class Transactions {
+public final class Transactions {
   private Transactions() {}
 
-  static Operation delete(String key) {
+  public static Operation delete(String key) {
     return of(Kind.DELETE, key).build();
   }
 
-  static Operation deleteRange(String from, String end) {
+  public static Operation deleteRange(String from, String end) {
     return of(Kind.DELETE_RANGE, from).setEnd(ByteString.copyFromUtf8(end)).build();
   }
 
-  static Operation increment(String key, long delta) {
+  public static Operation increment(String key, long delta) {
     return of(Kind.INCREMENT, key).setDelta(delta).build();
   }
 
-  static Operation get(String key) {
+  public static Operation get(String key) {
     return of(Kind.GET, key).build();
   }
 
@@ -31,7 +31,7 @@ final class Transactions {
     return Operation.newBuilder().setKind(kind).setKey(ByteString.copyFromUtf8(key));
   }
 
-  static Operation transaction(
+  public static Operation transaction(
       List<Condition> when, List<Operation> then, List<Operation> otherwise) {
     return Operation.newBuilder()
         .setKind(Kind.TRANSACTION)
@@ -41,28 +41,28 @@ final class Transactions {
   }
 
   /** Returns a transaction without conditions, which applies the operations atomically. */
-  static Operation all(Operation... operations) {
+  public static Operation all(Operation... operations) {
     return transaction(List.of(), List.of(operations), List.of());
   }
 
   /** Returns a conditional write. */
-  static Operation when(Condition condition, Operation write) {
+  public static Operation when(Condition condition, Operation write) {
     return transaction(List.of(condition), List.of(write), List.of());
   }
 
-  static Condition versionIs(String key, long version) {
+  public static Condition versionIs(String key, long version) {
     return condition(Condition.Kind.VERSION_IS, key).setNumber(version).build();
   }
 
-  static Condition versionIsNot(String key, long version) {
+  public static Condition versionIsNot(String key, long version) {
     return condition(Condition.Kind.VERSION_IS_NOT, key).setNumber(version).build();
   }
 
-  static Condition valueIs(String key, String value) {
+  public static Condition valueIs(String key, String value) {
     return condition(Condition.Kind.VALUE_IS, key).setValue(ByteString.copyFromUtf8(value)).build();
   }
 
-  static Condition lengthIs(String key, long length) {
+  public static Condition lengthIs(String key, long length) {
     return condition(Condition.Kind.LENGTH_IS, key).setNumber(length).build();
   }
 

@@ -1,5 +1,8 @@
 package io.ratiskv.statemachine.core;
 
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Expiry;
+import io.ratiskv.statemachine.core.map.Value;
 import java.lang.ref.Reference;
 import java.util.Locale;
 

@@ -10,6 +10,7 @@ import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.OpenSession;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operations;
+import io.ratiskv.statemachine.core.map.Bytes;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;

@@ -2,6 +2,7 @@ package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

@@ -5,7 +5,7 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.server.ServerOptions;
 import io.ratiskv.statemachine.LongSteps;
-import io.ratiskv.statemachine.core.Backup;
+import io.ratiskv.statemachine.core.snapshot.Backup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.ratiskv.cli.backup;
 
 import io.ratiskv.cli.console.Shell;
-import io.ratiskv.statemachine.core.SnapshotSource;
 import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

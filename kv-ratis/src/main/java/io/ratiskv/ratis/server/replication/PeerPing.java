@@ -1,0 +1,73 @@
+package io.ratiskv.ratis.server.replication;
+
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.ReadIndexReplyProto;
+import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+
+/**
+ * A ping on the connection that Ratis uses for entries and votes. Ratis builds that connection
+ * itself and has no keepalive setting, so the ping is its otherwise unused ReadIndex call. The
+ * receiver responds without entering Ratis: it takes no lock and waits for no disk.
+ *
+ * @param server the receiving server
+ */
+public record PeerPing(RaftServer server) implements ServerInterceptor {
+  /** Pings a peer without blocking. The future tells whether the peer responded. */
+  static CompletableFuture<Boolean> send(RaftServer server, RaftPeerId peer) {
+    ReadIndexRequestProto ping =
+        ReadIndexRequestProto.newBuilder()
+            .setServerRequest(RaftRpcRequestProto.newBuilder().setReplyId(peer.toByteString()))
+            .build();
+    try {
+      return server
+          .getServerRpc()
+          .async()
+          .readIndexAsync(ping)
+          .handle((reply, failure) -> failure == null || isFromOlderRelease(failure));
+    } catch (IOException | RuntimeException e) {
+      // The connection is being replaced, or the server is stopping.
+      return CompletableFuture.completedFuture(false);
+    }
+  }
+
+  /** Returns whether a release up to 0.2.0 rejected the ping, which also proves the connection. */
+  private static boolean isFromOlderRelease(Throwable failure) {
+    return Status.fromThrowable(failure).getCode() == Status.Code.FAILED_PRECONDITION;
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (!call.getMethodDescriptor().equals(RaftServerProtocolServiceGrpc.getReadIndexMethod())) {
+      return next.startCall(call, headers);
+    }
+    @SuppressWarnings("unchecked") // These are the types of that method.
+    ServerCallHandler<Q, A> ping =
+        (ServerCallHandler<Q, A>)
+            ServerCalls.<ReadIndexRequestProto, ReadIndexReplyProto>asyncUnaryCall(this::respond);
+    return ping.startCall(call, headers);
+  }
+
+  private void respond(ReadIndexRequestProto ping, StreamObserver<ReadIndexReplyProto> out) {
+    RaftPeerId self = server.getId();
+    if (ping.getServerRequest().getReplyId().equals(self.toByteString())) {
+      out.onNext(ReadIndexReplyProto.getDefaultInstance());
+      out.onCompleted();
+    } else {
+      // The address now belongs to this server: the sender has to resolve the name again.
+      out.onError(Status.NOT_FOUND.withDescription("this is " + self).asRuntimeException());
+    }
+  }
+}

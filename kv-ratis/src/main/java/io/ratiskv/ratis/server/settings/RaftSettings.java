@@ -1,0 +1,169 @@
+package io.ratiskv.ratis.server.settings;
+
+import io.ratiskv.protocol.Limits;
+import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.ratis.server.replication.PeerLink;
+import io.ratiskv.ratis.server.snapshot.SnapshotCall;
+import io.ratiskv.ratis.server.snapshot.SnapshotChunks;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.util.SizeInBytes;
+import org.apache.ratis.util.TimeDuration;
+
+/**
+ * Overrides every Ratis 3.3.0 setting whose default is unsuitable, each with its reason. {@code
+ * RaftSettingsTest} checks the defaults that we rely on.
+ */
+public final class RaftSettings {
+  /**
+   * The limit of unacknowledged bytes per follower, which one message may exceed. 16 MiB fill a
+   * link of 1 Gbit/s at a round-trip time of 130 ms.
+   */
+  public static final long WINDOW_BYTES = Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 32);
+
+  /**
+   * Ratis's limit for a log entry, including Ratis's overhead: twice our largest entry. A larger
+   * entry costs the leader its leadership, and makes a log unreadable.
+   */
+  public static final int MAX_LOG_ENTRY_BYTES = 2 * Limits.MAX_ENTRY_BYTES;
+
+  private RaftSettings() {}
+
+  /**
+   * Applies all settings but {@link #storage}, with the default election timeout.
+   *
+   * @param segmentBytes size of a log segment; at most the size of the log between two snapshots,
+   *     because Ratis purges whole segments
+   */
+  public static void apply(RaftProperties properties, long segmentBytes) {
+    electionTimeout(properties, RaftConfig.DEFAULT_ELECTION_TIMEOUT);
+    log(properties, segmentBytes);
+    snapshots(properties);
+    bounds(properties);
+  }
+
+  /** Sets Ratis's storage directory. The default is inside the temporary directory. */
+  public static void storage(RaftProperties properties, Path directory) {
+    RaftServerConfigKeys.setStorageDir(properties, List.of(directory.toFile()));
+  }
+
+  /** Sets the election timeout, and the timeouts that derive from it; see {@link Timeouts}. */
+  public static void electionTimeout(RaftProperties properties, Duration electionTimeout) {
+    Timeouts timeouts = new Timeouts(electionTimeout);
+    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, time(timeouts.election()));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, time(timeouts.maxElection()));
+    // The first election can start sooner, because there is no leader to disturb.
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
+        properties, time(electionTimeout.dividedBy(10)));
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+        properties, time(electionTimeout.dividedBy(3)));
+    RaftServerConfigKeys.Rpc.setRequestTimeout(properties, time(timeouts.request()));
+    // The default, 10 s, is too long: once the network heals, the former leader may be the only
+    // server that is up to date.
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
+        properties, time(timeouts.stepDown()));
+    RaftServerConfigKeys.setStagingTimeout(properties, time(timeouts.staging()));
+  }
+
+  /**
+   * Replaces the short first election timeout of a running server with the regular one. Ratis also
+   * uses it as the deadline for votes, so a new candidate would start one term after another if its
+   * voters take longer to connect and to write their votes. Idempotent and thread-safe.
+   */
+  public static void endFirstElectionTimeout(RaftProperties properties) {
+    // The maximum is raised first, because Ratis may read both meanwhile.
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+        properties, RaftServerConfigKeys.Rpc.timeoutMax(properties));
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
+        properties, RaftServerConfigKeys.Rpc.timeoutMin(properties));
+  }
+
+  private static void log(RaftProperties properties, long segmentBytes) {
+    // The default sleeps for a millisecond between two messages to a follower.
+    RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
+    // After thirty errors the default backs off for 5 s, which delays a follower that has
+    // recovered.
+    RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "10ms,10, 500ms,1000000000");
+    // The default writes a metadata entry for each commit: twice the entries and twice the fsyncs.
+    RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
+    // With the default, if entries are resent while an append with the same first index is pending,
+    // a follower mistakes them for that append (NavigableIndices.alreadyExists). If the resent
+    // request is longer, it acknowledges the extra entries without ever writing them.
+    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
+    RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
+    // Ratis extends a segment by writing zeros, and commits wait for them to reach the disk. All
+    // servers do so at the same entry, so the default of 4 MiB stalls the cluster for tens of ms.
+    RaftServerConfigKeys.Log.setPreallocatedSize(
+        properties, SizeInBytes.valueOf(Math.min(segmentBytes, 256L << 10)));
+    // The default keeps six segments on the heap. At 32 MiB each, that is more than the data of
+    // most clusters. With one, a slow follower's older entries are read from disk.
+    RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 1);
+    // Otherwise one dead follower would prevent every purge. When it comes back, it gets a
+    // snapshot.
+    RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
+    RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
+  }
+
+  private static void snapshots(RaftProperties properties) {
+    // KvStateMachine decides when to take a snapshot. With a threshold of one entry, Ratis asks it
+    // after each run of applies.
+    RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, true);
+    RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(properties, 1);
+    RaftServerConfigKeys.Snapshot.setCreationGap(properties, 1);
+    // Skipping the snapshot keeps a shutdown fast; the next start replays the log.
+    RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
+    RaftServerConfigKeys.Snapshot.setTriggerWhenRemoveEnabled(properties, false);
+    RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
+        properties, SizeInBytes.valueOf(SnapshotChunks.CHUNK_BYTES));
+    // A chunk times out after the product of these two. It waits behind a full window, which takes
+    // half that time on the slowest supported link.
+    GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(
+        properties, SnapshotCall.WINDOW + 1);
+    GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(
+        properties,
+        time(
+            Duration.ofSeconds(2L * SnapshotChunks.CHUNK_BYTES)
+                .dividedBy(PeerLink.MIN_BYTES_PER_SECOND)));
+  }
+
+  private static void bounds(RaftProperties properties) {
+    // The defaults, 8 messages and 1 MiB, limit the throughput between distant servers.
+    GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, 64);
+    GrpcConfigKeys.setFlowControlWindow(properties, SizeInBytes.valueOf(WINDOW_BYTES));
+    // More entries than we ever have in flight, so Ratis never rejects one. A rejection would close
+    // streams.
+    RaftServerConfigKeys.Write.setElementLimit(properties, 64);
+    RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(128L << 20));
+    // If this queue were full, the submitting thread, often an event loop, would wait for the disk.
+    RaftServerConfigKeys.Log.setQueueByteLimit(properties, SizeInBytes.valueOf(128L << 20));
+    // A follower queues a message's entries under the server's lock, which heartbeats need too. The
+    // default limit, 4096 entries, is less than one message can have.
+    RaftServerConfigKeys.Log.setQueueElementLimit(properties, Integer.MAX_VALUE);
+    SizeInBytes appender = SizeInBytes.valueOf(MAX_LOG_ENTRY_BYTES);
+    RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, appender);
+    // The write buffer must hold the largest entry and its framing.
+    RaftServerConfigKeys.Log.setWriteBufferSize(
+        properties, SizeInBytes.valueOf(appender.getSize() + 64));
+    // Ratis requires at least a megabyte more than the appender's limit.
+    GrpcConfigKeys.setMessageSizeMax(
+        properties, SizeInBytes.valueOf(appender.getSize() + (2L << 20)));
+    // Our session table recognizes duplicates. Ratis's cache would keep each reply for a minute.
+    RaftServerConfigKeys.RetryCache.setExpiryTime(properties, time(Duration.ofSeconds(1)));
+    // Cached pools have no bound. One thread submits; peers send few requests at a time.
+    RaftServerConfigKeys.ThreadPool.setClientCached(properties, false);
+    RaftServerConfigKeys.ThreadPool.setClientSize(properties, 4);
+    RaftServerConfigKeys.ThreadPool.setServerCached(properties, false);
+    RaftServerConfigKeys.ThreadPool.setServerSize(properties, 8);
+    RaftServerConfigKeys.ThreadPool.setProxyCached(properties, false);
+    RaftServerConfigKeys.ThreadPool.setProxySize(properties, 4);
+  }
+
+  private static TimeDuration time(Duration duration) {
+    return TimeDuration.valueOf(duration.toMillis(), TimeUnit.MILLISECONDS);
+  }
+}

@@ -1,0 +1,87 @@
+package io.ratiskv.ratis.server.snapshot;
+
+import java.util.concurrent.Semaphore;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A leader's stream of snapshot chunks. It avoids two faults in Ratis 3.3.0's {@code
+ * GrpcLogAppender.installSnapshot}:
+ *
+ * <ul>
+ *   <li>Ratis records a chunk as pending only after sending it. If the reply comes first, the
+ *       transfer fails and starts over, so a large snapshot may never arrive. This class holds back
+ *       each reply until the next chunk is sent or the stream is complete.
+ *   <li>If the stream fails while Ratis's window is full, Ratis waits for its timeout before it
+ *       retries. This class has a smaller window, and stops waiting when the stream closes.
+ * </ul>
+ *
+ * <p>The log appender's thread sends; any thread may deliver replies.
+ */
+public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
+  /**
+   * The maximum chunks in flight (1.75 MiB): one less than Ratis's limit in {@code RaftSettings}.
+   */
+  public static final int WINDOW = 56;
+
+  private final Semaphore window = new Semaphore(WINDOW);
+  private volatile @Nullable Status closed;
+  private boolean hasSent;
+
+  public SnapshotCall(ClientCall<Q, A> call) {
+    super(call);
+  }
+
+  @Override
+  public void start(Listener<A> ratis, Metadata headers) {
+    super.start(
+        new SimpleForwardingClientCallListener<>(ratis) {
+          @Override
+          public void onMessage(A reply) {
+            super.onMessage(reply);
+            window.release();
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            closed = status;
+            window.release();
+            super.onClose(status, trailers);
+          }
+        },
+        headers);
+  }
+
+  /** Ignores the demand of gRPC's stub: {@link #sendMessage} and {@link #halfClose} set it. */
+  @Override
+  public void request(int replies) {}
+
+  @Override
+  public void sendMessage(Q chunk) {
+    if (hasSent) {
+      super.request(1);
+    }
+    hasSent = true;
+    try {
+      window.acquire();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw Status.CANCELLED.withCause(e).asRuntimeException();
+    }
+    Status status = closed;
+    if (status != null) {
+      throw status.augmentDescription("the snapshot transfer has ended").asRuntimeException();
+    }
+    super.sendMessage(chunk);
+  }
+
+  @Override
+  public void halfClose() {
+    super.request(1);
+    super.halfClose();
+  }
+}

@@ -1,0 +1,177 @@
+package io.ratiskv.ratis.server.snapshot;
+
+import io.ratiskv.ratis.server.election.Elections;
+import io.ratiskv.ratis.server.log.ApplyingThread;
+import io.ratiskv.ratis.server.settings.Timeouts;
+import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.KvStateMachine;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.IOUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the rules of the Raft paper's Figure 13 to a follower that receives a snapshot.
+ *
+ * <p>Ratis 3.3.0 installs a snapshot correctly only if the log ends before it, and nothing waits
+ * for the disk. Otherwise {@code SegmentedRaftLog.onSnapshotInstalled} keeps entries without
+ * comparing their terms, and drops queued writes. So this class leaves Ratis only that case:
+ *
+ * <ul>
+ *   <li>If the log has the snapshot's last entry, that entry is committed instead.
+ *   <li>If the log has another entry at that index, it is truncated there first.
+ * </ul>
+ *
+ * <p>A crash therefore leaves either the old snapshot with a prefix of the log, or the new snapshot
+ * with a log that ends before it, which the next start deletes.
+ */
+public final class SnapshotInstaller {
+  private static final long CHECK_MILLIS = 2;
+
+  private volatile @Nullable TermIndex lastInstalled;
+
+  /** Returns the last entry of the latest snapshot installed since the start. Thread-safe. */
+  public @Nullable TermIndex lastInstalled() {
+    return lastInstalled;
+  }
+
+  /**
+   * Passes a chunk to Ratis. The last chunk blocks on the disk. The caller must hold the lock of
+   * the server, which must be a follower unless the chunk is from an earlier term.
+   */
+  public InstallSnapshotReplyProto install(
+      InstallSnapshotRequestProto request, RaftServer.Division server) throws IOException {
+    TermIndex last = TermIndex.valueOf(request.getSnapshotChunk().getTermIndex());
+    // Ratis would adopt the configuration of any chunk, even of one that it rejects.
+    InstallSnapshotRequestProto.Builder chunk =
+        request.toBuilder().clearLastRaftConfigurationLogEntryProto();
+    if (request.getLeaderTerm() < server.getInfo().getCurrentTerm() || !isNeeded(last, server)) {
+      return server.getRaftServer().installSnapshot(chunk.build());
+    }
+    if (!request.getSnapshotChunk().getDone()) {
+      // A joining server has nothing to lose, and needs the leader's address for its clients.
+      if (server.getRaftConf().getAllPeers().isEmpty()) {
+        addMembers(request, chunk, server);
+      }
+      return server.getRaftServer().installSnapshot(chunk.build());
+    }
+    ApplyingThread applying = new ApplyingThread(server);
+    if (!applying.isRunning()) {
+      // At the end of a load, Ratis would overwrite the request for the next one.
+      throw new IOException("the previous snapshot is still being loaded");
+    }
+    RaftLog log = server.getRaftLog();
+    await(() -> log.getFlushIndex() >= log.getNextIndex() - 1, server);
+    if (!isNeeded(last, server)) {
+      return server.getRaftServer().installSnapshot(chunk.build());
+    }
+    if (log.contains(last)) {
+      // Ratis has swallowed an interrupt instead of committing the entry.
+      throw new InterruptedIOException("the server is stopping");
+    }
+    truncate(last.getIndex(), server);
+    addMembers(request, chunk, server);
+    long committed = log.getLastCommittedIndex();
+    InstallSnapshotReplyProto reply;
+    try {
+      reply = server.getRaftServer().installSnapshot(chunk.build());
+    } catch (IOException | RuntimeException e) {
+      if (applying.isRunning() && server.getStateMachine() instanceof KvStateMachine machine) {
+        machine.installFailed(e);
+      }
+      throw e;
+    }
+    if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
+      lastInstalled = last;
+      Elections.forgetConfigurationsAfter(committed, server);
+      // Ratis has renamed the snapshot's directory into this one.
+      Path group = server.getRaftStorage().getStorageDir().getRoot().toPath();
+      DurableFiles.forceDirectory(group);
+    }
+    return reply;
+  }
+
+  /**
+   * Commits the snapshot's last entry if it is on this disk, and returns whether the server still
+   * needs the snapshot. Ratis ignores a snapshot whose entries are committed.
+   */
+  private static boolean isNeeded(TermIndex last, RaftServer.Division server) {
+    RaftLog log = server.getRaftLog();
+    if (log.contains(last)) {
+      log.updateCommitIndex(last.getIndex(), server.getInfo().getCurrentTerm(), false);
+    }
+    return log.getLastCommittedIndex() < last.getIndex();
+  }
+
+  /** Removes the entries from an index on, which contradict a committed entry. */
+  private static void truncate(long index, RaftServer.Division server) throws IOException {
+    CompletableFuture<Long> truncated = server.getRaftLog().truncate(index);
+    if (server.getStateMachine() instanceof KvStateMachine machine) {
+      machine.backlog().truncate(index);
+    }
+    // No timeout: a later attempt could not tell that this truncation is still queued.
+    while (!truncated.isDone()) {
+      pause(server);
+    }
+    IOUtils.getFromFuture(truncated, () -> "the truncation of the log");
+  }
+
+  /**
+   * Stores the snapshot's configuration before the snapshot, and adds it to the chunk.
+   *
+   * <p>The leader sends its latest configuration, whose entry may follow the snapshot. With that
+   * index, the next append would remove it, and the server would return to the members from before
+   * the snapshot. With the snapshot's index, it holds until the log has a later configuration. If
+   * the install fails, the next start moves it below the log.
+   */
+  private static void addMembers(
+      InstallSnapshotRequestProto request,
+      InstallSnapshotRequestProto.Builder chunk,
+      RaftServer.Division server) {
+    if (!request.hasLastRaftConfigurationLogEntryProto()) {
+      return;
+    }
+    LogEntryProto latest = request.getLastRaftConfigurationLogEntryProto();
+    long index = Math.min(latest.getIndex(), request.getSnapshotChunk().getTermIndex().getIndex());
+    LogEntryProto members = latest.toBuilder().clearTerm().setIndex(index).build();
+    server
+        .getStateMachine()
+        .event()
+        .notifyConfigurationChanged(
+            members.getTerm(), members.getIndex(), members.getConfigurationEntry());
+    chunk.setLastRaftConfigurationLogEntryProto(members);
+  }
+
+  private static void await(BooleanSupplier isOnDisk, RaftServer.Division server)
+      throws IOException {
+    long endNanos = System.nanoTime() + Timeouts.of(server).hungDisk().toNanos();
+    while (!isOnDisk.getAsBoolean()) {
+      if (System.nanoTime() - endNanos > 0) {
+        throw new IOException("cannot install a snapshot while log entries wait for the disk");
+      }
+      pause(server);
+    }
+  }
+
+  private static void pause(RaftServer.Division server) throws IOException {
+    if (!server.getInfo().isAlive()) {
+      throw new IOException("the server is stopping");
+    }
+    try {
+      Thread.sleep(CHECK_MILLIS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the server is stopping");
+    }
+  }
+}

@@ -1,0 +1,129 @@
+package io.ratiskv.ratis.server.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.ratis.server.ScriptedLeader;
+import io.ratiskv.ratis.server.log.ApplyingThread;
+import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.core.KvState;
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.apache.ratis.proto.RaftProtos.FileChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.MD5FileUtil;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
+
+/** Tests the last steps of a snapshot install. Ratis's log statements are the only hooks there. */
+class InstallFaultsTest extends ScriptedLeader {
+  private final LoggerContext logging = (LoggerContext) LoggerFactory.getILoggerFactory();
+  private final List<Fatal.Reason> halts = new CopyOnWriteArrayList<>();
+  private final CompletableFuture<Void> released = new CompletableFuture<>();
+  private final KvStateMachine machine =
+      new KvStateMachine(
+          new SnapshotPolicy(SnapshotPolicy.NEVER, SnapshotPolicy.NEVER),
+          (reason, message, cause) -> halts.add(reason));
+
+  @BeforeEach
+  void startWithTheRealStateMachine() throws IOException {
+    start(machine);
+  }
+
+  @AfterEach
+  void removeHooks() {
+    released.complete(null);
+    logging.resetTurboFilterList();
+  }
+
+  @Test
+  void aSnapshotThatArrivesAtTheEndOfALoadIsRejectedAndLoadedWhenItIsResent() throws Exception {
+    CompletableFuture<Void> held = new CompletableFuture<>();
+    onLog(
+        "StateMachineUpdater",
+        "setUnconditionally",
+        arguments -> {
+          held.complete(null);
+          released.join();
+        });
+    assertThat(install(5)).isEqualTo(InstallSnapshotResult.SUCCESS);
+    await().until(held::isDone);
+
+    assertThat(install(20)).isNotEqualTo(InstallSnapshotResult.SUCCESS);
+    released.complete(null);
+    await().until(new ApplyingThread(n1())::isRunning);
+
+    assertThat(install(20)).isEqualTo(InstallSnapshotResult.SUCCESS);
+    await().until(() -> machine.getLastAppliedTermIndex().getIndex() == 20);
+    assertThat(halts).isEmpty();
+  }
+
+  @Test
+  void aServerHaltsIfItCannotRenameASnapshotForWhichItHasPaused() throws Exception {
+    onLog(
+        "SnapshotManager",
+        "renaming temporary dir",
+        arguments -> {
+          File received = (File) arguments[0];
+          assertThat(received.renameTo(new File(received.getParent(), "elsewhere"))).isTrue();
+        });
+
+    assertThat(install(5)).isNotEqualTo(InstallSnapshotResult.SUCCESS);
+    assertThat(halts).containsExactly(Fatal.Reason.SNAPSHOT_INSTALL_FAILED);
+  }
+
+  /** Sends an empty state at an index, and returns the result or the failure. */
+  private Object install(long index) throws Exception {
+    ByteArrayOutputStream file = new ByteArrayOutputStream();
+    KvState.empty(0, FeatureLevel.NEWEST).view(2, index).writeTo(file);
+    InstallSnapshotRequestProto.Builder request = chunk(true);
+    request
+        .getSnapshotChunkBuilder()
+        .setTermIndex(TermIndex.valueOf(2, index).toProto())
+        .addFileChunks(
+            FileChunkProto.newBuilder()
+                .setFilename("sm/" + SnapshotFile.name(2, index))
+                .setData(ByteString.copyFrom(file.toByteArray()))
+                .setFileDigest(ByteString.copyFrom(MD5FileUtil.newMD5().digest(file.toByteArray())))
+                .setDone(true));
+    var unused = send(request);
+    return reply();
+  }
+
+  /** Runs an action in each log statement of a class whose format or arguments contain a text. */
+  private void onLog(String className, String text, Consumer<Object[]> action) {
+    logging.addTurboFilter(
+        new TurboFilter() {
+          @Override
+          public FilterReply decide(
+              Marker marker, Logger to, Level level, String format, Object[] with, Throwable e) {
+            if (to.getName().endsWith(className)
+                && (format + Arrays.toString(with)).contains(text)) {
+              action.accept(with);
+            }
+            return FilterReply.NEUTRAL;
+          }
+        });
+  }
+}

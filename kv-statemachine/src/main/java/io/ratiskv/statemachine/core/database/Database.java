@@ -1,0 +1,71 @@
+package io.ratiskv.statemachine.core.database;
+
+import java.util.function.Consumer;
+
+/**
+ * An ordered map of byte strings on disk, in which a disk engine keeps its latest snapshot. Its
+ * entries are called rows; {@code Rows} defines them. Rows are ordered by unsigned bytes.
+ *
+ * <p>One thread at a time writes. All methods throw a {@link StorageException} if they fail, or if
+ * the database is closed.
+ */
+public interface Database extends AutoCloseable {
+  /** Returns the current contents. The caller must release them. */
+  Base base();
+
+  /** Applies the changes that {@code changes} adds to a batch, atomically and durably. */
+  void write(Consumer<Batch> changes);
+
+  /** Starts a bulk load of rows that do not exist yet. */
+  Loader loader();
+
+  /**
+   * Rewrites all files without the rows that no base contains any longer. Blocks until that is done
+   * or the database is closed. Thread-safe.
+   */
+  default void compact() {}
+
+  /** Sets whether writes start compactions; initially only in a new database. Thread-safe. */
+  default void setAutomaticCompaction(boolean isEnabled) {}
+
+  /** Returns the counters since the database was opened. Thread-safe. */
+  default Counters counters() {
+    return Counters.NONE;
+  }
+
+  /** Closes the database with all its bases and cursors. Thread-safe and idempotent. */
+  @Override
+  void close();
+
+  /**
+   * The statistics of a database.
+   *
+   * @param cacheHits the data blocks that were found in the cache
+   * @param cacheMisses the data blocks that were read from a file
+   * @param stallMicros how long writes have waited for flushes and compactions
+   */
+  record Counters(long cacheHits, long cacheMisses, long stallMicros) {
+    public static final Counters NONE = new Counters(0, 0, 0);
+  }
+
+  /** The changes of one {@link #write}. */
+  interface Batch {
+    void put(byte[] row, byte[] value);
+
+    /** Appends to the value of an existing row, without reading it. */
+    void append(byte[] row, byte[] tail);
+
+    void delete(byte[] row);
+  }
+
+  /** Adds rows in ascending order, using little memory. Not atomic. */
+  interface Loader extends AutoCloseable {
+    void add(byte[] row, byte[] value);
+
+    /** Makes all added rows visible and durable. */
+    void finish();
+
+    @Override
+    void close();
+  }
+}

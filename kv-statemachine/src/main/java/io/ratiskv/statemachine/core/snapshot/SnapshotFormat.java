@@ -1,0 +1,44 @@
+package io.ratiskv.statemachine.core.snapshot;
+
+import java.nio.charset.StandardCharsets;
+
+/** The layout of a snapshot, version 1. {@code docs/formats.md} describes it byte by byte. */
+public final class SnapshotFormat {
+  public static final int VERSION = 1;
+
+  static final byte[] MAGIC = "RATISKV\0".getBytes(StandardCharsets.US_ASCII);
+
+  // The types of sections.
+  public static final byte HEADER = 1;
+  public static final byte SESSIONS = 2;
+  static final byte ENTRIES = 3;
+  static final byte END = 4;
+
+  /** At most one section, which holds all ids. It is missing if no server was retired. */
+  static final byte RETIRED = 5;
+
+  /**
+   * One section. It is omitted at the first feature level, so that older servers can read the
+   * snapshot.
+   */
+  static final byte TIME = 6;
+
+  static final byte LEASES = 7;
+  static final byte EXPIRIES = 8;
+
+  /** The size of a section's header: its type and length. */
+  static final int FRAME_BYTES = 5;
+
+  static final int CHECKSUM_BYTES = 4;
+
+  /** The writer ends a section once its content reaches this many bytes. */
+  public static final int SECTION_BYTES = 64 << 10;
+
+  /**
+   * The maximum length of a section's content. The largest item, a value and a key of maximum
+   * length, may begin just before {@link #SECTION_BYTES}.
+   */
+  static final int MAX_SECTION_BYTES = 2 << 20;
+
+  private SnapshotFormat() {}
+}

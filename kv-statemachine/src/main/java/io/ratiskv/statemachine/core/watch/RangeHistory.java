@@ -1,0 +1,295 @@
+package io.ratiskv.statemachine.core.watch;
+
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.map.Value;
+import io.ratiskv.statemachine.core.watch.ChangeHistory.Change;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The changes of one watched range, which all its watches share. Changes have consecutive indices.
+ * {@link WatchedRanges} decides how long they stay. Not thread-safe.
+ */
+final class RangeHistory {
+  /** The heap that an {@link Item} takes, in bytes. */
+  private static final int ITEM_BYTES = 40;
+
+  /** What a change adds to the lag besides a written key and value, in bytes. */
+  private static final int LAG_OVERHEAD_BYTES = 64;
+
+  /** What a change takes in a reply besides its key and values, in bytes. */
+  private static final int REPLY_OVERHEAD_BYTES = 16;
+
+  /** What watches must have in common to share a history. */
+  record Key(KeyRange range, boolean withPrevious) {}
+
+  /** The heap that several histories use together, in bytes. */
+  static final class Usage {
+    long bytes;
+  }
+
+  /**
+   * The key and the new value of a change, which its forms with and without the old value share.
+   */
+  static final class Written {
+    private int histories;
+  }
+
+  /** A change that may be in several histories, and is counted once. */
+  static final class Shared {
+    private final Change change;
+    private final Written written;
+    private final long nanos;
+    private int histories;
+
+    /** Wraps a change that arrived at {@code nanos}. */
+    Shared(Change change, boolean withPrevious, Written written, long nanos) {
+      this.written = written;
+      this.change = withPrevious ? change : change.withoutPrevious();
+      this.nanos = nanos;
+    }
+  }
+
+  /** A change, with the running totals of the two sizes before it. */
+  private record Item(Shared shared, long lagOffset, long replyOffset) {
+    long version() {
+      return shared.change.version();
+    }
+  }
+
+  final Key key;
+
+  /** The open and the recently closed cursors that have not lost their position. */
+  final Set<WatchCursor> cursors = new LinkedHashSet<>();
+
+  /** Those of the {@link #cursors} whose clients may resume at their position. */
+  final Set<WatchCursor> suspended = new LinkedHashSet<>();
+
+  /** The last cursor that was closed without being suspended. */
+  @Nullable WatchCursor lastClosed;
+
+  private final Usage usage;
+
+  /** The {@link #slowest} index at the last call of {@link #settle}, and at the call before. */
+  private long settling = Long.MIN_VALUE;
+
+  private long settled = Long.MIN_VALUE;
+
+  /** The item with index i is at i − {@link #offset}. Those before {@link #first} are null. */
+  private List<@Nullable Item> items = new ArrayList<>();
+
+  private long offset;
+  private long first;
+  private long lagEnd;
+  private long replyEnd;
+  private long bytes;
+
+  /** The history contains every change of its range after this version. */
+  private long since;
+
+  RangeHistory(Key key, long since, Usage usage) {
+    this.key = key;
+    this.since = since;
+    this.usage = usage;
+  }
+
+  long since() {
+    return since;
+  }
+
+  /** Returns the heap usage in bytes, including changes that other histories also have. */
+  long bytes() {
+    return bytes;
+  }
+
+  long end() {
+    return offset + items.size();
+  }
+
+  private Item at(long index) {
+    return requireNonNull(items.get((int) (index - offset)));
+  }
+
+  @Nullable Change changeAt(long index) {
+    return index < end() ? at(index).shared.change : null;
+  }
+
+  /** Returns when the change at an index arrived, or {@code otherwise} if there is none yet. */
+  long nanosAt(long index, long otherwise) {
+    return index < end() ? at(index).shared.nanos : otherwise;
+  }
+
+  /** Returns the index of the first change after a version. */
+  long after(long version) {
+    return search(item -> item.version() > version);
+  }
+
+  /** Returns the index of the first item that passes a test, which all later ones pass too. */
+  private long search(Predicate<Item> test) {
+    long low = first;
+    long high = end();
+    while (low < high) {
+      long middle = low + (high - low) / 2;
+      if (test.test(at(middle))) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return low;
+  }
+
+  void add(Shared shared) {
+    items.add(new Item(shared, lagEnd, replyEnd));
+    lagEnd += lagBytes(shared.change);
+    replyEnd += replyBytes(shared.change);
+    count(shared, 1);
+  }
+
+  /** Extends the history back to a version, given at least the changes of the range after it. */
+  void extend(long version, List<Change> changes, long nanos) {
+    List<Shared> missing =
+        changes.stream()
+            .filter(change -> change.version() <= since && key.range.contains(change.key()))
+            .map(change -> new Shared(change, key.withPrevious, new Written(), nanos))
+            .toList();
+    since = version;
+    if (missing.isEmpty()) {
+      return;
+    }
+    List<@Nullable Item> later = items.subList((int) (first - offset), items.size());
+    long oldLagEnd = lagEnd;
+    long oldReplyEnd = replyEnd;
+    lagEnd -= lag(first) + missing.stream().mapToLong(each -> lagBytes(each.change)).sum();
+    replyEnd =
+        replyOffset(first) - missing.stream().mapToLong(each -> replyBytes(each.change)).sum();
+    first -= missing.size();
+    offset = first;
+    items = new ArrayList<>();
+    missing.forEach(this::add);
+    items.addAll(later);
+    lagEnd = oldLagEnd;
+    replyEnd = oldReplyEnd;
+  }
+
+  /**
+   * Returns how far a cursor at an index is behind, in bytes written. What is deleted or replaced
+   * does not count, because a single log entry can delete any amount.
+   */
+  long lag(long index) {
+    return index < end() ? lagEnd - at(index).lagOffset : 0;
+  }
+
+  private static long lagBytes(Change change) {
+    return LAG_OVERHEAD_BYTES + (change.value() == null ? 0 : change.writtenBytes());
+  }
+
+  long replyBytesBetween(long from, long to) {
+    return replyOffset(to) - replyOffset(from);
+  }
+
+  private long replyOffset(long index) {
+    return index < end() ? at(index).replyOffset : replyEnd;
+  }
+
+  private static long replyBytes(Change change) {
+    Value value = change.value();
+    Value previous = change.previous();
+    return (long) REPLY_OVERHEAD_BYTES
+        + change.key().length()
+        + (value == null ? 0 : value.length())
+        + (previous == null ? 0 : previous.length());
+  }
+
+  /** Returns the index of the next change of the slowest cursor. */
+  long slowest() {
+    long slowest = end();
+    for (WatchCursor cursor : cursors) {
+      slowest = Math.min(slowest, cursor.next);
+    }
+    return slowest;
+  }
+
+  /** Discards the operations that all cursors have taken, except for the last reply bytes. */
+  void trim(long keptBytes) {
+    long limit = replyOffset(slowest()) - keptBytes;
+    if (replyOffset(first) < limit) {
+      discardBefore(limit == replyEnd ? end() : search(item -> item.replyOffset > limit) - 1);
+    }
+  }
+
+  /** Discards the operations that all cursors have taken, and that arrived before a time. */
+  void trimOlderThan(long nanos) {
+    long slowest = slowest();
+    long index = first;
+    while (index < slowest && at(index).shared.nanos - nanos < 0) {
+      index++;
+    }
+    discardBefore(index);
+  }
+
+  /** Ends a period, and may discard the operations that were taken before the last two began. */
+  void settle(boolean discards) {
+    long slowest = slowest();
+    if (discards && settled > first) {
+      discardBefore(Math.min(settled, slowest));
+    }
+    settled = Math.min(settling, slowest);
+    settling = slowest;
+  }
+
+  /** Discards the operations that end before an index. */
+  void discardBefore(long index) {
+    long keptVersion = index < end() ? at(index).version() : Long.MAX_VALUE;
+    while (first < index && at(first).version() < keptVersion) {
+      since = at(first).version();
+      count(at(first).shared, -1);
+      items.set((int) (first++ - offset), null);
+    }
+    if (first - offset > items.size() / 2) {
+      items = new ArrayList<>(items.subList((int) (first - offset), items.size()));
+      offset = first;
+    }
+  }
+
+  private void count(Shared shared, int sign) {
+    long size = shared.change.heapBytes();
+    long written = shared.change.writtenBytes();
+    int alone = sign > 0 ? 0 : 1;
+    long onlyHere =
+        (shared.histories == alone ? size - written : 0)
+            + (shared.written.histories == alone ? written : 0);
+    shared.histories += sign;
+    shared.written.histories += sign;
+    bytes += sign * (ITEM_BYTES + size);
+    usage.bytes += sign * (ITEM_BYTES + onlyHere);
+  }
+
+  /** Returns the index of the first operation from which on no change needs a replaced base. */
+  long firstWithout(ChangeInbox.OldBase base) {
+    long index = search(item -> item.shared.change.position() >= base.end());
+    while (--index >= first && at(index).shared.change.position() >= base.from()) {
+      if (at(index).shared.change.isStored()) {
+        return after(at(index).version());
+      }
+    }
+    return first;
+  }
+
+  /** Returns whether one of the changes needs a replaced base. */
+  boolean needs(ChangeInbox.OldBase base) {
+    long index = search(item -> item.shared.change.position() >= base.from());
+    for (; index < end() && at(index).shared.change.position() < base.end(); index++) {
+      if (at(index).shared.change.isStored()) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,340 @@
+package io.ratiskv.statemachine.core.watch;
+
+import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.watch.ChangeHistory.Change;
+import io.ratiskv.statemachine.core.watch.ChangeInbox.OldBase;
+import io.ratiskv.statemachine.core.watch.RangeHistory.Shared;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+
+/**
+ * Sorts the changes of a store into the watched ranges, and keeps them until the watches have taken
+ * them. A watch loses its position only because of changes in its own range: if it is {@link
+ * #MAX_LAG_BYTES} behind, if a change has waited too long ({@link #expire}), if its range holds the
+ * most when the heap limit is reached, or if {@code OldBases} revokes a value that it needs. A
+ * suspended watch keeps its position on the same terms: a client closes its stream while its
+ * listener is busy, and resumes later.
+ *
+ * <p>One thread calls all methods but {@link #open}. Times are nanoseconds of its monotonic clock.
+ */
+public final class WatchedRanges {
+  /** A version after which no watch can resume. */
+  public static final long NO_VERSION = -1;
+
+  /** The limit on a watch's {@linkplain RangeHistory#lag lag}. No single log entry reaches it. */
+  static final long MAX_LAG_BYTES = 64 << 20;
+
+  /** Sent changes that are kept, since they may be in flight through a relay when a stream ends. */
+  static final long RESENDABLE_BYTES = 4 << 20;
+
+  /** While all ranges use more heap, sent changes are kept for only a few {@link #expire} calls. */
+  static final long RELAXED_BYTES = 16 << 20;
+
+  static final int MAX_CLOSED_CURSORS = 4096;
+
+  /** The index of a closed cursor that needs no changes, and only keeps its range watched. */
+  private static final long AT_END = Long.MAX_VALUE;
+
+  private final ChangeHistory history;
+  private final ChangeInbox inbox;
+  private final Map<RangeHistory.Key, RangeHistory> ranges = new HashMap<>();
+  private final RangeIndex<RangeHistory> index = new RangeIndex<>();
+  private final RangeHistory.Usage usage = new RangeHistory.Usage();
+  private final List<OldBase> bases = new ArrayList<>();
+
+  /** The closed cursors that still have their position, oldest first. */
+  private final Set<WatchCursor> closed = new LinkedHashSet<>();
+
+  /** The cursors whose listeners are due. */
+  private Set<WatchCursor> woken = new LinkedHashSet<>();
+
+  private long version;
+  private long position;
+
+  WatchedRanges(ChangeHistory history, ChangeInbox inbox) {
+    this.history = history;
+    this.inbox = inbox;
+  }
+
+  /**
+   * Opens a cursor. Any thread may call this, but the state must not change meanwhile.
+   *
+   * @param after the version after which to resume, or {@link #NO_VERSION}
+   * @param maxWaitingBytes the heap that changes may use until {@link #dispatch} takes them. Beyond
+   *     it, all cursors lose their position
+   * @param listener runs on the dispatching thread when there are new changes, and when the cursor
+   *     has lost its position
+   */
+  public WatchCursor open(
+      KeyRange range, boolean withPrevious, long after, long maxWaitingBytes, Runnable listener) {
+    WatchCursor cursor =
+        new WatchCursor(
+            new RangeHistory.Key(range, withPrevious),
+            after,
+            history.version(),
+            history.end(),
+            history.changesAfter(after, range),
+            listener);
+    inbox.add(cursor, maxWaitingBytes);
+    return cursor;
+  }
+
+  /**
+   * Places the new cursors, sorts the new changes into the ranges, and runs the listeners.
+   *
+   * @param maxBytes supplies the heap that the changes of all ranges may use, once the new changes
+   *     are applied
+   * @return the number of new changes
+   */
+  public int dispatch(long now, LongSupplier maxBytes) {
+    ChangeInbox.Delivery news = inbox.take();
+    bases.addAll(news.bases);
+    version = news.version;
+    position = news.end;
+    if (news.hasGap) {
+      loseAll();
+      woken.addAll(news.cursors);
+    } else {
+      sort(news, now, maxBytes.getAsLong());
+    }
+    discardRevoked();
+    runListeners();
+    return news.changes.size();
+  }
+
+  private void sort(ChangeInbox.Delivery news, long now, long maxBytes) {
+    Set<RangeHistory> changed = new LinkedHashSet<>();
+    int next = 0;
+    for (WatchCursor cursor : news.cursors) {
+      while (next < news.changes.size()
+          && news.changes.get(next).position() < cursor.startPosition) {
+        add(news.changes.get(next++), now, changed);
+        shrinkTo(maxBytes);
+      }
+      place(cursor, now);
+      shrinkTo(maxBytes);
+    }
+    while (next < news.changes.size()) {
+      add(news.changes.get(next++), now, changed);
+      shrinkTo(maxBytes);
+    }
+    for (RangeHistory range : changed) {
+      if (range.lag(range.slowest()) > MAX_LAG_BYTES) {
+        lose(range, cursor -> range.lag(cursor.next) > MAX_LAG_BYTES);
+      }
+      range.trim(RESENDABLE_BYTES);
+      woken.addAll(range.cursors);
+    }
+  }
+
+  private void add(Change change, long now, Set<RangeHistory> changed) {
+    RangeHistory.Written written = new RangeHistory.Written();
+    Shared plain = null;
+    Shared full = null;
+    for (RangeHistory range : index.candidates(change.key())) {
+      if (range.key.range().contains(change.key())) {
+        if (range.key.withPrevious()) {
+          full = full == null ? new Shared(change, true, written, now) : full;
+          range.add(full);
+        } else {
+          plain = plain == null ? new Shared(change, false, written, now) : plain;
+          range.add(plain);
+        }
+        changed.add(range);
+      }
+    }
+  }
+
+  /** Places a cursor. The ranges must have exactly the changes up to its start. */
+  private void place(WatchCursor cursor, long now) {
+    RangeHistory range = ranges.get(cursor.key);
+    if (range == null) {
+      range = new RangeHistory(cursor.key, cursor.startVersion, usage);
+      ranges.put(cursor.key, range);
+      index.add(cursor.key.range(), range);
+    }
+    if (cursor.wanted < range.since() && cursor.earlier != null) {
+      range.extend(cursor.wanted, cursor.earlier, now);
+    }
+    cursor.earlier = null;
+    cursor.isResumed = cursor.wanted >= range.since() && cursor.wanted <= cursor.startVersion;
+    cursor.next = cursor.isResumed ? range.after(cursor.wanted) : range.end();
+    cursor.range = range;
+    range.cursors.add(cursor);
+    if (cursor.isResumed) {
+      replaceSuspended(range, cursor);
+    }
+  }
+
+  /**
+   * Removes a suspended cursor that a resumed one may continue. Of several it takes the foremost,
+   * because the others then still keep everything that its client needs.
+   */
+  private void replaceSuspended(RangeHistory range, WatchCursor resumed) {
+    range.suspended.stream()
+        .filter(each -> each.next >= resumed.next)
+        .filter(each -> range.replyBytesBetween(resumed.next, each.next) <= RESENDABLE_BYTES)
+        .max(Comparator.comparingLong(each -> each.next))
+        .ifPresent(this::lose);
+  }
+
+  /** Enforces the heap limit: discards sent changes first, and then the largest backlogs. */
+  private void shrinkTo(long maxBytes) {
+    if (usage.bytes <= maxBytes) {
+      return;
+    }
+    ranges.values().forEach(range -> range.trim(0));
+    PriorityQueue<RangeHistory> largest =
+        new PriorityQueue<>(Comparator.comparingLong(RangeHistory::bytes).reversed());
+    largest.addAll(ranges.values());
+    // Leave a margin, so that the next change does not repeat this work.
+    while (usage.bytes > maxBytes - maxBytes / 16 && !largest.isEmpty()) {
+      RangeHistory range = largest.remove();
+      long slowest = range.slowest();
+      if (slowest < range.end()) {
+        lose(range, cursor -> cursor.next == slowest);
+        range.trim(0);
+        largest.add(range);
+      }
+    }
+  }
+
+  /** Discards the changes that can no longer be read, so that no watch retries them in vain. */
+  private void discardRevoked() {
+    for (OldBase each : List.copyOf(bases)) {
+      if (each.base().isRevoked()) {
+        bases.remove(each);
+        for (RangeHistory range : List.copyOf(ranges.values())) {
+          long readable = range.firstWithout(each);
+          lose(range, cursor -> cursor.next < readable);
+          range.discardBefore(readable);
+        }
+      }
+    }
+  }
+
+  private void lose(RangeHistory range, Predicate<WatchCursor> which) {
+    range.cursors.stream().filter(which).toList().forEach(this::lose);
+  }
+
+  private void lose(WatchCursor cursor) {
+    RangeHistory range = cursor.range;
+    if (range == null) {
+      return;
+    }
+    cursor.range = null;
+    range.cursors.remove(cursor);
+    range.suspended.remove(cursor);
+    if (!closed.remove(cursor)) {
+      woken.add(cursor);
+    }
+    if (range.cursors.isEmpty()) {
+      range.trim(0);
+      ranges.remove(range.key);
+      index.remove(range.key.range(), range);
+    }
+  }
+
+  private void loseAll() {
+    List.copyOf(ranges.values()).forEach(range -> lose(range, cursor -> true));
+  }
+
+  private void runListeners() {
+    Set<WatchCursor> due = woken;
+    woken = new LinkedHashSet<>();
+    due.forEach(cursor -> cursor.listener.run());
+  }
+
+  /**
+   * Closes a placed cursor. Its listener does not run again. The range stays watched for a while,
+   * so that a watch that reopens its stream finds the latest changes.
+   *
+   * @param isSuspended whether to keep all changes from the cursor on, as for an open one
+   */
+  public void close(WatchCursor cursor, long now, boolean isSuspended) {
+    cursor.listener = () -> {};
+    RangeHistory range = cursor.range;
+    if (range == null || !closed.add(cursor)) {
+      return;
+    }
+    cursor.closedNanos = now;
+    if (isSuspended) {
+      range.suspended.add(cursor);
+    } else {
+      cursor.next = AT_END;
+      if (range.lastClosed != null) {
+        lose(range.lastClosed);
+      }
+      range.lastClosed = cursor;
+    }
+    if (closed.size() > MAX_CLOSED_CURSORS) {
+      lose(closed.iterator().next());
+    }
+  }
+
+  /**
+   * Discards the changes that arrived before a time and the cursors that were closed before it, and
+   * releases what they needed. A cursor that has advanced since the last call keeps its changes. It
+   * must be called every second or two.
+   */
+  public void expire(long before) {
+    closed.stream().filter(each -> each.closedNanos - before < 0).toList().forEach(this::lose);
+    boolean isTight = usage.bytes > RELAXED_BYTES;
+    for (RangeHistory range : List.copyOf(ranges.values())) {
+      // The changes of one entry may take longer to send, even at full speed.
+      lose(range, cursor -> !cursor.hasAdvanced && range.nanosAt(cursor.next, before) - before < 0);
+      range.cursors.forEach(cursor -> cursor.hasAdvanced = false);
+      range.trimOlderThan(before);
+      range.settle(isTight && range.suspended.isEmpty());
+    }
+    release();
+    runListeners();
+  }
+
+  /** Makes all placed cursors lose their position without running a listener, and frees all. */
+  public void clear() {
+    loseAll();
+    woken.clear();
+    release();
+  }
+
+  private void release() {
+    if (ranges.isEmpty()) {
+      bases.addAll(inbox.closeIfUnused());
+    }
+    for (OldBase each : List.copyOf(bases)) {
+      if (ranges.values().stream().noneMatch(range -> range.needs(each))) {
+        bases.remove(each);
+        each.base().release();
+      }
+    }
+  }
+
+  /** Returns whether {@link #dispatch} needs to run when the store changes. */
+  public boolean isActive() {
+    return inbox.isOpen();
+  }
+
+  /** Returns the version up to which the changes are dispatched. */
+  public long version() {
+    return version;
+  }
+
+  /** Returns the position in the {@link ChangeHistory} of the first change not yet dispatched. */
+  public long position() {
+    return position;
+  }
+
+  /** Returns the estimated heap usage of the changes of all ranges, in bytes. */
+  long bytes() {
+    return usage.bytes;
+  }
+}
