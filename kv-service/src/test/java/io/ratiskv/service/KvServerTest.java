@@ -21,6 +21,7 @@ import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -88,7 +89,7 @@ class KvServerTest {
     NewCluster.create(
         "c",
         List.of(RatisMapping.peer(self)),
-        KvState.empty().view(4, 11),
+        SnapshotSource.of(KvState.empty().view(4, 11)),
         directory.resolve("new"));
     Files.move(directory.resolve("new").resolve("n1"), directory.resolve("n1"));
     try (Stream<Path> files = Files.walk(directory.resolve("n1"))) {

@@ -11,6 +11,7 @@ import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.disk.DiskState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotExport;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -196,7 +197,7 @@ public record DatabaseDirectory(Path group, LongSteps steps) {
   /** Creates the database of a server that starts from the first entry of the log. */
   void createEmpty() throws IOException {
     ByteArrayOutputStream empty = new ByteArrayOutputStream();
-    KvState.empty(0, FeatureLevel.NEWEST).view(0, -1).writeTo(empty);
+    SnapshotWriter.write(KvState.empty(0, FeatureLevel.NEWEST).view(0, -1), empty);
     var unused = importNew("of an empty state", new ByteArrayInputStream(empty.toByteArray()));
     publishNew();
   }

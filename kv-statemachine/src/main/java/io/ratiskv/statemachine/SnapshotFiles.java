@@ -6,6 +6,7 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -282,7 +283,7 @@ final class SnapshotFiles implements SnapshotStorage {
     Path file = snapshotDirectory().resolve(name);
     Path partial = temporary().resolve(name + ".partial");
     try {
-      DurableFiles.write(partial, view::writeTo);
+      DurableFiles.write(partial, out -> SnapshotWriter.write(view, out));
       Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(partial);

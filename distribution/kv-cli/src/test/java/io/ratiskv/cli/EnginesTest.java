@@ -23,6 +23,7 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.core.disk.DiskState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
@@ -158,7 +159,9 @@ class EnginesTest {
       assertThat(storage.diskBytes()).isPositive();
     }
     Path foreign = directory.resolve("foreign");
-    DurableFiles.write(foreign, KvState.empty(7, FeatureLevel.NEWEST).view(1, 1_000)::writeTo);
+    DurableFiles.write(
+        foreign,
+        out -> SnapshotWriter.write(KvState.empty(7, FeatureLevel.NEWEST).view(1, 1_000), out));
     Path files = find(data(), "db").get(0);
     DurableFiles.deleteTree(files);
     try (Database database =

@@ -8,6 +8,7 @@ import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import io.ratiskv.testing.Slow;
 import java.io.File;
 import java.io.IOException;
@@ -151,7 +152,7 @@ class DiskSnapshotsTest {
     new OneClient(other).put("b", length);
     Path file = group.resolve("sm").resolve(SnapshotFile.name(1, index));
     try (OutputStream out = Files.newOutputStream(file)) {
-      other.view(1, index).writeTo(out);
+      SnapshotWriter.write(other.view(1, index), out);
     }
   }
 

@@ -13,6 +13,7 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeyWalk;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -108,7 +109,7 @@ final class Ledger {
     Path file = Files.createTempFile("ledger-", ".snapshot");
     try (OfflineData offline = OfflineData.open(data);
         OutputStream out = Files.newOutputStream(file)) {
-      offline.state().writeTo(out);
+      SnapshotWriter.write(offline.state(), out);
       KvState state = SnapshotReader.read(file).state();
       Map<String, String> found = new TreeMap<>();
       var all = new io.ratiskv.statemachine.core.map.KeyRange(Bytes.utf8(""), Bytes.utf8(""));

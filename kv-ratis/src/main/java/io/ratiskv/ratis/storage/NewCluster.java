@@ -12,6 +12,7 @@ import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.snapshot.RestoredVersion;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +59,11 @@ public final class NewCluster {
       throws IOException {
     SnapshotView state = KvState.empty(member.epoch(), featureLevel).view(TERM, INDEX);
     var unused =
-        write(RaftDirectory.in(directory.root(), member), members, state.summary(), state::writeTo);
+        write(
+            RaftDirectory.in(directory.root(), member),
+            members,
+            state.summary(),
+            out -> SnapshotWriter.write(state, out));
   }
 
   private static Path write(

@@ -214,7 +214,7 @@ public final class OfflineData implements AutoCloseable {
         // The replay uses an older snapshot, or reports why it cannot.
       }
     }
-    return replay(log, scratch);
+    return SnapshotSource.of(replay(log, scratch));
   }
 
   private boolean isInDatabase(SnapshotFile file) throws IOException {

@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.ratis.server.replication.Links;
 import io.ratiskv.ratis.server.replication.PeerLink;
 import java.time.Duration;
 import java.util.List;
@@ -46,20 +47,9 @@ class RaftHealthTest {
 
   @Test
   void aLeaderWithASlowDiskTransfersLeadershipOnlyToMuchFasterFollowers() {
-    List<PeerLink> followers = List.of(writing(5), writing(400), writing(2_500));
+    List<PeerLink> followers = List.of(Links.writing(5), Links.writing(400), Links.writing(2_500));
 
     assertThat(RaftHealth.fasterThan(Duration.ofSeconds(2), followers)).isEqualTo(2);
     assertThat(RaftHealth.fasterThan(Duration.ofSeconds(6), followers.subList(2, 3))).isZero();
-  }
-
-  private static PeerLink writing(long millis) {
-    long[] nanos = {0};
-    PeerLink link = new PeerLink(() -> nanos[0]);
-    PeerLink.Stream stream = () -> {};
-    link.opened(stream);
-    link.sent(stream, 100);
-    nanos[0] = TimeUnit.MILLISECONDS.toNanos(millis);
-    link.acknowledged(stream);
-    return link;
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,7 +29,7 @@ class BackupFileTest {
   void make() throws IOException {
     file = directory.resolve("backup");
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    SmallState.view().writeTo(out);
+    SnapshotWriter.write(SmallState.view(), out);
     snapshot = out.toByteArray();
   }
 

@@ -8,6 +8,8 @@ import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotView;
+import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +40,8 @@ class OfflineDataTest {
 
   private static long create(Path directory) throws IOException {
     List<Peer> members = List.of(new Peer("n1", "h1:1", "h1:2"), new Peer("n2", "h2:1", "h2:2"));
-    return NewCluster.create("orders", members, SmallState.view(), directory).epoch();
+    return NewCluster.create("orders", members, SnapshotSource.of(SmallState.view()), directory)
+        .epoch();
   }
 
   private Path current() {
@@ -119,7 +122,7 @@ class OfflineDataTest {
     Files.createDirectories(snapshot().getParent());
     Files.createDirectories(current());
     new Incarnation(N1, "0".repeat(32), Incarnation.Status.JOINED, Map.of(), true, 0).write(n1);
-    BackupFile.write(snapshot(), plain::writeTo);
+    BackupFile.write(snapshot(), out -> SnapshotWriter.write(plain, out));
     log(2, 9);
     SnapshotView state;
     try (OfflineData directory = open()) {
@@ -210,7 +213,7 @@ class OfflineDataTest {
   @Test
   void aSnapshotOfAnotherEpochIsDetected() throws IOException {
     Files.delete(snapshot());
-    BackupFile.write(snapshot(), SmallState.view()::writeTo);
+    BackupFile.write(snapshot(), out -> SnapshotWriter.write(SmallState.view(), out));
     try (OfflineData directory = open()) {
       assertThatThrownBy(directory::contents)
           .isInstanceOf(DataDirectoryException.class)

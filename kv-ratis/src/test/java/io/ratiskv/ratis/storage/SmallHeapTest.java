@@ -13,6 +13,7 @@ import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -43,7 +44,7 @@ class SmallHeapTest {
     Files.createDirectories(raft.snapshots());
     Path file = raft.snapshots().resolve(SnapshotFile.name(1, 1));
     try (OutputStream out = Files.newOutputStream(file)) {
-      state.view(1, 1).writeTo(out);
+      SnapshotWriter.write(state.view(1, 1), out);
     }
   }
 

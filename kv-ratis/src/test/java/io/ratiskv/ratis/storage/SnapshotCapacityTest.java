@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +18,7 @@ class SnapshotCapacityTest {
   void theHeaderAloneShowsThatASnapshotExceedsTheHeapOrTheDisk(@TempDir Path directory)
       throws IOException {
     ByteArrayOutputStream whole = new ByteArrayOutputStream();
-    SmallState.view().writeTo(whole);
+    SnapshotWriter.write(SmallState.view(), whole);
     Path file =
         Files.write(
             directory.resolve("partial"), Arrays.copyOf(whole.toByteArray(), whole.size() - 20));

@@ -8,6 +8,7 @@ import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +43,7 @@ class SupersededLogTest {
     Files.createDirectory(raft.log());
     Files.createDirectory(raft.snapshots());
     Files.write(raft.voteFile(), new RaftDirectory.Vote(9, "").text());
-    DurableFiles.write(snapshot(), KvState.empty().view(5, 10)::writeTo);
+    DurableFiles.write(snapshot(), out -> SnapshotWriter.write(KvState.empty().view(5, 10), out));
   }
 
   private Path snapshot() {

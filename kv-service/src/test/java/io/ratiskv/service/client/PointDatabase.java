@@ -6,6 +6,7 @@ import io.ratiskv.statemachine.core.database.Base;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.disk.DiskState;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -26,7 +27,7 @@ final class PointDatabase implements Database, Database.Batch, Database.Loader, 
   /** Imports an empty snapshot, and returns the state on this database. */
   DiskState emptyState() throws IOException {
     ByteArrayOutputStream empty = new ByteArrayOutputStream();
-    KvState.empty(0, FeatureLevel.NEWEST).view(1, 0).writeTo(empty);
+    SnapshotWriter.write(KvState.empty(0, FeatureLevel.NEWEST).view(1, 0), empty);
     DiskState.importSnapshot("empty", new ByteArrayInputStream(empty.toByteArray()), this);
     return new DiskState(this);
   }

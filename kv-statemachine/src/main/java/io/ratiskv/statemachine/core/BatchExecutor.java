@@ -312,7 +312,7 @@ final class BatchExecutor {
       return null;
     }
     int limit = budget.mayExamine();
-    KeySelection selection = KeySelection.of(store, prefix, selector, limit);
+    KeySelection selection = store.values().select(prefix, selector, limit);
     budget.selected(selection);
     if (selection.examined() > limit) {
       refuse(Code.TOO_MANY_KEYS, selection.examined(), limit);

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  *     of
  */
 public record Parameters(long sessionTtlMillis, List<String> retiredServers) {
-  public static final Parameters DEFAULT = new Parameters(Limits.DEFAULT_SESSION_TTL_MILLIS);
+  static final Parameters DEFAULT = new Parameters(Limits.DEFAULT_SESSION_TTL_MILLIS);
 
   public Parameters {
     retiredServers = List.copyOf(retiredServers);

@@ -4,7 +4,6 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.TransactionResult;
-import io.ratiskv.statemachine.core.snapshot.SectionReader;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.stream.IntStream;
@@ -119,12 +118,23 @@ public final class PastWrites {
     }
   }
 
+  /** Reads the numbers of a snapshot. */
+  public interface Input {
+    /**
+     * Returns the next number.
+     *
+     * @param name what the number is, for error messages
+     * @throws IOException if it is missing or outside the inclusive bounds
+     */
+    long number(String name, long min, long max) throws IOException;
+  }
+
   /**
    * Reads what {@link #write} wrote.
    *
    * @param next the sequence number that the session executes next
    */
-  public static PastWrites read(SectionReader in, long next) throws IOException {
+  public static PastWrites read(Input in, long next) throws IOException {
     long first = in.number("sequence number since which writes are known", 1, next);
     int count = (int) in.number("number of writes without effect", 0, Limits.SESSION_PAST_FAILURES);
     long[] failures = new long[count];

@@ -1,13 +1,6 @@
 package io.ratiskv.statemachine.core;
 
 import io.ratiskv.statemachine.core.map.FrozenValues;
-import io.ratiskv.statemachine.core.map.KeyRange;
-import io.ratiskv.statemachine.core.map.KeyWalk;
-import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
-import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
-import io.ratiskv.statemachine.core.snapshot.WithoutLeases;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.util.List;
 
 /**
@@ -27,8 +20,7 @@ public record SnapshotView(
     long expiringKeys,
     List<Lease> leases,
     List<Session> sessions,
-    FrozenValues values)
-    implements SnapshotSource {
+    FrozenValues values) {
   public long term() {
     return summary.term();
   }
@@ -47,28 +39,5 @@ public record SnapshotView(
   public SnapshotView inEpoch(long epoch, long version) {
     SnapshotSummary next = summary.inEpoch(epoch, version);
     return new SnapshotView(next, featureLevel, time, expiringKeys, leases, List.of(), values);
-  }
-
-  @Override
-  public void writeInEpoch(long epoch, long version, OutputStream out) throws IOException {
-    inEpoch(epoch, version).writeTo(out);
-  }
-
-  @Override
-  public SnapshotSource withoutLeases() throws IOException {
-    return new WithoutLeases(summary, featureLevel, time, this::visit);
-  }
-
-  private void visit(SnapshotWriter.Visitor visitor) throws IOException {
-    try (KeyWalk all = values.walk(KeyRange.ALL, false)) {
-      while (all.next()) {
-        visitor.entry(all.key(), all.value());
-      }
-    }
-  }
-
-  /** Writes the snapshot. Every replica writes the same bytes. Doesn't close {@code out}. */
-  public void writeTo(OutputStream out) throws IOException {
-    new SnapshotWriter(out).write(this, this::visit);
   }
 }

@@ -183,7 +183,7 @@ public final class Store {
   }
 
   /** Returns the map of keys and values, for reading only. */
-  public Values values() {
+  Values values() {
     return values;
   }
 

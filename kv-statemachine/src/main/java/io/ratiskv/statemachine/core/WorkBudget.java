@@ -2,11 +2,8 @@ package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
-import io.ratiskv.protocol.v1.Operation;
-import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeySelection;
-import java.util.List;
 
 /**
  * Counts the work that depends on the stored data: selectors, range deletions and closing leases.
@@ -15,13 +12,11 @@ import java.util.List;
  * <p>From feature level 5 on, each operation has its own limits on keys, and batches and entries
  * have limits on work. At lower levels, the operations of a batch share the limits on keys.
  */
-public final class WorkBudget {
+final class WorkBudget {
   /** The units of work for deleting a key, including a possible rollback. */
   private static final int DELETION_UNITS = 16;
 
   private static final int KEY_BYTES_PER_UNIT = 16;
-
-  private static final int DISK_READS_PER_STEP = 16;
 
   private boolean isEnforced;
   private long maxEntryWork;
@@ -35,20 +30,6 @@ public final class WorkBudget {
   private int deletedAtomically;
 
   private int examined;
-
-  /**
-   * Returns the work steps that a leader with a disk engine adds to those of a batch, because each
-   * operation and condition may wait for the disk. They decide only when the batch is scheduled.
-   */
-  public static int stepsOnDisk(List<Operation> batch) {
-    int reads = 0;
-    for (Operation operation : batch) {
-      Transaction parts = operation.getTransaction();
-      int branch = Math.max(parts.getThenCount(), parts.getOtherwiseCount());
-      reads += Math.max(1, parts.getWhenCount() + branch);
-    }
-    return reads / DISK_READS_PER_STEP;
-  }
 
   /** Starts an entry with the work limit that it carries; 0 stands for the default. */
   void beginEntry(int featureLevel, int maxWork) {

@@ -19,8 +19,8 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;
-import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.watch.ChangeHistory;
+import io.ratiskv.statemachine.core.watch.Histories;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -69,10 +69,10 @@ class KeepExpiryTest {
     client.send(open(7, 100), open(8, 100), put("a", ""), put("b", ""), put("c", ""), put("d", ""));
     client.send(expire("a", 100), expire("b", 100), attach("c", 7), attach("d", 8));
     ChangeHistory history = replica.state().history();
-    long start = history.version();
+    long start = Histories.version(history);
     client.send(delete("a"), close(7));
     replica.tick(100);
-    assertThat(requireNonNull(history.changesAfter(start, KeyRange.ALL)))
+    assertThat(requireNonNull(Histories.changesAfter(history, start)))
         .extracting(change -> change.key().toByteString().toStringUtf8() + " " + change.isExpired())
         .containsExactly("a false", "c false", "d true", "b true");
   }

@@ -18,9 +18,9 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.Frozen;
-import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.statemachine.core.watch.ChangeHistory;
+import io.ratiskv.statemachine.core.watch.Histories;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -60,7 +60,7 @@ class KeyExpiryTest {
     replica.tick(1_030);
     assertThat(state.version()).isEqualTo(6);
     ChangeHistory history = state.history();
-    assertThat(history.changesAfter(5, KeyRange.ALL))
+    assertThat(Histories.changesAfter(history, 5))
         .extracting(change -> change.version() + StoreTest.hex(change.key()))
         .containsExactly("662", "661"); // version 6, then the key in hex
   }

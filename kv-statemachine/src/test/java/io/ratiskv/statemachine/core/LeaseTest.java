@@ -20,7 +20,7 @@ import io.ratiskv.protocol.v1.Operation.Kind;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;
-import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.watch.Histories;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -91,7 +91,7 @@ class LeaseTest {
         open(LEASE, 100), put("a", ""), attach("a", LEASE), put("b", ""), attach("b", LEASE));
     assertThat(alice.number(close(LEASE))).isEqualTo(2);
     assertThat(state.version()).isEqualTo(6);
-    assertThat(state.history().changesAfter(5, KeyRange.ALL)).hasSize(2);
+    assertThat(Histories.changesAfter(state.history(), 5)).hasSize(2);
     assertThat(state.keys()).isZero();
     assertThat(state.nextExpiryMillis()).isEqualTo(Long.MAX_VALUE);
     assertThat(alice.number(close(LEASE))).as("no such lease").isZero();

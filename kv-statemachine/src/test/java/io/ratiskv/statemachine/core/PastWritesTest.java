@@ -17,7 +17,6 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.snapshot.Sections;
-import io.ratiskv.statemachine.core.snapshot.SnapshotFormat;
 import java.util.Arrays;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
@@ -149,9 +148,7 @@ class PastWritesTest {
       changed[sessions.length - 2 + i] = (byte) last[i];
     }
     byte[] snapshot =
-        Sections.of(replica.snapshot())
-            .replace(SESSIONS_PLACE, SnapshotFormat.SESSIONS, changed)
-            .bytes();
+        Sections.of(replica.snapshot()).replace(SESSIONS_PLACE, Sections.SESSIONS, changed).bytes();
     assertThatThrownBy(() -> Replica.restored(snapshot))
         .isInstanceOf(CorruptSnapshotException.class)
         .hasMessageContaining(message);

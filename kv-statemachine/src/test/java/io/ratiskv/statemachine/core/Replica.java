@@ -4,8 +4,9 @@ import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Frozen;
 import io.ratiskv.statemachine.core.map.Value;
+import io.ratiskv.statemachine.core.snapshot.Sections;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
-import java.io.ByteArrayInputStream;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,8 +40,7 @@ public final class Replica {
   }
 
   public static Replica restored(byte[] snapshot) throws IOException {
-    SnapshotReader.Loaded loaded =
-        SnapshotReader.read("test.snapshot", new ByteArrayInputStream(snapshot));
+    SnapshotReader.Loaded loaded = Sections.load("test.snapshot", snapshot);
     return new Replica(loaded.state(), loaded.index());
   }
 
@@ -107,7 +107,7 @@ public final class Replica {
   public static byte[] write(SnapshotView view) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try {
-      view.writeTo(out);
+      SnapshotWriter.write(view, out);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -5,7 +5,7 @@ import static io.ratiskv.statemachine.core.Entries.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.statemachine.core.map.Bytes;
-import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.watch.Histories;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -32,8 +32,7 @@ class ShownValuesTest {
         .as("the reply has the value")
         .isEqualTo(state.get(Bytes.utf8("k")).toByteString());
     assertThat(
-            List.of(
-                reply, state.get(Bytes.utf8("k")), state.history().changesAfter(0, KeyRange.ALL)))
+            List.of(reply, state.get(Bytes.utf8("k")), Histories.changesAfter(state.history(), 0)))
         .extracting(Object::toString)
         .noneMatch(text -> text.contains(SECRET));
   }

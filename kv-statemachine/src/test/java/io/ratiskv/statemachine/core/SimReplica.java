@@ -5,9 +5,9 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.statemachine.core.SimCoverage.Event;
 import io.ratiskv.statemachine.core.disk.DiskReplica;
 import io.ratiskv.statemachine.core.disk.DiskState;
+import io.ratiskv.statemachine.core.snapshot.Sections;
 import io.ratiskv.statemachine.core.snapshot.SnapshotExport;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -199,7 +199,7 @@ final class SimReplica implements EntryListener {
 
   static SnapshotReader.Loaded load(byte[] snapshot) {
     try {
-      return SnapshotReader.read("simulated", new ByteArrayInputStream(snapshot));
+      return Sections.load("simulated", snapshot);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -22,7 +22,6 @@ import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Selector;
 import io.ratiskv.statemachine.core.map.Bytes;
-import io.ratiskv.statemachine.core.map.KeySelection;
 import io.ratiskv.statemachine.core.map.Value;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -95,7 +94,7 @@ class WorkBudgetTest {
     assertThat(WorkSteps.of(all(select("p", wide)))).isEqualTo(7);
     Store store = new Store(0);
     store.put(Bytes.utf8("p" + "x".repeat(3_203)), Value.of(Bytes.EMPTY, 1));
-    assertThat(KeySelection.of(store, Bytes.utf8("p"), wide.build(), 1).work()).isEqualTo(101);
+    assertThat(store.values().select(Bytes.utf8("p"), wide.build(), 1).work()).isEqualTo(101);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.ratiskv.statemachine.core;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -61,7 +62,7 @@ public class SnapshotBenchmark {
   @Benchmark
   @BenchmarkMode(Mode.SingleShotTime)
   public void write() throws IOException {
-    DurableFiles.write(file, sample.view()::writeTo);
+    DurableFiles.write(file, out -> SnapshotWriter.write(sample.view(), out));
   }
 
   /** Reads and verifies a whole snapshot from the page cache. */
@@ -92,7 +93,7 @@ public class SnapshotBenchmark {
 
   private static void discard(SnapshotView snapshot) {
     try {
-      snapshot.writeTo(OutputStream.nullOutputStream());
+      SnapshotWriter.write(snapshot, OutputStream.nullOutputStream());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

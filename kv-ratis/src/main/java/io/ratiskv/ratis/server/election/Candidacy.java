@@ -1,13 +1,13 @@
 package io.ratiskv.ratis.server.election;
 
 import io.ratiskv.ratis.server.settings.RaftSettings;
-import io.ratiskv.ratis.server.transport.PeerInterceptor;
 import io.ratiskv.statemachine.KvStateMachine;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * win an election, although it can serve nothing for minutes. The server still votes.
  *
  * <p>Its vote requests fail before they are sent. An election begins with a pre-vote, so no term
- * changes. A leadership transfer skips the pre-vote, so {@link PeerInterceptor} rejects it.
+ * changes. A leadership transfer skips the pre-vote, so {@code PeerInterceptor} rejects it.
  *
  * <p>Any vote request also {@linkplain RaftSettings#endFirstElectionTimeout ends} the sender's
  * short first election timeout.
@@ -65,7 +65,8 @@ public final class Candidacy {
 
       @Override
       public void sendMessage(Q request) {
-        List<RaftServer.Division> senders = senders(PeerInterceptor.parties(request));
+        List<RaftServer.Division> senders =
+            senders(((RequestVoteRequestProto) request).getServerRequest());
         for (RaftServer.Division sender : senders) {
           RaftSettings.endFirstElectionTimeout(sender.getRaftServer().getProperties());
         }

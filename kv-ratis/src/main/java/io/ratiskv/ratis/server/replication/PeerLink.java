@@ -1,6 +1,7 @@
 package io.ratiskv.ratis.server.replication;
 
 import io.ratiskv.protocol.RecentMinimum;
+import io.ratiskv.ratis.server.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -19,14 +20,12 @@ import java.util.function.LongSupplier;
  * message extends the timeout. Thread-safe.
  */
 public final class PeerLink {
-  /** The lowest bandwidth that is not mistaken for a dead connection: 0.5 Mbit/s. */
-  public static final long MIN_BYTES_PER_SECOND = 62_500;
 
   /** The timeout grows with each reconnect up to this factor, as a TLS handshake may be slow. */
   private static final int MAX_TIMEOUT_FACTOR = 3;
 
   /** A replication or snapshot stream. */
-  public interface Stream {
+  interface Stream {
     void cancel();
   }
 
@@ -64,18 +63,18 @@ public final class PeerLink {
   private long lastWriteNanos;
   private int reconnects;
 
-  public PeerLink(LongSupplier nanoTime) {
+  PeerLink(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
   }
 
-  public synchronized void opened(Stream stream) {
+  synchronized void opened(Stream stream) {
     streams.put(stream, new ArrayDeque<>());
     current = new ArrayDeque<>();
     isProbing = true;
   }
 
   /** Records a message of that size with entries or snapshot data; 0 bytes for a heartbeat. */
-  public synchronized void sent(Stream stream, int bytes) {
+  synchronized void sent(Stream stream, int bytes) {
     long now = nanoTime.getAsLong();
     Queue<Sent> pending = streams.get(stream);
     if (pending != null) {
@@ -89,7 +88,7 @@ public final class PeerLink {
   }
 
   /** Records the response to the oldest message of a stream. */
-  public synchronized void acknowledged(Stream stream) {
+  synchronized void acknowledged(Stream stream) {
     Queue<Sent> pending = streams.get(stream);
     Sent first = pending == null ? null : pending.poll();
     if (first == null) {
@@ -153,7 +152,7 @@ public final class PeerLink {
     for (Queue<Sent> pending : streams.values()) {
       inTransit += pending.isEmpty() ? 0 : pending.element().bytes();
     }
-    long transfer = TimeUnit.SECONDS.toNanos(inTransit) / MIN_BYTES_PER_SECOND;
+    long transfer = TimeUnit.SECONDS.toNanos(inTransit) / RaftSettings.MIN_BYTES_PER_SECOND;
     // While pings succeed, a busy peer is more likely than a dead heartbeat connection.
     long heartbeatAllowed =
         data.nanos(now) > allowed ? allowed : timeout.toNanos() * MAX_TIMEOUT_FACTOR;

@@ -2,9 +2,6 @@ package io.ratiskv.ratis.server.settings;
 
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.ratis.RaftConfig;
-import io.ratiskv.ratis.server.replication.PeerLink;
-import io.ratiskv.ratis.server.snapshot.SnapshotCall;
-import io.ratiskv.ratis.server.snapshot.SnapshotChunks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -31,6 +28,18 @@ public final class RaftSettings {
    * entry costs the leader its leadership, and makes a log unreadable.
    */
   public static final int MAX_LOG_ENTRY_BYTES = 2 * Limits.MAX_ENTRY_BYTES;
+
+  /** The lowest bandwidth that is not mistaken for a dead connection: 0.5 Mbit/s. */
+  public static final long MIN_BYTES_PER_SECOND = 62_500;
+
+  /**
+   * A leader sends no heartbeats during a transfer, so the chunks and their responses replace them.
+   * One chunk takes half a second on the slowest supported link.
+   */
+  public static final int SNAPSHOT_CHUNK_BYTES = 32 << 10;
+
+  /** The maximum chunks in flight (1.75 MiB): one less than the limit that Ratis gets. */
+  public static final int SNAPSHOT_WINDOW = 56;
 
   private RaftSettings() {}
 
@@ -119,16 +128,13 @@ public final class RaftSettings {
     RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
     RaftServerConfigKeys.Snapshot.setTriggerWhenRemoveEnabled(properties, false);
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
-        properties, SizeInBytes.valueOf(SnapshotChunks.CHUNK_BYTES));
+        properties, SizeInBytes.valueOf(SNAPSHOT_CHUNK_BYTES));
     // A chunk times out after the product of these two. It waits behind a full window, which takes
     // half that time on the slowest supported link.
-    GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(
-        properties, SnapshotCall.WINDOW + 1);
+    GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(properties, SNAPSHOT_WINDOW + 1);
     GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(
         properties,
-        time(
-            Duration.ofSeconds(2L * SnapshotChunks.CHUNK_BYTES)
-                .dividedBy(PeerLink.MIN_BYTES_PER_SECOND)));
+        time(Duration.ofSeconds(2L * SNAPSHOT_CHUNK_BYTES).dividedBy(MIN_BYTES_PER_SECOND)));
   }
 
   private static void bounds(RaftProperties properties) {

@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server.snapshot;
 
+import io.ratiskv.ratis.server.settings.RaftSettings;
 import java.util.concurrent.Semaphore;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
@@ -23,12 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The log appender's thread sends; any thread may deliver replies.
  */
 public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
-  /**
-   * The maximum chunks in flight (1.75 MiB): one less than Ratis's limit in {@code RaftSettings}.
-   */
-  public static final int WINDOW = 56;
 
-  private final Semaphore window = new Semaphore(WINDOW);
+  private final Semaphore window = new Semaphore(RaftSettings.SNAPSHOT_WINDOW);
   private volatile @Nullable Status closed;
   private boolean hasSent;
 

@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server.snapshot;
 
+import io.ratiskv.ratis.server.settings.RaftSettings;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.thirdparty.com.google.common.collect.Iterables;
@@ -20,14 +21,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * <p>Used only by the thread of the log appender.
  */
 public final class SnapshotChunks {
-  /**
-   * A leader sends no heartbeats during a transfer, so the chunks and their responses replace them.
-   * One chunk takes half a second on the slowest supported link.
-   */
-  public static final int CHUNK_BYTES = 32 << 10;
 
   /** One buffer for each chunk in flight, one for the chunk waiting to be sent, and a spare. */
-  private final byte[][] buffers = new byte[SnapshotCall.WINDOW + 2][0];
+  private final byte[][] buffers = new byte[RaftSettings.SNAPSHOT_WINDOW + 2][0];
 
   /** Returns the same requests, with their data in this object's buffers. */
   public Iterable<InstallSnapshotRequestProto> of(Iterable<InstallSnapshotRequestProto> requests) {

@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server.snapshot;
 
+import io.ratiskv.ratis.server.settings.RaftSettings;
 import io.ratiskv.statemachine.SnapshotContent;
 import io.ratiskv.statemachine.SnapshotFile;
 import java.io.IOException;
@@ -60,7 +61,7 @@ public final class SnapshotRequests
     byte[] data = read();
     md5.update(data);
     // The last chunk may be empty.
-    isDone = data.length < SnapshotChunks.CHUNK_BYTES;
+    isDone = data.length < RaftSettings.SNAPSHOT_CHUNK_BYTES;
     FileChunkProto.Builder file =
         FileChunkProto.newBuilder()
             .setFilename("sm/" + SnapshotFile.name(last.getTerm(), last.getIndex()))
@@ -92,7 +93,7 @@ public final class SnapshotRequests
         throw new IOException(
             "the snapshot at index " + last.getIndex() + " was replaced by " + content.index());
       }
-      return content.bytes().readNBytes(SnapshotChunks.CHUNK_BYTES);
+      return content.bytes().readNBytes(RaftSettings.SNAPSHOT_CHUNK_BYTES);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -12,6 +12,7 @@ import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
@@ -169,7 +170,7 @@ class BackpressureTest {
 
   private void installSnapshot(long index) throws Exception {
     ByteString.Output file = ByteString.newOutput();
-    KvState.empty().view(1, index).writeTo(file);
+    SnapshotWriter.write(KvState.empty().view(1, index), file);
     byte[] digest = MessageDigest.getInstance("MD5").digest(file.toByteString().toByteArray());
     InstallSnapshotRequestProto.Builder request =
         InstallSnapshotRequestProto.newBuilder()

@@ -2,7 +2,6 @@ package io.ratiskv.ratis.server.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.ratis.server.snapshot.SnapshotCall;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -34,7 +33,7 @@ class RaftSettingsTest {
     long chunkMillis = chunkBits * 1000 / 500_000;
     int limit = GrpcConfigKeys.Server.installSnapshotRequestElementLimit(settings);
 
-    assertThat(SnapshotCall.WINDOW).isLessThan(limit);
+    assertThat(RaftSettings.SNAPSHOT_WINDOW).isLessThan(limit);
     assertThat(
             GrpcConfigKeys.Server.installSnapshotRequestTimeout(settings)
                 .multiply(limit)

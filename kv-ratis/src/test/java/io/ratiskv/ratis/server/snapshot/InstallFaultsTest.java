@@ -16,6 +16,7 @@ import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -96,7 +97,7 @@ class InstallFaultsTest extends ScriptedLeader {
   /** Sends an empty state at an index, and returns the result or the failure. */
   private Object install(long index) throws Exception {
     ByteArrayOutputStream file = new ByteArrayOutputStream();
-    KvState.empty(0, FeatureLevel.NEWEST).view(2, index).writeTo(file);
+    SnapshotWriter.write(KvState.empty(0, FeatureLevel.NEWEST).view(2, index), file);
     InstallSnapshotRequestProto.Builder request = chunk(true);
     request
         .getSnapshotChunkBuilder()

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.ratis.server.settings.RaftSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -71,14 +72,14 @@ class SnapshotTransferTest {
     CompletableFuture<Void> sender =
         CompletableFuture.runAsync(
             () -> IntStream.range(0, 100).forEach(i -> call.sendMessage("")));
-    await().until(() -> wire.sent == SnapshotCall.WINDOW);
+    await().until(() -> wire.sent == RaftSettings.SNAPSHOT_WINDOW);
     wire.listener.onMessage("reply");
-    await().until(() -> wire.sent == SnapshotCall.WINDOW + 1);
+    await().until(() -> wire.sent == RaftSettings.SNAPSHOT_WINDOW + 1);
 
     wire.listener.onClose(Status.UNAVAILABLE, new Metadata());
 
     assertThatThrownBy(sender::join).hasMessageContaining("UNAVAILABLE");
-    assertThat(wire.sent).isEqualTo(SnapshotCall.WINDOW + 1);
+    assertThat(wire.sent).isEqualTo(RaftSettings.SNAPSHOT_WINDOW + 1);
   }
 
   @Test
@@ -89,7 +90,7 @@ class SnapshotTransferTest {
 
     for (InstallSnapshotRequestProto request : new SnapshotChunks().of(original)) {
       sent.add(request);
-      int oldest = Math.max(0, sent.size() - SnapshotCall.WINDOW - 1);
+      int oldest = Math.max(0, sent.size() - RaftSettings.SNAPSHOT_WINDOW - 1);
       assertThat(sent.subList(oldest, sent.size()))
           .isEqualTo(original.subList(oldest, sent.size()));
     }
@@ -98,7 +99,7 @@ class SnapshotTransferTest {
             sent.stream()
                 .map(each -> each.getSnapshotChunk().getFileChunks(0).getData().toStringUtf8())
                 .distinct())
-        .hasSize(SnapshotCall.WINDOW + 2);
+        .hasSize(RaftSettings.SNAPSHOT_WINDOW + 2);
   }
 
   @Test

@@ -10,7 +10,6 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operations;
 import io.ratiskv.protocol.v1.Selector;
 import io.ratiskv.protocol.v1.Transaction;
-import io.ratiskv.statemachine.core.WorkBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +28,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
  * occurrence wins, even for a transaction, which the generated parser would merge.
  */
 public final class OperationDecoder {
+  private static final int DISK_READS_PER_STEP = 16;
+
   /** The wire types of the fields that are not varints. */
   private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
@@ -75,7 +76,21 @@ public final class OperationDecoder {
       throw new MalformedException(
           Code.FEATURE_LEVEL_TOO_LOW, "feature level of the cluster", featureLevel, decoder.needed);
     }
-    return WorkSteps.of(decoded) + (isOnDisk ? WorkBudget.stepsOnDisk(decoded) : 0);
+    return WorkSteps.of(decoded) + (isOnDisk ? stepsOnDisk(decoded) : 0);
+  }
+
+  /**
+   * Returns the work steps that a leader with a disk engine adds to those of a batch, because each
+   * operation and condition may wait for the disk. They decide only when the batch is scheduled.
+   */
+  private static int stepsOnDisk(List<Operation> batch) {
+    int reads = 0;
+    for (Operation operation : batch) {
+      Transaction parts = operation.getTransaction();
+      int branch = Math.max(parts.getThenCount(), parts.getOtherwiseCount());
+      reads += Math.max(1, parts.getWhenCount() + branch);
+    }
+    return reads / DISK_READS_PER_STEP;
   }
 
   /**

@@ -3,7 +3,6 @@ package io.ratiskv.statemachine.core.disk;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.statemachine.core.database.Base;
-import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.map.Bytes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * so nothing is ever invalidated. The cache starts empty after each seal, and when it is full. Of a
  * long value, only the head is cached. Thread-safe.
  */
-public final class CachedBase implements Base {
+final class CachedBase extends ForwardingBase<GapBase> {
   static final long MAX_BYTES = Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 64);
 
   /** The heap that a span takes besides the bytes of its rows and its value. */
@@ -39,14 +38,13 @@ public final class CachedBase implements Base {
    * @param tombstones how many deleted rows a cursor passed in this range
    */
   @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-  public record Span(Bytes end, @Nullable Bytes row, byte @Nullable [] value, long tombstones) {
+  record Span(Bytes end, @Nullable Bytes row, byte @Nullable [] value, long tombstones) {
     /** Returns the value of a row in this span; null if there is no such row. */
-    public byte @Nullable [] valueOf(Bytes wanted) {
+    byte @Nullable [] valueOf(Bytes wanted) {
       return row != null && wanted.equals(row) ? value : null;
     }
   }
 
-  private final GapBase base;
   private final AtomicLong bytes = new AtomicLong();
 
   /** The spans by their first possible row. They may overlap. */
@@ -55,7 +53,7 @@ public final class CachedBase implements Base {
   private volatile boolean isRetired;
 
   CachedBase(Base base) {
-    this.base = new GapBase(base);
+    super(new GapBase(base));
   }
 
   /** Returns the base without the cache, for reads that are unlikely to be repeated. */
@@ -71,7 +69,7 @@ public final class CachedBase implements Base {
   }
 
   /** Returns a cached span that covers a row; null if the disk must be read. Never blocks. */
-  public @Nullable Span spanAt(Bytes row) {
+  @Nullable Span spanAt(Bytes row) {
     Map.Entry<Bytes, Span> floor = spans.floorEntry(row);
     return floor != null && row.compareTo(floor.getValue().end()) < 0 ? floor.getValue() : null;
   }
@@ -141,21 +139,6 @@ public final class CachedBase implements Base {
     return descending
         ? base.cursor(from, end, true)
         : new CachedCursor(Bytes.wrap(from), Bytes.wrap(end));
-  }
-
-  @Override
-  public StorageException corrupt(String fault) {
-    return base.corrupt(fault);
-  }
-
-  @Override
-  public void retain() {
-    base.retain();
-  }
-
-  @Override
-  public void release() {
-    base.release();
   }
 
   /**

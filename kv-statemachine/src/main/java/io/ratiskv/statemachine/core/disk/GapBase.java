@@ -3,7 +3,6 @@ package io.ratiskv.statemachine.core.disk;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.statemachine.core.database.Base;
-import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import java.util.List;
@@ -13,17 +12,15 @@ import org.jspecify.annotations.Nullable;
  * A {@link Base} whose cursors pass each long run of tombstones only once. A base is immutable, so
  * its {@link Gaps} stay valid, and apply and all scans share them. Thread-safe.
  */
-final class GapBase implements Base {
+final class GapBase extends ForwardingBase<Base> {
   /** The database passes fewer tombstones in about the time that another cursor takes to start. */
   static final int MIN_TOMBSTONES = 256;
-
-  private final Base base;
 
   /** Null once the base is retired. Guarded by {@code this}. */
   private @Nullable Gaps gaps = new Gaps();
 
   GapBase(Base base) {
-    this.base = base;
+    super(base);
   }
 
   /** Forgets all gaps and records no more, because slow readers keep many old bases reachable. */
@@ -54,26 +51,6 @@ final class GapBase implements Base {
   @Override
   public Cursor cursor(byte[] from, byte[] end, boolean descending) {
     return new GapCursor(new KeyRange(Bytes.wrap(from), Bytes.wrap(end)), descending);
-  }
-
-  @Override
-  public StorageException corrupt(String fault) {
-    return base.corrupt(fault);
-  }
-
-  @Override
-  public void retain() {
-    base.retain();
-  }
-
-  @Override
-  public void release() {
-    base.release();
-  }
-
-  @Override
-  public boolean isRevoked() {
-    return base.isRevoked();
   }
 
   /** Uses one cursor of the base for each stretch between two gaps. */

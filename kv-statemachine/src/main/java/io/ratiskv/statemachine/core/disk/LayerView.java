@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param active the {@link RowChange}s since the last seal
  * @param sealed the changes that are being written to the database; empty between seals
  */
-public record LayerView(RadixNode active, RadixNode sealed, Base base) implements FrozenValues {
+record LayerView(RadixNode active, RadixNode sealed, Base base) implements FrozenValues {
   static final RadixNode NO_CHANGES = new RadixTree().freeze();
 
   @Override
@@ -39,13 +39,13 @@ public record LayerView(RadixNode active, RadixNode sealed, Base base) implement
   }
 
   /** Returns the value of a data row in a base; null if there is none. */
-  public static @Nullable Value read(Base base, Bytes row) {
+  static @Nullable Value read(Base base, Bytes row) {
     byte[] encoded = base.get(row.array());
     return encoded == null ? null : Rows.decode(row, encoded, base);
   }
 
   /** Returns the value that a change in the active tree sets; null for a tombstone. */
-  public @Nullable Value fromActive(Bytes row, RowChange change) {
+  @Nullable Value fromActive(Bytes row, RowChange change) {
     Value value = change.now;
     if (value == null || value.storedLength() == 0) {
       return value;
@@ -59,7 +59,7 @@ public record LayerView(RadixNode active, RadixNode sealed, Base base) implement
    * Returns the value that a change in the sealed tree sets; null for a tombstone. All bytes of a
    * long value count as stored, as they will be once the tree is written.
    */
-  public @Nullable Value fromSealed(Bytes row, RowChange change) {
+  @Nullable Value fromSealed(Bytes row, RowChange change) {
     Value value = change.now;
     return value == null || !Rows.isLong(value)
         ? value

@@ -61,7 +61,7 @@ final class Layers implements Values {
 
   @Override
   public Lookup lookUp(List<Bytes> keys) {
-    return new Lookup(current(), base, keys);
+    return new LayerLookup(current(), base, keys);
   }
 
   @Override

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The change of one row since the last seal. It extends {@link Value} only to be a leaf of a {@code
  * RadixTree}.
  */
-public final class RowChange extends Value {
+final class RowChange extends Value {
   /** The heap that a change takes besides its row and the bytes of its value. */
   private static final int OVERHEAD_BYTES = 160;
 

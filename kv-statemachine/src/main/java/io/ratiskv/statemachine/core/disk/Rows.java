@@ -11,7 +11,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /** The layout of the rows in a {@code Database}. {@code docs/formats.md} describes it. */
-public final class Rows {
+final class Rows {
   /** A key's version, length and expiry, and its value unless that is long. */
   static final byte DATA = 'd';
 
@@ -44,7 +44,7 @@ public final class Rows {
     return value.length() > MAX_INLINE_BYTES;
   }
 
-  public static Bytes data(Bytes key) {
+  static Bytes data(Bytes key) {
     byte[] row = new byte[1 + key.length()];
     row[0] = DATA;
     System.arraycopy(key.array(), 0, row, 1, key.length());
@@ -126,7 +126,7 @@ public final class Rows {
   }
 
   /** Decodes the value of a data row. A long value is read from {@code base} on demand. */
-  public static Value decode(Bytes dataRow, byte[] encoded, Base base) {
+  static Value decode(Bytes dataRow, byte[] encoded, Base base) {
     ByteBuffer in = ByteBuffer.wrap(encoded);
     byte kind = in.get();
     long version = in.getLong();

@@ -1,7 +1,6 @@
 package io.ratiskv.statemachine.core.disk;
 
 import io.ratiskv.statemachine.core.database.Base;
-import io.ratiskv.statemachine.core.database.StorageException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -11,16 +10,14 @@ import org.jspecify.annotations.Nullable;
  * long value. Closing the cursor of the data rows, or releasing the base, closes the other too. Not
  * thread-safe.
  */
-final class SequentialBase implements Base {
+final class SequentialBase extends ForwardingBase<Base> {
   private static final byte[] END_OF_LONG_VALUES = Rows.all(Rows.LONG_VALUE).end().array();
-
-  private final Base base;
 
   /** At the last long value that was read; null if none has been since the last pause. */
   private @Nullable Cursor longValues;
 
   SequentialBase(Base base) {
-    this.base = base;
+    super(base);
   }
 
   /** Returns a long value, which is usually the one after the last. */
@@ -75,23 +72,8 @@ final class SequentialBase implements Base {
   }
 
   @Override
-  public StorageException corrupt(String fault) {
-    return base.corrupt(fault);
-  }
-
-  @Override
-  public void retain() {
-    base.retain();
-  }
-
-  @Override
   public void release() {
     closeLongValues();
     base.release();
-  }
-
-  @Override
-  public boolean isRevoked() {
-    return base.isRevoked();
   }
 }

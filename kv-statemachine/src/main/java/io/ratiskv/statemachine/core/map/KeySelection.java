@@ -2,7 +2,6 @@ package io.ratiskv.statemachine.core.map;
 
 import io.ratiskv.protocol.WorkSteps;
 import io.ratiskv.protocol.v1.Selector;
-import io.ratiskv.statemachine.core.Store;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
@@ -61,11 +60,6 @@ public abstract class KeySelection {
     this.wanted = Integer.toUnsignedLong(selector.getSkip()) + 1;
     boolean isOldestFirst = selector.getOrder() == Selector.Order.OLDEST;
     this.first = new PriorityQueue<>(isOldestFirst ? OLDEST_FIRST.reversed() : OLDEST_FIRST);
-  }
-
-  /** Selects among the keys with a prefix, and examines at most {@code limit + 1} of them. */
-  public static KeySelection of(Store store, Bytes prefix, Selector selector, int limit) {
-    return store.values().select(prefix, selector, limit);
   }
 
   /** Returns the number of examined keys. If it exceeds the limit, the result is unknown. */

@@ -56,7 +56,7 @@ public final class RadixTree implements Values {
 
   @Override
   public Lookup lookUp(List<Bytes> keys) {
-    return new Lookup(this, keys);
+    return new TreeLookup(this, keys);
   }
 
   /** Returns the value of a key in the tree with this root; null if there is none. */

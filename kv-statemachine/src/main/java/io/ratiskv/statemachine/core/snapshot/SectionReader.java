@@ -9,7 +9,7 @@ import java.util.zip.CRC32C;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 
 /** Reads the sections of a snapshot, verifying each checksum before the content is parsed. */
-public final class SectionReader {
+final class SectionReader {
   private final String name;
   private final InputStream in;
 
@@ -41,7 +41,7 @@ public final class SectionReader {
   }
 
   /** Reads the next section and returns its type. */
-  public byte next() throws IOException {
+  byte next() throws IOException {
     start = offset;
     ByteBuffer frame = ByteBuffer.wrap(read(SnapshotFormat.FRAME_BYTES, "a section"));
     type = frame.get();
@@ -73,7 +73,7 @@ public final class SectionReader {
     return type;
   }
 
-  public byte[] content() {
+  byte[] content() {
     return content;
   }
 
@@ -96,7 +96,7 @@ public final class SectionReader {
   }
 
   /** Reads a varint, and throws if it is not between {@code min} and {@code max}, inclusive. */
-  public long number(String what, long min, long max) throws IOException {
+  long number(String what, long min, long max) throws IOException {
     long number = items.readUInt64();
     if (number < min || number > max) {
       throw corrupt("a " + what + " from " + min + " to " + max, Long.toUnsignedString(number));
@@ -129,7 +129,7 @@ public final class SectionReader {
     return bytes;
   }
 
-  public CorruptSnapshotException corrupt(String expected, String found) {
+  CorruptSnapshotException corrupt(String expected, String found) {
     return new CorruptSnapshotException(name, start, expected, found);
   }
 }

@@ -3,14 +3,14 @@ package io.ratiskv.statemachine.core.snapshot;
 import java.nio.charset.StandardCharsets;
 
 /** The layout of a snapshot, version 1. {@code docs/formats.md} describes it byte by byte. */
-public final class SnapshotFormat {
-  public static final int VERSION = 1;
+final class SnapshotFormat {
+  static final int VERSION = 1;
 
   static final byte[] MAGIC = "RATISKV\0".getBytes(StandardCharsets.US_ASCII);
 
   // The types of sections.
-  public static final byte HEADER = 1;
-  public static final byte SESSIONS = 2;
+  static final byte HEADER = 1;
+  static final byte SESSIONS = 2;
   static final byte ENTRIES = 3;
   static final byte END = 4;
 
@@ -32,7 +32,7 @@ public final class SnapshotFormat {
   static final int CHECKSUM_BYTES = 4;
 
   /** The writer ends a section once its content reaches this many bytes. */
-  public static final int SECTION_BYTES = 64 << 10;
+  static final int SECTION_BYTES = 64 << 10;
 
   /**
    * The maximum length of a section's content. The largest item, a value and a key of maximum

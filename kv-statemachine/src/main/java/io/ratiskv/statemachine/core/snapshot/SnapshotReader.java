@@ -89,13 +89,13 @@ public final class SnapshotReader {
   /** Reads the header and the retired servers. */
   private SnapshotReader(String name, InputStream from) throws IOException {
     in = new SectionReader(name, from);
-    ByteBuffer header = SnapshotSummary.readHeader(in);
+    ByteBuffer header = SnapshotHeader.read(in);
     List<String> retired = new ArrayList<>();
     if (in.next() == SnapshotFormat.RETIRED) {
       in.each(() -> retired(in, retired));
       in.next();
     }
-    summary = SnapshotSummary.of(header, retired);
+    summary = SnapshotHeader.summary(header, retired);
     sessions = new SessionTable(summary.lastSession());
   }
 
@@ -119,7 +119,7 @@ public final class SnapshotReader {
    *
    * @param name the file name, for error messages
    */
-  public static Loaded read(String name, InputStream in) throws IOException {
+  static Loaded read(String name, InputStream in) throws IOException {
     SnapshotReader reader = new SnapshotReader(name, in);
     SnapshotSummary summary = reader.summary;
     Store store = new Store(summary.version());
@@ -189,7 +189,7 @@ public final class SnapshotReader {
     return open(
         file,
         (name, in) ->
-            SnapshotSummary.of(SnapshotSummary.readHeader(new SectionReader(name, in)), List.of()));
+            SnapshotHeader.summary(SnapshotHeader.read(new SectionReader(name, in)), List.of()));
   }
 
   private void beforeEntries() throws IOException {
@@ -304,7 +304,8 @@ public final class SnapshotReader {
     for (long left = in.number("number of replies", 0, maxReplies); left > 0; left--) {
       replies.add(new StoredReply(items.readFixed64(), items.readBytes()));
     }
-    PastWrites past = featureLevel < FeatureLevel.PAST_WRITES ? null : PastWrites.read(in, next);
+    PastWrites past =
+        featureLevel < FeatureLevel.PAST_WRITES ? null : PastWrites.read(in::number, next);
     sessions.add(
         new Session(lastSession, principal, nonce, next, List.copyOf(replies), touchedAt, past));
   }

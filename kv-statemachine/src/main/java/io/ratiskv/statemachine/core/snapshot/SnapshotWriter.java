@@ -9,6 +9,8 @@ import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Expiry;
+import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.map.KeyWalk;
 import io.ratiskv.statemachine.core.map.Value;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -50,6 +52,21 @@ public final class SnapshotWriter {
     void entry(Bytes key, Value value) throws IOException;
   }
 
+  /** Writes a view. Every replica writes the same bytes. Doesn't close {@code out}. */
+  public static void write(SnapshotView view, OutputStream out) throws IOException {
+    new SnapshotWriter(out).write(view, entriesOf(view));
+  }
+
+  static Walk entriesOf(SnapshotView view) {
+    return visitor -> {
+      try (KeyWalk all = view.values().walk(KeyRange.ALL, false)) {
+        while (all.next()) {
+          visitor.entry(all.key(), all.value());
+        }
+      }
+    };
+  }
+
   /** Writes a view, taking its entries from the walk. */
   public void write(SnapshotView view, Walk walk) throws IOException {
     for (Iterator<Session> sessions = beforeSessions(view); sessions.hasNext(); ) {
@@ -85,7 +102,7 @@ public final class SnapshotWriter {
   /** Writes the magic number and the sections that hold the summary. */
   void begin(SnapshotSummary summary) throws IOException {
     out.write(SnapshotFormat.MAGIC);
-    section(SnapshotFormat.HEADER, summary.header());
+    section(SnapshotFormat.HEADER, SnapshotHeader.encode(summary));
     for (String server : summary.parameters().retiredServers()) {
       items.writeStringNoTag(server);
     }

@@ -11,7 +11,7 @@ import java.io.OutputStream;
 import java.util.List;
 
 /** The data of a snapshot without its leases and their keys. Holds no entry in memory. */
-public final class WithoutLeases implements SnapshotSource {
+final class WithoutLeases implements SnapshotSource {
   private final SnapshotWriter.Walk unleased;
 
   /** The snapshot's metadata, with an empty tree instead of the entries. */
@@ -22,7 +22,7 @@ public final class WithoutLeases implements SnapshotSource {
   private long expiringKeys;
 
   /** Walks over the entries once, because a snapshot starts with their counts. */
-  public WithoutLeases(
+  WithoutLeases(
       SnapshotSummary summary, int featureLevel, ClusterTime time, SnapshotWriter.Walk all)
       throws IOException {
     unleased =

@@ -249,7 +249,7 @@ public final class ChangeHistory {
   }
 
   /** Returns the version up to which the changes are published. */
-  public synchronized long version() {
+  synchronized long version() {
     return version;
   }
 
@@ -272,7 +272,7 @@ public final class ChangeHistory {
    * Returns all changes after a version that the history has, also those outside a range; null
    * unless it {@linkplain #covers covers} that range.
    */
-  public synchronized @Nullable List<Change> changesAfter(long known, KeyRange range) {
+  synchronized @Nullable List<Change> changesAfter(long known, KeyRange range) {
     if (!covers(known, range)) {
       return null;
     }

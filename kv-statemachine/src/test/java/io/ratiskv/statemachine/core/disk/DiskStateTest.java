@@ -23,6 +23,7 @@ import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.KeyWalk;
 import io.ratiskv.statemachine.core.map.Lookup;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
+import io.ratiskv.statemachine.core.watch.Histories;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -284,12 +285,12 @@ class DiskStateTest {
     client.send(put("b", "short"));
 
     disk.seal();
-    assertThat(state.history().changesAfter(before, KeyRange.ALL).get(0).previous().toByteArray())
+    assertThat(Histories.changesAfter(state.history(), before).get(0).previous().toByteArray())
         .hasSize(LONG.length());
 
     disk.seal();
-    assertThat(state.history().changesAfter(before, KeyRange.ALL)).isNull();
-    assertThat(state.history().changesAfter(before + 1, KeyRange.ALL)).hasSize(1);
+    assertThat(Histories.changesAfter(state.history(), before)).isNull();
+    assertThat(Histories.changesAfter(state.history(), before + 1)).hasSize(1);
   }
 
   @Test

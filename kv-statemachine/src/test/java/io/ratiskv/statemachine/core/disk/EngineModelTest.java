@@ -26,9 +26,11 @@ import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.KeySelection;
 import io.ratiskv.statemachine.core.map.KeyWalk;
 import io.ratiskv.statemachine.core.map.RadixTree;
+import io.ratiskv.statemachine.core.map.Selections;
 import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.statemachine.core.map.Values;
 import io.ratiskv.statemachine.core.watch.ChangeHistory;
+import io.ratiskv.statemachine.core.watch.Histories;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -87,8 +89,8 @@ class EngineModelTest {
     return List.of(
         match == null ? "none" : match.key().toByteString(),
         selection.examined(),
-        selection.markNodes,
-        selection.comparedBytes);
+        Selections.markNodes(selection),
+        Selections.comparedBytes(selection));
   }
 
   private static byte[] word(RandomGenerator random, String letters, int length) {
@@ -270,7 +272,7 @@ class EngineModelTest {
     }
 
     private static List<Object> changes(KvState state, long from) {
-      List<ChangeHistory.Change> changes = state.history().changesAfter(from, KeyRange.ALL);
+      List<ChangeHistory.Change> changes = Histories.changesAfter(state.history(), from);
       List<Object> all = new ArrayList<>();
       for (ChangeHistory.Change each :
           changes == null ? List.<ChangeHistory.Change>of() : changes) {

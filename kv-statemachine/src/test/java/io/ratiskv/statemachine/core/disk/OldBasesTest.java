@@ -10,8 +10,8 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.KeyWalk;
+import io.ratiskv.statemachine.core.snapshot.Sections;
 import io.ratiskv.statemachine.core.snapshot.SnapshotExport;
-import io.ratiskv.statemachine.core.snapshot.SnapshotFormat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,11 +79,11 @@ class OldBasesTest {
   @Test
   void anExportThatIsRevokedHalfwayClosesItsCursorsAtItsNextSection() throws IOException {
     for (String key : List.of("b", "c", "d")) {
-      client.send(put(key, "x".repeat(SnapshotFormat.SECTION_BYTES)));
+      client.send(put(key, "x".repeat(Sections.SECTION_BYTES)));
     }
     overwrite("1");
     try (SnapshotExport export = disk.export()) {
-      assertThat(export.readNBytes(SnapshotFormat.SECTION_BYTES)).isNotEmpty();
+      assertThat(export.readNBytes(Sections.SECTION_BYTES)).isNotEmpty();
       overwrite("2");
 
       disk.limitPinned(0);

@@ -206,7 +206,7 @@ class ExpirySnapshotTest {
 
     Backup.verify(file).withoutLeases().writeInEpoch(77, 1L << 40, streamed);
     SnapshotView view = replica.state().view(Replica.TERM, replica.index());
-    view.withoutLeases().writeInEpoch(77, 1L << 40, forked);
+    SnapshotSource.of(view).withoutLeases().writeInEpoch(77, 1L << 40, forked);
 
     assertThat(streamed.toByteArray()).isEqualTo(forked.toByteArray());
     Replica next = Replica.restored(streamed.toByteArray());

@@ -1,7 +1,9 @@
 package io.ratiskv.statemachine.core.snapshot;
 
 import io.ratiskv.statemachine.core.map.Bytes;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,11 +15,19 @@ public final class Sections {
   /** The position of the header section. */
   static final int HEADER = 0;
 
+  public static final int SECTION_BYTES = SnapshotFormat.SECTION_BYTES;
+  public static final int SESSIONS = SnapshotFormat.SESSIONS;
+
   private static final int MAGIC_BYTES = 8;
 
   private final List<Section> sections = new ArrayList<>();
 
   private record Section(int type, Bytes content) {}
+
+  /** Reads a snapshot from memory. */
+  public static SnapshotReader.Loaded load(String name, byte[] snapshot) throws IOException {
+    return SnapshotReader.read(name, new ByteArrayInputStream(snapshot));
+  }
 
   public static Sections of(byte[] snapshot) {
     Sections all = new Sections();

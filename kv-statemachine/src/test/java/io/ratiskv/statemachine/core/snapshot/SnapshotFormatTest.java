@@ -52,7 +52,7 @@ class SnapshotFormatTest {
   void theSnapshotOfAFixedStateEqualsTheGoldenFile() throws Exception {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     SnapshotView view = state().view(TERM, INDEX);
-    view.writeTo(out);
+    SnapshotWriter.write(view, out);
     assertThat(out.toByteArray()).isEqualTo(committed());
   }
 

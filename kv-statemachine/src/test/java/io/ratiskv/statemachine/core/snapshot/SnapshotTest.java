@@ -29,7 +29,6 @@ import io.ratiskv.statemachine.core.ClientSession;
 import io.ratiskv.statemachine.core.Entries;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.Parameters;
 import io.ratiskv.statemachine.core.Replica;
 import io.ratiskv.statemachine.core.Reply;
 import io.ratiskv.statemachine.core.Seeds;
@@ -89,7 +88,7 @@ class SnapshotTest {
     SnapshotView view = state.view(5, 12);
     assertThat(view.term()).isEqualTo(5);
     assertThat(view.index()).isEqualTo(12);
-    view.writeTo(out);
+    SnapshotWriter.write(view, out);
     SnapshotReader.Loaded loaded =
         SnapshotReader.read("s", new ByteArrayInputStream(out.toByteArray()));
     assertThat(loaded.term()).isEqualTo(5);
@@ -109,7 +108,16 @@ class SnapshotTest {
     assertThat(summary)
         .isEqualTo(
             new SnapshotSummary(
-                0, Parameters.DEFAULT, Replica.TERM, 2, replica.state().digest(), 2, 2, 2, 2, 13));
+                0,
+                KvState.empty().parameters(),
+                Replica.TERM,
+                2,
+                replica.state().digest(),
+                2,
+                2,
+                2,
+                2,
+                13));
     assertThat(replica.state().view(Replica.TERM, 2).summary()).isEqualTo(summary);
   }
 
@@ -122,13 +130,13 @@ class SnapshotTest {
     KvState.DigestAt before = replica.state().digest();
 
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    replica.state().view(Replica.TERM, 3).inEpoch(77, 1L << 40).writeTo(out);
+    SnapshotWriter.write(replica.state().view(Replica.TERM, 3).inEpoch(77, 1L << 40), out);
     Replica next = Replica.restored(out.toByteArray());
 
     assertThat(next.state().clusterEpoch()).isEqualTo(77);
     assertThat(next.value("key")).isEqualTo("value");
     assertThat(next.state().sessions()).isZero();
-    assertThat(next.state().parameters()).isEqualTo(Parameters.DEFAULT);
+    assertThat(next.state().parameters()).isEqualTo(KvState.empty().parameters());
     assertThat(next.applyOne(batch(ALICE, 1, 2, 1, put("key", "late"))))
         .isEqualTo(refused(Code.SESSION_EXPIRED, 0, 0));
     // A session id of the old epoch is not given to another client.
@@ -290,7 +298,8 @@ class SnapshotTest {
     assertThat(roundTrip(replica).state().version()).isEqualTo(3);
 
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    replica.state().view(Replica.TERM, replica.index()).inEpoch(77, 1L << 40).writeTo(out);
+    SnapshotWriter.write(
+        replica.state().view(Replica.TERM, replica.index()).inEpoch(77, 1L << 40), out);
     Replica next = Replica.restored(out.toByteArray());
     assertThat(new ClientSession(next, ALICE).send(put("k", "3")).getVersion())
         .isEqualTo((1L << 40) + 1);
