@@ -3,6 +3,7 @@ package io.ratiskv.it;
 import static com.tngtech.archunit.base.DescribedPredicate.or;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
@@ -30,6 +31,8 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import io.ratiskv.ratis.RatisInternals;
+import java.lang.invoke.MethodHandles;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.UUID;
@@ -106,6 +109,28 @@ class ArchitectureTest {
           .rule();
 
   @ArchTest
+  static final ArchRule theWorkaroundsDependOnlyOnLowerLayers =
+      PackageOrder.of("io.ratiskv.ratis.server")
+          .layer("settings")
+          .layer("election", "log")
+          .layer("snapshot")
+          .layer("replication")
+          .layer("transport")
+          .layer(PackageOrder.ROOT)
+          .rule();
+
+  @ArchTest
+  static final ArchRule theCoresPackagesDependOnlyOnLowerLayers =
+      PackageOrder.of("io.ratiskv.statemachine.core")
+          .layer("database", "decode")
+          .layer("map")
+          .layer("watch")
+          .layer(PackageOrder.ROOT)
+          .layer("snapshot")
+          .layer("disk")
+          .rule();
+
+  @ArchTest
   static final ArchRule theClientsPackagesDependOnlyOnLowerLayers =
       PackageOrder.of("io.ratiskv.client.internal")
           .layer(PackageOrder.ROOT)
@@ -126,6 +151,27 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat(RATIS)
           .because("what is hard must be testable without a cluster");
+
+  @ArchTest
+  static final ArchRule onlyRatisInternalsUsesReflection =
+      noClasses()
+          .that()
+          .resideInAnyPackage(
+              "io.ratiskv.statemachine..", "io.ratiskv.ratis..", "io.ratiskv.service..")
+          .and(DescribedPredicate.not(belongToAnyOf(RatisInternals.class)))
+          .should()
+          .dependOnClassesThat(
+              resideInAPackage("java.lang.reflect").or(belongToAnyOf(MethodHandles.class)))
+          .because("an upgrade of Ratis must find every use of its private members");
+
+  @ArchTest
+  static final ArchRule onlyTheWorkaroundsUseRatisInternals =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.ratiskv.ratis..")
+          .should()
+          .dependOnClassesThat(belongToAnyOf(RatisInternals.class))
+          .because("all workarounds belong in kv-ratis");
 
   @ArchTest
   static final ArchRule onlyItsOwnModuleUsesRocksDb =
@@ -261,6 +307,18 @@ class ArchitectureTest {
           .orShould(accessTargetWhere(isMethod(StrictMath.class, "random")))
           .orShould(accessTargetWhere(isMethod(UUID.class, "randomUUID")))
           .because("replicas part where apply depends on a clock, on chance or on a thread");
+
+  @ArchTest
+  static final ArchRule onlyTheCoresSnapshotPackageOpensFiles =
+      noClasses()
+          .that()
+          .resideInAPackage(CORE)
+          .and()
+          .resideOutsideOfPackage("io.ratiskv.statemachine.core.snapshot")
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching("java\\.(nio\\.(file|channels)\\.|io\\.(RandomAccess)?File).*")
+          .because("apply may reach the disk only through a Database");
 
   @ArchTest
   static final ArchRule onlyTheCommandLinePrints =

@@ -4,6 +4,7 @@ import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.RatisRaft;
+import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.service.KvService;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServiceLimits;
@@ -104,8 +105,7 @@ final class MiniServers {
     SnapshotPolicy policy = Engines.snapshots(engine, snapshots);
     raft.setStateMachineRegistry(
         unused ->
-            new KvStateMachine(
-                policy, Engines.storage(engine), this::fatal, entry -> {}, () -> {}));
+            new KvStateMachine(policy, Engines.storage(engine), this::fatal, new LogWorkarounds()));
   }
 
   private void attach(String id) throws IOException {

@@ -1,7 +1,6 @@
 package io.ratiskv.ratis;
 
 import io.ratiskv.statemachine.FileDescriptors;
-import java.lang.reflect.Field;
 import java.util.function.UnaryOperator;
 import org.apache.ratis.thirdparty.io.grpc.internal.ObjectPool;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
@@ -37,12 +36,9 @@ public final class GrpcConnections {
   }
 
   /** Replaces a setting by reflection, because the builder does not expose its defaults. */
-  @SuppressWarnings("unchecked")
   private static <T> void wrap(NettyServerBuilder builder, String name, UnaryOperator<T> wrapper) {
     try {
-      Field field = NettyServerBuilder.class.getDeclaredField(name);
-      field.setAccessible(true);
-      field.set(builder, wrapper.apply((T) field.get(builder)));
+      RatisInternals.wrap(NettyServerBuilder.class, name, builder, wrapper);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(
           "cannot limit the connections of a port; use the ratis-thirdparty-misc of Ratis 3.3.0",

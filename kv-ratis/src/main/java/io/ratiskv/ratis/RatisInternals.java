@@ -6,11 +6,14 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reflective access to Ratis, for workarounds that its API does not allow. Each method throws an
- * {@link IllegalStateException} if a field is missing, or the JVM forbids the access.
+ * All reflective access to Ratis and its gRPC, for workarounds that their APIs do not allow.
+ *
+ * <p>If a field is missing, or the JVM forbids the access, a method throws an {@link
+ * IllegalStateException}. Those that take the declaring class leave that report to the caller.
  */
 public final class RatisInternals {
   private RatisInternals() {}
@@ -90,14 +93,38 @@ public final class RatisInternals {
     }
   }
 
+  /** Returns the value of a field of {@code owner} that {@code type} declares. */
+  public static @Nullable Object read(Class<?> type, String name, Object owner)
+      throws ReflectiveOperationException {
+    return declared(type, name).get(owner);
+  }
+
+  /** Sets a field of {@code owner} that {@code type} declares, even if it is final. */
+  public static void write(Class<?> type, String name, Object owner, @Nullable Object value)
+      throws ReflectiveOperationException {
+    declared(type, name).set(owner, value);
+  }
+
+  /** Replaces the value of a field that {@code type} declares with a wrapper of that value. */
+  @SuppressWarnings("unchecked") // The caller names the field's declared type.
+  public static <T> void wrap(Class<?> type, String name, Object owner, UnaryOperator<T> wrapper)
+      throws ReflectiveOperationException {
+    Field field = declared(type, name);
+    field.set(owner, wrapper.apply((T) field.get(owner)));
+  }
+
   private static Field field(Object owner, String name) {
     try {
-      Field field = owner.getClass().getDeclaredField(name);
-      field.setAccessible(true);
-      return field;
+      return declared(owner.getClass(), name);
     } catch (NoSuchFieldException | RuntimeException e) {
       throw failure(owner, name, e);
     }
+  }
+
+  private static Field declared(Class<?> type, String name) throws NoSuchFieldException {
+    Field field = type.getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
   }
 
   private static IllegalStateException failure(Object owner, String name, Exception cause) {

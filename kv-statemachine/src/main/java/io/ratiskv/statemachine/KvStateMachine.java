@@ -53,8 +53,7 @@ public final class KvStateMachine extends BaseStateMachine {
   private static final Message APPLIED = Message.EMPTY;
 
   private final SnapshotStorage files;
-  private final PendingTruncations truncations = new PendingTruncations();
-  private final ApplyBacklog backlog = new ApplyBacklog();
+  private final LogListener log;
   private final LogRetention retention = new LogRetention();
   private final SnapshotScheduler snapshots;
   private final LongSteps steps;
@@ -90,18 +89,15 @@ public final class KvStateMachine extends BaseStateMachine {
    */
   public record SnapshotCounts(long taken, long failed, long nanos, long lastMillis) {}
 
+  /** Creates a state machine with the memory engine and without listeners. */
   public KvStateMachine(SnapshotPolicy policy, Fatal fatal) {
-    this(policy, StorageConfig.DEFAULT, fatal, entry -> {}, () -> {});
+    this(policy, StorageConfig.DEFAULT, fatal, LogListener.NONE);
   }
 
   /** Creates a state machine that reports its long steps only to the log. */
   public KvStateMachine(
-      SnapshotPolicy policy,
-      StorageConfig storage,
-      Fatal fatal,
-      Consumer<LogEntryProto> members,
-      Runnable leaderChanged) {
-    this(policy, storage, LongSteps.logged(), fatal, members, leaderChanged);
+      SnapshotPolicy policy, StorageConfig storage, Fatal fatal, LogListener log) {
+    this(policy, storage, LongSteps.logged(), fatal, log, entry -> {}, () -> {});
   }
 
   /**
@@ -116,6 +112,7 @@ public final class KvStateMachine extends BaseStateMachine {
       StorageConfig storage,
       LongSteps steps,
       Fatal fatal,
+      LogListener log,
       Consumer<LogEntryProto> members,
       Runnable leaderChanged) {
     this.files =
@@ -127,6 +124,7 @@ public final class KvStateMachine extends BaseStateMachine {
         new SnapshotScheduler(files, policy, applying, this::state, this::getLastAppliedTermIndex);
     this.steps = steps;
     this.fatal = fatal;
+    this.log = log;
     this.members = members;
     this.leaderChanged = leaderChanged;
   }
@@ -215,11 +213,11 @@ public final class KvStateMachine extends BaseStateMachine {
 
   @Override
   public DataApi data() {
-    return truncations;
+    return log.data();
   }
 
-  public ApplyBacklog backlog() {
-    return backlog;
+  public LogListener logListener() {
+    return log;
   }
 
   public LogRetention retention() {
@@ -269,7 +267,7 @@ public final class KvStateMachine extends BaseStateMachine {
     } finally {
       applying.unlock();
     }
-    backlog.skip(loaded.index());
+    log.snapshotLoaded(loaded.index());
   }
 
   /**
@@ -352,7 +350,7 @@ public final class KvStateMachine extends BaseStateMachine {
 
   @Override
   public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
-    backlog.add(entry);
+    log.received(entry);
     return super.startTransaction(entry, role);
   }
 
@@ -395,7 +393,7 @@ public final class KvStateMachine extends BaseStateMachine {
     } finally {
       applying.unlock();
     }
-    backlog.release(entry.getIndex());
+    log.applied(entry.getIndex());
     snapshots.afterEntry();
     return CompletableFuture.completedFuture(APPLIED);
   }

@@ -129,8 +129,7 @@ class DiskSnapshotsTest {
             new SnapshotPolicy(SEAL_BYTES, SnapshotPolicy.NEVER),
             new StorageConfig(StorageConfig.Engine.ROCKSDB, 64 << 20),
             (reason, message, cause) -> halts.add(reason),
-            members -> {},
-            () -> {});
+            LogListener.NONE);
     RaftServer server =
         (RaftServer)
             Proxy.newProxyInstance(

@@ -5,6 +5,7 @@ import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.server.election.Elections;
 import io.ratiskv.ratis.server.log.ApplyingThread;
+import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import io.ratiskv.ratis.server.transport.PeerInterceptor;
 import io.ratiskv.ratis.server.transport.RaftPorts;
@@ -97,6 +98,7 @@ public final class RatisServer implements Closeable {
                         config.storage(),
                         steps,
                         this::halt,
+                        new LogWorkarounds(),
                         guard::membersWritten,
                         guard::persistVote))
             // The default, FORMAT, fails if the directory already exists.

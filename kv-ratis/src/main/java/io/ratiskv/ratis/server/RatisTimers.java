@@ -1,6 +1,8 @@
 package io.ratiskv.ratis.server;
 
-import java.lang.reflect.Field;
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.ratis.RatisInternals;
 import java.util.List;
 import java.util.Timer;
 import org.apache.ratis.metrics.MetricRegistries;
@@ -28,13 +30,13 @@ public final class RatisTimers {
     }
     TimeoutExecutor executor = TimeoutExecutor.getInstance();
     try {
-      Field timers = field(executor.getClass(), "timers");
-      Field value = field(MemoizedSupplier.class.getSuperclass(), "value");
-      for (Object each : (List<?>) timers.get(executor)) {
+      Object timers = RatisInternals.read(executor.getClass(), "timers", executor);
+      Class<?> supplier = MemoizedSupplier.class.getSuperclass();
+      for (Object each : (List<?>) requireNonNull(timers)) {
         // Ratis creates a timer under this lock.
         synchronized (each) {
-          if (value.get(each) instanceof Timer timer) {
-            value.set(each, null);
+          if (RatisInternals.read(supplier, "value", each) instanceof Timer timer) {
+            RatisInternals.write(supplier, "value", each, null);
             timer.cancel();
           }
         }
@@ -42,11 +44,5 @@ public final class RatisTimers {
     } catch (ReflectiveOperationException e) {
       LOG.warn("could not stop the Ratis timer threads", e);
     }
-  }
-
-  private static Field field(Class<?> type, String name) throws NoSuchFieldException {
-    Field field = type.getDeclaredField(name);
-    field.setAccessible(true);
-    return field;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Workarounds between Ratis's log and the state machine: for truncations, for entries that are not
- * applied yet, and for the thread that applies them.
+ * Workarounds between Ratis's log and the state machine. Start at {@link
+ * io.ratiskv.ratis.server.log.LogWorkarounds}.
  */
 @NullMarked
 package io.ratiskv.ratis.server.log;

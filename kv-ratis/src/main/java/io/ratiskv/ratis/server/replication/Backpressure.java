@@ -1,8 +1,9 @@
 package io.ratiskv.ratis.server.replication;
 
+import io.ratiskv.ratis.server.log.ApplyBacklog;
+import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import io.ratiskv.ratis.server.settings.Timeouts;
-import io.ratiskv.statemachine.ApplyBacklog;
 import io.ratiskv.statemachine.KvStateMachine;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -42,7 +43,7 @@ public final class Backpressure {
       throws InterruptedException {
     if (request.getEntriesCount() > 0 && follower.getStateMachine() instanceof KvStateMachine kv) {
       long start = System.nanoTime();
-      while (mustWait(request, follower, kv.backlog())) {
+      while (mustWait(request, follower, LogWorkarounds.backlog(kv))) {
         if (!isOpen.getAsBoolean()) {
           return false;
         }
@@ -51,7 +52,7 @@ public final class Backpressure {
           contactNanos = now;
           heartbeats.accept(request.toBuilder().clearEntries().clearPreviousLog().build());
         }
-        kv.backlog().awaitProgress(CHECK_MILLIS);
+        LogWorkarounds.backlog(kv).awaitProgress(CHECK_MILLIS);
       }
     }
     contactNanos = System.nanoTime();

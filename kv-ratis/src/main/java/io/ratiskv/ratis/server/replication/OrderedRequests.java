@@ -1,8 +1,8 @@
 package io.ratiskv.ratis.server.replication;
 
 import io.ratiskv.ratis.RatisInternals;
+import io.ratiskv.ratis.server.log.PendingTruncations;
 import io.ratiskv.ratis.server.snapshot.SnapshotInstaller;
-import io.ratiskv.statemachine.PendingTruncations;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

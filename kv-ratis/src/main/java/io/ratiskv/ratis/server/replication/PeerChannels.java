@@ -1,8 +1,8 @@
 package io.ratiskv.ratis.server.replication;
 
 import io.ratiskv.protocol.ServerNames;
+import io.ratiskv.ratis.RatisInternals;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -65,12 +65,9 @@ public final class PeerChannels {
     return proxies;
   }
 
-  @SuppressWarnings("unchecked") // The caller names the field's declared type.
   private static <T> void wrap(Class<?> type, String name, Object owner, UnaryOperator<T> wrapper) {
     try {
-      Field field = type.getDeclaredField(name);
-      field.setAccessible(true);
-      field.set(owner, wrapper.apply((T) field.get(owner)));
+      RatisInternals.wrap(type, name, owner, wrapper);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("cannot configure Ratis's connections to its peers", e);
     }

@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server.snapshot;
 
 import io.ratiskv.ratis.server.election.Elections;
 import io.ratiskv.ratis.server.log.ApplyingThread;
+import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.KvStateMachine;
@@ -117,7 +118,7 @@ public final class SnapshotInstaller {
   private static void truncate(long index, RaftServer.Division server) throws IOException {
     CompletableFuture<Long> truncated = server.getRaftLog().truncate(index);
     if (server.getStateMachine() instanceof KvStateMachine machine) {
-      machine.backlog().truncate(index);
+      LogWorkarounds.backlog(machine).truncate(index);
     }
     // No timeout: a later attempt could not tell that this truncation is still queued.
     while (!truncated.isDone()) {

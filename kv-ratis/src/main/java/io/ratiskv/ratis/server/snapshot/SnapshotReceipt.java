@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server.snapshot;
 
+import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.LongSteps;
@@ -35,7 +36,7 @@ public final class SnapshotReceipt implements AutoCloseable {
     }
     long endNanos = System.nanoTime() + Timeouts.of(server).election().toNanos() / 2;
     while (machine.isInstalling() && System.nanoTime() - endNanos < 0) {
-      machine.backlog().awaitProgress(CHECK_MILLIS);
+      LogWorkarounds.backlog(machine).awaitProgress(CHECK_MILLIS);
     }
     return !machine.isInstalling();
   }

@@ -6,10 +6,10 @@ import io.ratiskv.ratis.server.election.Elections;
 import io.ratiskv.ratis.server.election.FastFailover;
 import io.ratiskv.ratis.server.election.UnknownCandidates;
 import io.ratiskv.ratis.server.election.VoteCall;
+import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.replication.Backpressure;
 import io.ratiskv.ratis.server.snapshot.SnapshotReceipt;
 import io.ratiskv.statemachine.KvStateMachine;
-import io.ratiskv.statemachine.PendingTruncations;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.NoSuchElementException;
@@ -317,9 +317,8 @@ public final class PeerInterceptor implements ServerInterceptor {
    */
   public static void attach(RaftServer.Division division) {
     Elections.attach(division);
-    ((PendingTruncations) division.getStateMachine().data()).attach(division.getRaftLog());
-    if (division.getStateMachine() instanceof KvStateMachine machine) {
-      machine.backlog().attach(division);
+    LogWorkarounds.attach(division);
+    if (division.getStateMachine() instanceof KvStateMachine) {
       Candidacy.register(division);
     }
   }

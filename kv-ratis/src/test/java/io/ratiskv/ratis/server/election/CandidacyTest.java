@@ -8,9 +8,11 @@ import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.server.LeadershipTransfer;
 import io.ratiskv.ratis.server.RaftServers;
 import io.ratiskv.ratis.server.RatisRaft;
+import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,7 +43,12 @@ class CandidacyTest {
             3,
             true,
             properties -> RaftSettings.electionTimeout(properties, electionTimeout),
-            () -> new KvStateMachine(SnapshotPolicy.DEFAULT, (reason, message, cause) -> {}));
+            () ->
+                new KvStateMachine(
+                    SnapshotPolicy.DEFAULT,
+                    StorageConfig.DEFAULT,
+                    (reason, message, cause) -> {},
+                    new LogWorkarounds()));
     leader = servers.awaitLeader(TIMEOUT);
     for (RaftServer server : servers.running()) {
       RaftServer.Division division = servers.division(server);

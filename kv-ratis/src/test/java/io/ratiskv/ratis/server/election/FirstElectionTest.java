@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.server.RaftServers;
+import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import io.ratiskv.ratis.server.transport.PeerInterceptor;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,7 +51,12 @@ class FirstElectionTest {
             2,
             true,
             properties -> RaftSettings.electionTimeout(properties, timeouts.remove()),
-            () -> new KvStateMachine(SnapshotPolicy.DEFAULT, (reason, message, cause) -> {}))) {
+            () ->
+                new KvStateMachine(
+                    SnapshotPolicy.DEFAULT,
+                    StorageConfig.DEFAULT,
+                    (reason, message, cause) -> {},
+                    new LogWorkarounds()))) {
       RaftServer candidate = servers.running().get(1);
       PeerInterceptor.attach(servers.division(candidate));
 

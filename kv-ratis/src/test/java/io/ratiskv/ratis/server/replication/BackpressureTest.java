@@ -5,9 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.ratis.server.RaftServers;
+import io.ratiskv.ratis.server.log.ApplyBacklog;
+import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.RaftSettings;
-import io.ratiskv.statemachine.ApplyBacklog;
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.StorageConfig;
@@ -58,9 +60,11 @@ class BackpressureTest {
       new KvStateMachine(
           SnapshotPolicy.DEFAULT,
           StorageConfig.DEFAULT,
+          LongSteps.logged(),
           (reason, message, cause) -> {
             throw new AssertionError(message, cause);
           },
+          new LogWorkarounds(),
           members -> applying.join(),
           () -> {});
   private final BlockingQueue<Object> results = new LinkedBlockingQueue<>();
@@ -108,7 +112,7 @@ class BackpressureTest {
     assertThat(result()).isEqualTo(AppendResult.SUCCESS);
     assertThat(result()).isEqualTo(AppendResult.SUCCESS);
     await().until(() -> follower.getInfo().getLastAppliedIndex() == FULL + 1);
-    assertThat(machine.backlog().bytes()).isZero();
+    assertThat(LogWorkarounds.backlog(machine).bytes()).isZero();
   }
 
   /** A new leader commits earlier entries only together with an entry of its own term. */
@@ -150,7 +154,7 @@ class BackpressureTest {
     installSnapshot(9);
 
     await().until(() -> follower.getInfo().getLastAppliedIndex() == 9);
-    assertThat(machine.backlog().bytes()).isZero();
+    assertThat(LogWorkarounds.backlog(machine).bytes()).isZero();
     await()
         .until(
             () -> {

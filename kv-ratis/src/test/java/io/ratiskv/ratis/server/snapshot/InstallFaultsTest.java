@@ -11,10 +11,12 @@ import ch.qos.logback.core.spi.FilterReply;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.ratis.server.ScriptedLeader;
 import io.ratiskv.ratis.server.log.ApplyingThread;
+import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.ByteArrayOutputStream;
@@ -45,7 +47,9 @@ class InstallFaultsTest extends ScriptedLeader {
   private final KvStateMachine machine =
       new KvStateMachine(
           new SnapshotPolicy(SnapshotPolicy.NEVER, SnapshotPolicy.NEVER),
-          (reason, message, cause) -> halts.add(reason));
+          StorageConfig.DEFAULT,
+          (reason, message, cause) -> halts.add(reason),
+          new LogWorkarounds());
 
   @BeforeEach
   void startWithTheRealStateMachine() throws IOException {

@@ -1,6 +1,8 @@
-package io.ratiskv.statemachine;
+package io.ratiskv.ratis.server.log;
 
-import java.lang.reflect.Field;
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.ratis.RatisInternals;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -38,14 +40,14 @@ public class PendingTruncations implements StateMachine.DataApi {
    *
    * @throws IllegalStateException if the index cannot be replaced; the server must not run then
    */
-  public synchronized void attach(RaftLog log) {
+  synchronized void attach(RaftLog log) {
     if (isAttached) {
       return;
     }
     try {
-      Object logWorker = field(log, "fileLogWorker").get(log);
-      Field index = field(logWorker, "flushIndex");
-      index.set(logWorker, new FlushIndex((RaftLogIndex) index.get(logWorker)));
+      Object logWorker = requireNonNull(RatisInternals.read(log.getClass(), "fileLogWorker", log));
+      RatisInternals.<RaftLogIndex>wrap(
+          logWorker.getClass(), "flushIndex", logWorker, FlushIndex::new);
       isAttached = true;
     } catch (ReflectiveOperationException | RuntimeException e) {
       throw new IllegalStateException(
@@ -54,12 +56,6 @@ public class PendingTruncations implements StateMachine.DataApi {
               + e,
           e);
     }
-  }
-
-  static Field field(Object owner, String name) throws NoSuchFieldException {
-    Field field = owner.getClass().getDeclaredField(name);
-    field.setAccessible(true);
-    return field;
   }
 
   /** Records a truncation. Ratis calls this under the log's lock, before it appends new entries. */

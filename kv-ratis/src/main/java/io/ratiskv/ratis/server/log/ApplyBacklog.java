@@ -1,7 +1,8 @@
-package io.ratiskv.statemachine;
+package io.ratiskv.ratis.server.log;
 
-import static io.ratiskv.statemachine.PendingTruncations.field;
+import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.ratis.RatisInternals;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -35,10 +36,12 @@ public final class ApplyBacklog {
    * @throws IllegalStateException if they are not accessible
    */
   @SuppressWarnings("unchecked") // The cast matches the declared type of the Ratis field.
-  public void attach(RaftServer.Division server) {
+  void attach(RaftServer.Division server) {
     try {
-      Object manager = field(server, "transactionManager").get(server);
-      transactions = (Map<TermIndex, ?>) field(manager, "contexts").get(manager);
+      Object manager =
+          requireNonNull(RatisInternals.read(server.getClass(), "transactionManager", server));
+      transactions =
+          (Map<TermIndex, ?>) RatisInternals.read(manager.getClass(), "contexts", manager);
     } catch (ReflectiveOperationException | RuntimeException e) {
       throw new IllegalStateException(
           "cannot access the transactions of Ratis. The server needs Ratis 3.3.0: " + e, e);

@@ -1,7 +1,10 @@
-package io.ratiskv.statemachine;
+package io.ratiskv.ratis.server.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.StorageConfig;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
@@ -10,8 +13,12 @@ import org.junit.jupiter.api.Test;
 
 class ApplyBacklogTest {
   private final KvStateMachine machine =
-      new KvStateMachine(SnapshotPolicy.DEFAULT, (reason, message, cause) -> {});
-  private final ApplyBacklog backlog = machine.backlog();
+      new KvStateMachine(
+          SnapshotPolicy.DEFAULT,
+          StorageConfig.DEFAULT,
+          (reason, message, cause) -> {},
+          new LogWorkarounds());
+  private final ApplyBacklog backlog = LogWorkarounds.backlog(machine);
 
   @Test
   void theEntriesThatASnapshotSkipsAreNoLongerCounted() {

@@ -1,0 +1,53 @@
+package io.ratiskv.ratis.server.log;
+
+import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.LogListener;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.statemachine.StateMachine;
+
+/**
+ * Connects a state machine to its {@link PendingTruncations} and its {@link ApplyBacklog}. Every
+ * {@link KvStateMachine} that Ratis runs needs its own instance. Thread-safe.
+ */
+public final class LogWorkarounds implements LogListener {
+  private final PendingTruncations truncations = new PendingTruncations();
+  private final ApplyBacklog backlog = new ApplyBacklog();
+
+  /**
+   * Installs both workarounds in a server. Idempotent.
+   *
+   * @throws IllegalStateException if the log is not open yet, or a field is not accessible
+   */
+  public static void attach(RaftServer.Division server) {
+    ((PendingTruncations) server.getStateMachine().data()).attach(server.getRaftLog());
+    if (server.getStateMachine() instanceof KvStateMachine machine) {
+      backlog(machine).attach(server);
+    }
+  }
+
+  /** Returns the backlog of a state machine whose listener is of this class. */
+  public static ApplyBacklog backlog(KvStateMachine machine) {
+    return ((LogWorkarounds) machine.logListener()).backlog;
+  }
+
+  @Override
+  public StateMachine.DataApi data() {
+    return truncations;
+  }
+
+  @Override
+  public void received(LogEntryProto entry) {
+    backlog.add(entry);
+  }
+
+  @Override
+  public void applied(long index) {
+    backlog.release(index);
+  }
+
+  @Override
+  public void snapshotLoaded(long index) {
+    backlog.skip(index);
+  }
+}
