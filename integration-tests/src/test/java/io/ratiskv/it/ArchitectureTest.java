@@ -160,8 +160,9 @@ class ArchitectureTest {
               "io.ratiskv.statemachine..", "io.ratiskv.ratis..", "io.ratiskv.service..")
           .and(DescribedPredicate.not(belongToAnyOf(RatisInternals.class)))
           .should()
-          .dependOnClassesThat(
-              resideInAPackage("java.lang.reflect").or(belongToAnyOf(MethodHandles.class)))
+          .dependOnClassesThat()
+          .resideInAPackage("java.lang.reflect")
+          .orShould(accessTargetWhere(isMethod(MethodHandles.class, "privateLookupIn")))
           .because("an upgrade of Ratis must find every use of its private members");
 
   @ArchTest

@@ -3,8 +3,8 @@ package io.ratiskv.ratis;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.statemachine.AppliedState;
 import io.ratiskv.statemachine.EntryMessage;
-import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.core.KvState;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -42,19 +42,19 @@ public interface Raft {
   /** Returns whether {@link #state} may be used for responses and decisions. Does not block. */
   Lifecycle lifecycle();
 
-  /** Returns the applied state; see {@link KvStateMachine#state}. */
+  /** Returns the applied state; see {@link AppliedState#state}. */
   KvState state();
 
   /** Returns the term of the last applied entry. The state includes at least that entry. */
   long appliedTerm();
 
-  /** Returns when the state last advanced; see {@link KvStateMachine#appliedNanos}. */
+  /** Returns when the state last advanced; see {@link AppliedState#appliedNanos}. */
   long appliedNanos();
 
-  /** Reads the state if this log index is applied; see {@link KvStateMachine#readAt}. */
+  /** Reads the state if this log index is applied; see {@link AppliedState#readAt}. */
   boolean readAt(long index, Consumer<KvState> reader);
 
-  /** Runs a task unless an entry is being applied; see {@link KvStateMachine#tryBetweenEntries}. */
+  /** Runs a task unless an entry is being applied; see {@link AppliedState#tryBetweenEntries}. */
   boolean tryBetweenEntries(Runnable task);
 
   /** Returns the number of voting members. */

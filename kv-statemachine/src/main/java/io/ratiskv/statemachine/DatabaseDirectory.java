@@ -9,6 +9,7 @@ import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.disk.DiskState;
+import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.snapshot.SnapshotExport;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;

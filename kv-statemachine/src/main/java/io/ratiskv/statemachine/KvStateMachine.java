@@ -2,13 +2,11 @@ package io.ratiskv.statemachine;
 
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -33,7 +31,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The state machine that Ratis runs. It applies the committed entries to the {@link KvState} and
- * takes snapshots of it.
+ * takes snapshots of it. The rest of the server uses its {@link AppliedState} and its {@link
+ * SnapshotAccess}.
  *
  * <p>Ratis calls {@code initialize} once. Each time the leader sends a snapshot, Ratis calls {@code
  * pause} and then, on the applying thread, {@code reinitialize}. On shutdown it calls {@code
@@ -52,42 +51,19 @@ public final class KvStateMachine extends BaseStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(KvStateMachine.class);
   private static final Message APPLIED = Message.EMPTY;
 
+  private final AppliedState applied = new AppliedState(() -> getLastAppliedTermIndex().getIndex());
+
+  /** The apply lock. */
+  private final Lock applying = applied.lock();
+
   private final SnapshotStorage files;
   private final LogListener log;
-  private final LogRetention retention = new LogRetention();
-  private final SnapshotScheduler snapshots;
+  private final SnapshotScheduler scheduler;
+  private final SnapshotAccess snapshots;
   private final LongSteps steps;
   private final Fatal fatal;
   private final Consumer<LogEntryProto> members;
   private final Runnable leaderChanged;
-
-  /** Held while an entry is applied, and during {@link #readAt}. */
-  private final ReentrantLock applying = new ReentrantLock();
-
-  /** Replaced by the applying thread when a snapshot is installed. */
-  private volatile KvState state = KvState.empty();
-
-  /**
-   * This flag and {@link #isLoading} show whether {@link #state} is a placeholder, and why. Both
-   * are written with {@link #applying} held.
-   */
-  private volatile boolean isEmpty = true;
-
-  private volatile boolean isLoading;
-
-  /** Whether {@link #state} may hold part of an entry. Guarded by {@link #applying}. */
-  private boolean hasFailed;
-
-  /** When the last entry was applied or a snapshot was loaded, by {@link System#nanoTime}. */
-  private volatile long appliedNanos = System.nanoTime();
-
-  /**
-   * Counts the snapshots that this server has taken since it started.
-   *
-   * @param nanos the total time spent writing them
-   * @param lastMillis when the last one was finished, in Unix milliseconds; 0 if none was
-   */
-  public record SnapshotCounts(long taken, long failed, long nanos, long lastMillis) {}
 
   /** Creates a state machine with the memory engine and without listeners. */
   public KvStateMachine(SnapshotPolicy policy, Fatal fatal) {
@@ -120,8 +96,10 @@ public final class KvStateMachine extends BaseStateMachine {
             ? new DiskSnapshots(
                 storage.diskCacheBytes(), policy, applying, this::slowestCommitIndex, steps, fatal)
             : new SnapshotFiles();
-    this.snapshots =
-        new SnapshotScheduler(files, policy, applying, this::state, this::getLastAppliedTermIndex);
+    this.scheduler =
+        new SnapshotScheduler(
+            files, policy, applying, applied::state, this::getLastAppliedTermIndex);
+    this.snapshots = new SnapshotAccess(files, scheduler, applied, steps, fatal);
     this.steps = steps;
     this.fatal = fatal;
     this.log = log;
@@ -129,25 +107,25 @@ public final class KvStateMachine extends BaseStateMachine {
     this.leaderChanged = leaderChanged;
   }
 
-  /**
-   * Returns the applied state. Installing a snapshot replaces the object.
-   *
-   * <p>While the machine {@link #isEmpty} or {@link #isLoading}, this is a placeholder without
-   * data, and {@link #readAt} returns false. A placeholder's feature level is never above the
-   * cluster's, and its epoch is the cluster's or 0.
-   */
+  public AppliedState applied() {
+    return applied;
+  }
+
+  /** Returns {@link AppliedState#state}. */
   public KvState state() {
-    return state;
+    return applied.state();
   }
 
-  /** Returns whether this server has neither loaded a snapshot nor applied an entry. */
-  public boolean isEmpty() {
-    return isEmpty;
+  public SnapshotAccess snapshots() {
+    return snapshots;
   }
 
-  /** Returns whether the state was dropped for a snapshot that is being loaded. */
-  public boolean isLoading() {
-    return isLoading;
+  public LongSteps longSteps() {
+    return steps;
+  }
+
+  public LogListener logListener() {
+    return log;
   }
 
   /** Returns whether a snapshot from the leader has arrived and is not loaded yet. */
@@ -156,77 +134,9 @@ public final class KvStateMachine extends BaseStateMachine {
     return now.isPausingOrPaused() || now == LifeCycle.State.STARTING;
   }
 
-  /**
-   * Returns when an entry was last applied or a snapshot loaded, by {@link System#nanoTime}.
-   * Thread-safe. A caller that reads {@link #state} first and then this time never gets a time
-   * older than that state.
-   */
-  public long appliedNanos() {
-    return appliedNanos;
-  }
-
-  /**
-   * Passes the state to {@code reader} if all entries up to {@code index} are applied and none has
-   * failed; otherwise returns false. No entry is applied meanwhile, so {@code reader} must be
-   * quick.
-   *
-   * <p>Any thread may call this, but it must not hold a lock that {@code reader} or an {@link
-   * EntryListener} takes. Both are called with this class's lock held, which is therefore the
-   * outermost.
-   */
-  public boolean readAt(long index, Consumer<KvState> reader) {
-    applying.lock();
-    try {
-      if (hasFailed) {
-        // An embedded server keeps running for a moment, with half of a transaction in its state.
-        return false;
-      }
-      if (isEmpty || isLoading || getLastAppliedTermIndex().getIndex() < index) {
-        return false;
-      }
-      reader.accept(state);
-      return true;
-    } finally {
-      applying.unlock();
-    }
-  }
-
-  /**
-   * Runs a task while no entry is applied, unless that would mean waiting; then returns false. The
-   * task's calls of {@link #readAt} therefore never wait. The rules of that method apply.
-   */
-  public boolean tryBetweenEntries(Runnable task) {
-    if (!applying.tryLock()) {
-      return false;
-    }
-    try {
-      task.run();
-      return true;
-    } finally {
-      applying.unlock();
-    }
-  }
-
-  public SnapshotCounts snapshotCounts() {
-    return files.counts();
-  }
-
   @Override
   public DataApi data() {
     return log.data();
-  }
-
-  public LogListener logListener() {
-    return log;
-  }
-
-  public LogRetention retention() {
-    return retention;
-  }
-
-  /** Returns whether the log that is retained for one of these followers nears its entry limit. */
-  public boolean isRetentionHalfUsed(Set<String> followers, long lastIndex) {
-    return retention.isHalfUsed(followers, lastIndex, files.maxRetainedEntries());
   }
 
   @Override
@@ -258,12 +168,9 @@ public final class KvStateMachine extends BaseStateMachine {
     }
     applying.lock();
     try {
-      appliedNanos = System.nanoTime();
-      state = loaded.state();
-      isEmpty = false;
-      isLoading = false;
+      applied.loaded(loaded.state());
       setLastAppliedTermIndex(TermIndex.valueOf(loaded.term(), loaded.index()));
-      snapshots.loaded(loaded.index());
+      scheduler.loaded(loaded.index());
     } finally {
       applying.unlock();
     }
@@ -306,7 +213,7 @@ public final class KvStateMachine extends BaseStateMachine {
         .startAndTransition(
             () -> {
               try {
-                dropState();
+                applied.drop();
                 switchTo(files.install());
               } catch (IOException | RuntimeException | Error e) {
                 fatal.halt(
@@ -316,17 +223,6 @@ public final class KvStateMachine extends BaseStateMachine {
                 throw e;
               }
             });
-  }
-
-  /** Frees the old data, so that the heap need not hold it together with the new data. */
-  private void dropState() {
-    applying.lock();
-    try {
-      isLoading = true;
-      state = KvState.empty(state.clusterEpoch(), state.featureLevel());
-    } finally {
-      applying.unlock();
-    }
   }
 
   /**
@@ -373,18 +269,18 @@ public final class KvStateMachine extends BaseStateMachine {
     applying.lock();
     try {
       beginWithoutSnapshot();
-      appliedNanos = System.nanoTime();
+      applied.entryStarted();
       byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
       // Only an entry that this server submitted has a listener.
       EntryListener listener =
           transaction.getStateMachineContext() instanceof EntryMessage message
               ? message.listener()
               : EntryListener.NONE;
-      state.apply(entry.getTerm(), entry.getIndex(), bytes, listener);
-      snapshots.count(bytes.length, System.nanoTime() - appliedNanos);
+      applied.state().apply(entry.getTerm(), entry.getIndex(), bytes, listener);
+      scheduler.count(bytes.length, System.nanoTime() - applied.appliedNanos());
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
     } catch (RuntimeException | Error e) {
-      hasFailed = true;
+      applied.entryFailed();
       fatal.halt(
           Fatal.Reason.APPLY_FAILED,
           "could not apply log entry " + entry.getIndex() + ": " + e.getMessage(),
@@ -394,7 +290,7 @@ public final class KvStateMachine extends BaseStateMachine {
       applying.unlock();
     }
     log.applied(entry.getIndex());
-    snapshots.afterEntry();
+    scheduler.afterEntry();
     return CompletableFuture.completedFuture(APPLIED);
   }
 
@@ -416,37 +312,13 @@ public final class KvStateMachine extends BaseStateMachine {
    * have no servers of older versions, so they use the newest feature level.
    */
   private void beginWithoutSnapshot() {
-    if (isEmpty) {
+    if (applied.isEmpty()) {
       try {
-        state = files.createEmpty();
+        applied.begin(files.createEmpty());
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-      isEmpty = false;
     }
-  }
-
-  /**
-   * Requests a snapshot. The applying thread takes it after the entry that it is applying.
-   *
-   * @return completed with the snapshot's index when it is on disk; exceptionally if that fails, or
-   *     the server is stopped first
-   */
-  public CompletableFuture<Long> requestSnapshot() {
-    return snapshots.request();
-  }
-
-  /**
-   * Returns whether an idle server should take a snapshot, so that it has few entries to replay
-   * after a restart. Thread-safe.
-   */
-  public boolean isSnapshotDueWhenIdle() {
-    return snapshots.isDueWhenIdle();
-  }
-
-  /** Returns whether a requested snapshot has not started yet. Thread-safe. */
-  public boolean isSnapshotRequested() {
-    return snapshots.isRequested();
   }
 
   /**
@@ -459,7 +331,7 @@ public final class KvStateMachine extends BaseStateMachine {
    */
   @Override
   public long takeSnapshot() {
-    return snapshots.afterEntries(retention);
+    return scheduler.afterEntries(snapshots.retention());
   }
 
   /**
@@ -476,44 +348,6 @@ public final class KvStateMachine extends BaseStateMachine {
       // The server is closing.
       return 0;
     }
-  }
-
-  /** Opens the newest snapshot, and tracks it as a long step until it is closed. Thread-safe. */
-  public SnapshotContent openSnapshot() throws IOException {
-    SnapshotContent content = files.openLatest();
-    long bytes = content.length().orElse(SnapshotFile.estimateLength(state.keys(), state.bytes()));
-    return new SnapshotContent(
-        content.index(),
-        content.length(),
-        steps.read("sending a snapshot", bytes, content.bytes()));
-  }
-
-  /**
-   * Halts the server if it cannot hold a snapshot whose first bytes have arrived. Nothing has been
-   * replaced at that point. Thread-safe.
-   *
-   * @throws CorruptSnapshotException if the file has no intact header
-   */
-  public void admitSnapshot(SnapshotFile partial) throws CorruptSnapshotException {
-    try {
-      files.checkCapacity(partial);
-    } catch (CorruptSnapshotException e) {
-      throw e;
-    } catch (IOException e) {
-      fatal.halt(
-          Fatal.Reason.SNAPSHOT_INSTALL_FAILED,
-          "rejected the leader's snapshot, and changed nothing: " + e.getMessage(),
-          e);
-    }
-  }
-
-  /** Returns the state of the storage engine. Thread-safe; may block on the disk. */
-  public EngineStatus engineStatus() {
-    return files.status();
-  }
-
-  public LongSteps longSteps() {
-    return steps;
   }
 
   @Override
@@ -540,7 +374,6 @@ public final class KvStateMachine extends BaseStateMachine {
 
   @Override
   public void close() {
-    getLifeCycle()
-        .checkStateAndClose(() -> snapshots.close(() -> !isEmpty && !isLoading && !hasFailed));
+    getLifeCycle().checkStateAndClose(() -> scheduler.close(applied::isIntact));
   }
 }

@@ -1,6 +1,5 @@
 package io.ratiskv.statemachine;
 
-import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Counts the snapshots that a server takes. Thread-safe. */

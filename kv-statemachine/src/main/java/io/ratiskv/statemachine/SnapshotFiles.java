@@ -1,7 +1,6 @@
 package io.ratiskv.statemachine;
 
 import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.database.Database;

@@ -75,7 +75,7 @@ final class SnapshotScheduler {
     nanosSince += nanos;
   }
 
-  /** Requests a snapshot; see {@link KvStateMachine#requestSnapshot}. Thread-safe. */
+  /** Requests a snapshot; see {@link SnapshotAccess#request}. Thread-safe. */
   CompletableFuture<Long> request() {
     CompletableFuture<Long> created = new CompletableFuture<>();
     CompletableFuture<Long> earlier = request.compareAndExchange(null, created);

@@ -1,6 +1,5 @@
 package io.ratiskv.statemachine;
 
-import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.IOException;

@@ -39,10 +39,12 @@ class ReadAtTest {
     apply(1);
     apply(2);
 
-    assertThat(machine.readAt(3, state -> fail())).isFalse();
-    assertThat(machine.readAt(2, state -> assertThat(state.sessions()).isEqualTo(2))).isTrue();
+    assertThat(machine.applied().readAt(3, state -> fail())).isFalse();
+    assertThat(machine.applied().readAt(2, state -> assertThat(state.sessions()).isEqualTo(2)))
+        .isTrue();
     apply(3);
-    assertThat(machine.readAt(3, state -> assertThat(state.sessions()).isEqualTo(3))).isTrue();
+    assertThat(machine.applied().readAt(3, state -> assertThat(state.sessions()).isEqualTo(3)))
+        .isTrue();
   }
 
   @Test
@@ -53,13 +55,15 @@ class ReadAtTest {
     CompletableFuture<Boolean> read =
         CompletableFuture.supplyAsync(
             () ->
-                machine.readAt(
-                    1,
-                    state -> {
-                      reading.countDown();
-                      await(enough);
-                      assertThat(state.sessions()).isEqualTo(1);
-                    }));
+                machine
+                    .applied()
+                    .readAt(
+                        1,
+                        state -> {
+                          reading.countDown();
+                          await(enough);
+                          assertThat(state.sessions()).isEqualTo(1);
+                        }));
     await(reading);
     Thread applying = new Thread(() -> apply(2), "applying");
     applying.start();
@@ -75,15 +79,17 @@ class ReadAtTest {
   @Test
   void aTaskThatMustNotWaitRunsOnlyWhileTheStateIsFree() {
     apply(1);
-    Supplier<Boolean> attempt = () -> machine.tryBetweenEntries(ReadAtTest::fail);
+    Supplier<Boolean> attempt = () -> machine.applied().tryBetweenEntries(ReadAtTest::fail);
     List<Boolean> results = new ArrayList<>();
 
     boolean hasRun =
-        machine.tryBetweenEntries(
-            () -> {
-              results.add(machine.readAt(1, state -> {}));
-              results.add(CompletableFuture.supplyAsync(attempt).join());
-            });
+        machine
+            .applied()
+            .tryBetweenEntries(
+                () -> {
+                  results.add(machine.applied().readAt(1, state -> {}));
+                  results.add(CompletableFuture.supplyAsync(attempt).join());
+                });
 
     assertThat(hasRun).isTrue();
     assertThat(results).containsExactly(true, false);
@@ -102,7 +108,7 @@ class ReadAtTest {
 
     assertThatThrownBy(() -> apply(2, failing)).hasMessageContaining("could not apply");
 
-    assertThat(machine.readAt(0, state -> fail())).isFalse();
+    assertThat(machine.applied().readAt(0, state -> fail())).isFalse();
   }
 
   private static void fail() {

@@ -207,7 +207,9 @@ final class JvmFaults {
    */
   private boolean hasInstalled(String id, long before) {
     long sent = cluster.links().sentSnapshot(id);
-    if (sent <= before || sent > snapshotIndex(id) || cluster.stateMachine(id).isLoading()) {
+    if (sent <= before
+        || sent > snapshotIndex(id)
+        || cluster.stateMachine(id).applied().isLoading()) {
       return false;
     }
     target.restored(id);

@@ -4,7 +4,7 @@ import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.PortTls;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.server.settings.RaftSettings;
-import io.ratiskv.ratis.server.transport.PeerInterceptor;
+import io.ratiskv.ratis.server.transport.PeerRequests;
 import io.ratiskv.ratis.storage.Incarnation;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -63,7 +63,7 @@ public record FormerCluster(String sender, List<Peer> members, UUID group) {
 
   /** Returns the sender's cluster if a Raft request treats this server as a member. */
   static Optional<FormerCluster> of(Object request, String self) {
-    RaftRpcRequestProto parties = PeerInterceptor.parties(request);
+    RaftRpcRequestProto parties = PeerRequests.parties(request);
     // A server that is only being added gets snapshots, and entries marked as initializing.
     boolean isForMember =
         request instanceof RequestVoteRequestProto
@@ -191,7 +191,7 @@ public record FormerCluster(String sender, List<Peer> members, UUID group) {
       return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
         @Override
         public void onMessage(Q request) {
-          ByteString addressed = PeerInterceptor.parties(request).getRaftGroupId().getId();
+          ByteString addressed = PeerRequests.parties(request).getRaftGroupId().getId();
           if (!addressed.equals(group.toByteString())) {
             of(request, self.id()).filter(former -> former.lists(self)).ifPresent(listener);
           }

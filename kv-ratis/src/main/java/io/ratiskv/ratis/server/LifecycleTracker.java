@@ -21,10 +21,10 @@ final class LifecycleTracker {
 
   Lifecycle now() {
     KvStateMachine machine = raft.machine();
-    if (machine.isLoading()) {
+    if (machine.applied().isLoading()) {
       return Lifecycle.LOADING;
     }
-    if (machine.isEmpty()) {
+    if (machine.applied().isEmpty()) {
       return Lifecycle.EMPTY;
     }
     return isReplaying(machine) ? Lifecycle.REPLAYING : Lifecycle.SERVING;

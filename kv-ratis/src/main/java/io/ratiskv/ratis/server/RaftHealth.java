@@ -121,7 +121,9 @@ public final class RaftHealth {
     RaftLog log = division.getRaftLog();
     long last = log.getNextIndex() - 1;
     boolean isLogScarce =
-        raft.machine().isRetentionHalfUsed(raft.responsivePeers(timeouts.staging()), last);
+        raft.machine()
+            .snapshots()
+            .isRetentionHalfUsed(raft.responsivePeers(timeouts.staging()), last);
     raft.minEntryGapNanos = isLogScarce ? INSTALL_ENTRY_GAP_NANOS : 0;
 
     long due = raft.isLeader() ? last : ports.leaderProgress.get();
@@ -129,7 +131,7 @@ public final class RaftHealth {
         applying.measure(
             division.getInfo().getLastAppliedIndex(), due < 0 ? due : Math.max(due, last), now);
     long gained = 0;
-    if (due < 0 || raft.machine().isLoading()) {
+    if (due < 0 || raft.machine().applied().isLoading()) {
       // The lag is about to jump, which says nothing about the speed.
       gain.samples.clear();
     } else {

@@ -11,9 +11,9 @@ import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.EngineStatus;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.KvStateMachine;
-import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.SnapshotContent;
+import io.ratiskv.statemachine.SnapshotCounts;
 import io.ratiskv.statemachine.core.KvState;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -324,12 +324,12 @@ public final class RatisRaft implements Raft {
 
   /** Opens the newest snapshot. The caller must close it. */
   public SnapshotContent openSnapshot() throws IOException {
-    return machine().openSnapshot();
+    return machine().snapshots().open();
   }
 
   /** Returns the state of the storage engine. May block on the disk. */
   public EngineStatus engineStatus() {
-    return machine().engineStatus();
+    return machine().snapshots().engineStatus();
   }
 
   /** Returns the progress of the oldest long step; null if there is none. */
@@ -338,7 +338,7 @@ public final class RatisRaft implements Raft {
   }
 
   public SnapshotCounts snapshotCounts() {
-    return machine().snapshotCounts();
+    return machine().snapshots().counts();
   }
 
   KvStateMachine machine() {
@@ -374,17 +374,17 @@ public final class RatisRaft implements Raft {
 
   @Override
   public long appliedNanos() {
-    return machine().appliedNanos();
+    return machine().applied().appliedNanos();
   }
 
   @Override
   public boolean readAt(long index, Consumer<KvState> reader) {
-    return machine().readAt(index, reader);
+    return machine().applied().readAt(index, reader);
   }
 
   @Override
   public boolean tryBetweenEntries(Runnable task) {
-    return machine().tryBetweenEntries(task);
+    return machine().applied().tryBetweenEntries(task);
   }
 
   /**

@@ -7,7 +7,7 @@ import io.ratiskv.ratis.server.election.Elections;
 import io.ratiskv.ratis.server.log.ApplyingThread;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.RaftSettings;
-import io.ratiskv.ratis.server.transport.PeerInterceptor;
+import io.ratiskv.ratis.server.transport.DivisionWorkarounds;
 import io.ratiskv.ratis.server.transport.RaftPorts;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.Incarnation;
@@ -140,7 +140,7 @@ public final class RatisServer implements Closeable {
       RaftServer.Division division = server.getDivision(group);
       started = division;
       // Fails now rather than at the first message of a leader.
-      PeerInterceptor.attach(division);
+      DivisionWorkarounds.attach(division);
     } catch (IOException | RuntimeException e) {
       // Ratis wraps the state machine's exceptions.
       for (Throwable cause = e; cause != null; cause = cause.getCause()) {

@@ -54,7 +54,7 @@ public final class Snapshots {
       return CompletableFuture.completedFuture(last);
     }
     // Copy the future, because other callers may be waiting for the same snapshot.
-    CompletableFuture<Long> taken = machine.requestSnapshot().copy();
+    CompletableFuture<Long> taken = machine.snapshots().request().copy();
     waiting.add(new Request(needed, taken));
     wakeUpdater();
     return taken.orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -73,7 +73,7 @@ public final class Snapshots {
     } else if (idleChecks < IDLE_CHECKS
         && ++idleChecks == IDLE_CHECKS
         && applied + 1 == division.getRaftLog().getNextIndex()
-        && machine.isSnapshotDueWhenIdle()) {
+        && machine.snapshots().isDueWhenIdle()) {
       var unused = take();
     }
     // If a snapshot already in progress covers the last entry, Ratis never starts another, so
@@ -87,7 +87,7 @@ public final class Snapshots {
     waiting.removeIf(request -> request.taken().isDone());
     // Ratis starts no snapshot while another is being written, and does not retry until the next
     // entry is applied.
-    if (machine.isSnapshotRequested()) {
+    if (machine.snapshots().isRequested()) {
       wakeUpdater();
     }
   }

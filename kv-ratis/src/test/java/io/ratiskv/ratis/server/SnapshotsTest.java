@@ -59,7 +59,7 @@ class SnapshotsTest {
       snapshots.check();
     }
     machine.takeSnapshot();
-    assertThat(machine.isSnapshotRequested()).isFalse();
+    assertThat(machine.snapshots().isRequested()).isFalse();
     assertThat(taken).failsWithin(TIMEOUT);
   }
 
@@ -132,14 +132,14 @@ class SnapshotsTest {
   void anIdleServerTakesOneSnapshotUntilItAppliesMoreEntries() {
     applyLargeEntry(6);
     stayIdle();
-    await().until(machine::isSnapshotRequested);
+    await().until(machine.snapshots()::isRequested);
     machine.takeSnapshot();
     applyLargeEntry(7);
     stayIdle();
-    assertThat(machine.isSnapshotRequested()).isFalse();
+    assertThat(machine.snapshots().isRequested()).isFalse();
     ratis.answer("getLastAppliedIndex", 8L).answer("getNextIndex", 9L);
     stayIdle();
-    await().until(machine::isSnapshotRequested);
+    await().until(machine.snapshots()::isRequested);
   }
 
   @Test
@@ -153,6 +153,6 @@ class SnapshotsTest {
     ratis.answer("getNextIndex", 100L);
     stayIdle();
     assertThat(wakes).isEmpty();
-    assertThat(machine.isSnapshotRequested()).isFalse();
+    assertThat(machine.snapshots().isRequested()).isFalse();
   }
 }

@@ -23,7 +23,7 @@ import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.EngineStatus;
-import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
+import io.ratiskv.statemachine.SnapshotCounts;
 import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.OperationCounts;

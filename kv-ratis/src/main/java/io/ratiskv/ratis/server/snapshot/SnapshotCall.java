@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * <p>The log appender's thread sends; any thread may deliver replies.
  */
 public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
-
   private final Semaphore window = new Semaphore(RaftSettings.SNAPSHOT_WINDOW);
   private volatile @Nullable Status closed;
   private boolean hasSent;

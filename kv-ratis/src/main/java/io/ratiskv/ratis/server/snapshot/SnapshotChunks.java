@@ -21,7 +21,6 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * <p>Used only by the thread of the log appender.
  */
 public final class SnapshotChunks {
-
   /** One buffer for each chunk in flight, one for the chunk waiting to be sent, and a spare. */
   private final byte[][] buffers = new byte[RaftSettings.SNAPSHOT_WINDOW + 2][0];
 

@@ -62,7 +62,7 @@ public final class SnapshotReceipt implements AutoCloseable {
   private void begin(Path directory, KvStateMachine machine) {
     try {
       for (SnapshotFile partial : SnapshotFile.list(directory)) {
-        machine.admitSnapshot(partial);
+        machine.snapshots().admit(partial);
         close();
         step = machine.longSteps().begin("receiving a snapshot", partial.estimateLength());
       }

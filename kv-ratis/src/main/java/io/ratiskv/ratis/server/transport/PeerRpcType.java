@@ -172,6 +172,7 @@ public final class PeerRpcType implements RpcType {
         String requestId, SnapshotInfo snapshot) {
       if (getServer().getStateMachine() instanceof KvStateMachine machine) {
         machine
+            .snapshots()
             .retention()
             .hold(getFollowerId().toString(), () -> neededIndex(snapshot), this::isResponsive);
         if (snapshot.getFiles().isEmpty()) {
@@ -187,7 +188,7 @@ public final class PeerRpcType implements RpcType {
         // A notification has the same envelope as a chunk, which replaces its body.
         transfer =
             new SnapshotRequests(
-                machine.openSnapshot(),
+                machine.snapshots().open(),
                 last,
                 id,
                 () -> newInstallSnapshotNotificationRequest(last));

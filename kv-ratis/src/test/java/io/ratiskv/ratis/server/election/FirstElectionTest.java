@@ -6,7 +6,7 @@ import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.server.RaftServers;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.RaftSettings;
-import io.ratiskv.ratis.server.transport.PeerInterceptor;
+import io.ratiskv.ratis.server.transport.DivisionWorkarounds;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.StorageConfig;
@@ -58,7 +58,7 @@ class FirstElectionTest {
                     (reason, message, cause) -> {},
                     new LogWorkarounds()))) {
       RaftServer candidate = servers.running().get(1);
-      PeerInterceptor.attach(servers.division(candidate));
+      DivisionWorkarounds.attach(servers.division(candidate));
 
       assertThat(servers.awaitLeader(Duration.ofSeconds(30)).getId()).isEqualTo(candidate.getId());
     }

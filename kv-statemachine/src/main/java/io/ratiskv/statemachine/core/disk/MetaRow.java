@@ -4,6 +4,7 @@ import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.Store;
 import io.ratiskv.statemachine.core.database.Base;
 import io.ratiskv.statemachine.core.database.Database;
+import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.FrozenValues;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;

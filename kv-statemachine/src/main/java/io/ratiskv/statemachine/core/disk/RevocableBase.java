@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core.disk;
 
+import io.ratiskv.statemachine.core.Store;
 import io.ratiskv.statemachine.core.database.Base;
 import io.ratiskv.statemachine.core.database.StorageException;
 import java.util.List;
@@ -22,8 +23,8 @@ final class RevocableBase implements Base {
   /**
    * Takes over the caller's reference to a base.
    *
-   * @param dataBytes the {@code Store.dataBytes} of its contents
-   * @param replacedBytes the {@code Store.overwrittenBytes} at that point
+   * @param dataBytes the {@link Store#dataBytes} of its contents
+   * @param replacedBytes the {@link Store#overwrittenBytes} at that point
    */
   RevocableBase(Base base, long dataBytes, long replacedBytes) {
     this.base = base;

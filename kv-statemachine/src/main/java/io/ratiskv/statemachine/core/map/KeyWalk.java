@@ -1,8 +1,10 @@
 package io.ratiskv.statemachine.core.map;
 
+import io.ratiskv.statemachine.core.database.StorageException;
+
 /**
  * Iterates over the keys of a range. With a disk engine it retains old data on disk until it is
- * closed, and it and its values throw a {@code StorageException} if a read fails. Not thread-safe.
+ * closed, and it and its values throw a {@link StorageException} if a read fails. Not thread-safe.
  */
 public interface KeyWalk extends AutoCloseable {
   /** Advances to the next key. Returns false if there is none. */

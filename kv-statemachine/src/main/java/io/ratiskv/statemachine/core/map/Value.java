@@ -2,6 +2,7 @@ package io.ratiskv.statemachine.core.map;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.ratiskv.statemachine.core.database.StorageException;
 import java.util.Arrays;
 import java.util.OptionalLong;
 import java.util.function.Supplier;

@@ -1,0 +1,25 @@
+package io.ratiskv.ratis.server.transport;
+
+import io.ratiskv.ratis.server.election.Candidacy;
+import io.ratiskv.ratis.server.election.Elections;
+import io.ratiskv.ratis.server.log.LogWorkarounds;
+import io.ratiskv.statemachine.KvStateMachine;
+import org.apache.ratis.server.RaftServer;
+
+/** The workarounds that need a running division, or its private fields. */
+public final class DivisionWorkarounds {
+  private DivisionWorkarounds() {}
+
+  /**
+   * Installs them. Idempotent.
+   *
+   * @throws IllegalStateException if the log is not open yet, or a field is not accessible
+   */
+  public static void attach(RaftServer.Division division) {
+    Elections.attach(division);
+    LogWorkarounds.attach(division);
+    if (division.getStateMachine() instanceof KvStateMachine) {
+      Candidacy.register(division);
+    }
+  }
+}

@@ -1,0 +1,118 @@
+package io.ratiskv.ratis.server.transport;
+
+import io.ratiskv.ratis.PeerGate;
+import java.util.function.Consumer;
+import org.apache.ratis.grpc.GrpcUtil;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+
+/**
+ * One call from a peer, with the checks that all its messages need. Requests arrive sequentially;
+ * responses come from many threads.
+ *
+ * <p>A request has to name this server, which Ratis 3.3.0 does not check. If a new server listens
+ * at the address of a removed one, a leader that doesn't know this yet would count entries on the
+ * new server's disk for the old one, and could commit without a majority.
+ */
+final class PeerCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+  private final RaftServer server;
+  private final PeerGate gate;
+
+  private volatile String from = "";
+  private volatile boolean closed;
+
+  /** Whether Ratis is handling a synthetic request. */
+  private volatile boolean isInjecting;
+
+  PeerCall(ServerCall<Q, A> call, RaftServer server, PeerGate gate) {
+    super(call);
+    this.server = server;
+    this.gate = gate;
+  }
+
+  /** Returns whether a request names this server and passes the gate. If not, closes the call. */
+  boolean checkParties(Q message) {
+    RaftRpcRequestProto request = PeerRequests.parties(message);
+    from = request.getRequestorId().toStringUtf8();
+    String to = request.getReplyId().toStringUtf8();
+    String self = server.getId().toString();
+    if (!to.equals(self)) {
+      fail(Status.FAILED_PRECONDITION, "this is " + self + ", not " + to);
+      return false;
+    }
+    if (!gate.allows(from)) {
+      fail(Status.UNAVAILABLE, "cut off");
+      return false;
+    }
+    return true;
+  }
+
+  /** Returns the id of the calling peer; empty before its first request. */
+  String from() {
+    return from;
+  }
+
+  boolean isClosed() {
+    return closed;
+  }
+
+  /** Closes the call with an error, unless it is closed. */
+  void fail(Status status, String description) {
+    close(status.withDescription(description), new Metadata());
+  }
+
+  /** Passes Ratis a request that the peer has not sent. */
+  void inject(Q request, Consumer<Q> ratis) {
+    isInjecting = true;
+    try {
+      ratis.accept(request);
+    } finally {
+      isInjecting = false;
+    }
+  }
+
+  /**
+   * Ignores demand caused by a synthetic request. gRPC's stub requests another message after each
+   * one that it handles, which would fill the heap.
+   */
+  @Override
+  public void request(int messages) {
+    if (!isInjecting) {
+      super.request(messages);
+    }
+  }
+
+  @Override
+  public synchronized void sendHeaders(Metadata headers) {
+    if (!closed) {
+      super.sendHeaders(headers);
+    }
+  }
+
+  @Override
+  public synchronized void sendMessage(A message) {
+    if (closed) {
+      return;
+    }
+    if (!gate.allows(from)) {
+      fail(Status.UNAVAILABLE, "cut off");
+    } else {
+      super.sendMessage(message);
+    }
+  }
+
+  @Override
+  public synchronized void close(Status status, Metadata trailers) {
+    if (!closed) {
+      closed = true;
+      // Ratis attaches the serialized Java exception. No peer should deserialize it, and it can
+      // be too large.
+      trailers.discardAll(GrpcUtil.EXCEPTION_OBJECT_KEY);
+      super.close(status, trailers);
+    }
+  }
+}
