@@ -1,6 +1,11 @@
-package io.ratiskv.statemachine.core;
+package io.ratiskv.statemachine.core.snapshot;
 
 import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.SnapshotView;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Value;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -187,7 +187,7 @@ class Ours(Cluster):
         """Restores a generated backup. Returns the seconds that the restore took."""
         backup = self.dir / "backup"
         java = self.compile("GeneratedBackup.java")
-        subprocess.run([*java, "io.ratiskv.statemachine.core.GeneratedBackup", backup, str(keys), str(value_bytes)], check=True)
+        subprocess.run([*java, "io.ratiskv.statemachine.core.snapshot.GeneratedBackup", backup, str(keys), str(value_bytes)], check=True)
         seconds = self.tool("restore", backup, "--into", self.dir / "data", "--servers", self.members)
         backup.unlink()
         return seconds
