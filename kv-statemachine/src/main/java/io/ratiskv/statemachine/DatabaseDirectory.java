@@ -4,13 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.DatabaseProvider.Mode;
-import io.ratiskv.statemachine.core.Database;
-import io.ratiskv.statemachine.core.DiskState;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.SnapshotExport;
-import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.SnapshotSummary;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.Database;
+import io.ratiskv.statemachine.core.database.StorageException;
+import io.ratiskv.statemachine.core.disk.DiskState;
+import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
+import io.ratiskv.statemachine.core.snapshot.SnapshotExport;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -196,7 +198,7 @@ public record DatabaseDirectory(Path group, LongSteps steps) {
   /** Creates the database of a server that starts from the first entry of the log. */
   void createEmpty() throws IOException {
     ByteArrayOutputStream empty = new ByteArrayOutputStream();
-    KvState.empty(0, FeatureLevel.NEWEST).view(0, -1).writeTo(empty);
+    SnapshotWriter.write(KvState.empty(0, FeatureLevel.NEWEST).view(0, -1), empty);
     var unused = importNew("of an empty state", new ByteArrayInputStream(empty.toByteArray()));
     publishNew();
   }

@@ -1,11 +1,11 @@
 package io.ratiskv.statemachine;
 
 import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.statemachine.KvStateMachine.SnapshotCounts;
-import io.ratiskv.statemachine.core.Database;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.SnapshotReader;
 import io.ratiskv.statemachine.core.SnapshotView;
+import io.ratiskv.statemachine.core.database.Database;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -282,7 +282,7 @@ final class SnapshotFiles implements SnapshotStorage {
     Path file = snapshotDirectory().resolve(name);
     Path partial = temporary().resolve(name + ".partial");
     try {
-      DurableFiles.write(partial, view::writeTo);
+      DurableFiles.write(partial, out -> SnapshotWriter.write(view, out));
       Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(partial);

@@ -5,9 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.statemachine.core.Bytes;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.SnapshotReader;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import io.ratiskv.testing.Slow;
 import java.io.File;
 import java.io.IOException;
@@ -128,8 +129,7 @@ class DiskSnapshotsTest {
             new SnapshotPolicy(SEAL_BYTES, SnapshotPolicy.NEVER),
             new StorageConfig(StorageConfig.Engine.ROCKSDB, 64 << 20),
             (reason, message, cause) -> halts.add(reason),
-            members -> {},
-            () -> {});
+            LogListener.NONE);
     RaftServer server =
         (RaftServer)
             Proxy.newProxyInstance(
@@ -151,7 +151,7 @@ class DiskSnapshotsTest {
     new OneClient(other).put("b", length);
     Path file = group.resolve("sm").resolve(SnapshotFile.name(1, index));
     try (OutputStream out = Files.newOutputStream(file)) {
-      other.view(1, index).writeTo(out);
+      SnapshotWriter.write(other.view(1, index), out);
     }
   }
 

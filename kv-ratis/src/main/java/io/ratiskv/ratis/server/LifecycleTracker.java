@@ -1,6 +1,7 @@
 package io.ratiskv.ratis.server;
 
 import io.ratiskv.ratis.Lifecycle;
+import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.KvStateMachine;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -20,10 +21,10 @@ final class LifecycleTracker {
 
   Lifecycle now() {
     KvStateMachine machine = raft.machine();
-    if (machine.isLoading()) {
+    if (machine.applied().isLoading()) {
       return Lifecycle.LOADING;
     }
-    if (machine.isEmpty()) {
+    if (machine.applied().isEmpty()) {
       return Lifecycle.EMPTY;
     }
     return isReplaying(machine) ? Lifecycle.REPLAYING : Lifecycle.SERVING;

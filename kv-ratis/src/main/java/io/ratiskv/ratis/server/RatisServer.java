@@ -3,6 +3,12 @@ package io.ratiskv.ratis.server;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.ratis.server.election.Elections;
+import io.ratiskv.ratis.server.log.ApplyingThread;
+import io.ratiskv.ratis.server.log.LogWorkarounds;
+import io.ratiskv.ratis.server.settings.RaftSettings;
+import io.ratiskv.ratis.server.transport.DivisionWorkarounds;
+import io.ratiskv.ratis.server.transport.RaftPorts;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.ratis.storage.RaftMetaGuard;
@@ -92,6 +98,7 @@ public final class RatisServer implements Closeable {
                         config.storage(),
                         steps,
                         this::halt,
+                        new LogWorkarounds(),
                         guard::membersWritten,
                         guard::persistVote))
             // The default, FORMAT, fails if the directory already exists.
@@ -133,7 +140,7 @@ public final class RatisServer implements Closeable {
       RaftServer.Division division = server.getDivision(group);
       started = division;
       // Fails now rather than at the first message of a leader.
-      PeerInterceptor.attach(division);
+      DivisionWorkarounds.attach(division);
     } catch (IOException | RuntimeException e) {
       // Ratis wraps the state machine's exceptions.
       for (Throwable cause = e; cause != null; cause = cause.getCause()) {

@@ -6,15 +6,15 @@ import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.StartingSnapshot;
-import io.ratiskv.statemachine.core.Backup;
-import io.ratiskv.statemachine.core.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.statemachine.core.SnapshotReader;
-import io.ratiskv.statemachine.core.SnapshotSource;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
-import io.ratiskv.statemachine.core.StorageException;
+import io.ratiskv.statemachine.core.database.StorageException;
+import io.ratiskv.statemachine.core.snapshot.Backup;
+import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -214,7 +214,7 @@ public final class OfflineData implements AutoCloseable {
         // The replay uses an older snapshot, or reports why it cannot.
       }
     }
-    return replay(log, scratch);
+    return SnapshotSource.of(replay(log, scratch));
   }
 
   private boolean isInDatabase(SnapshotFile file) throws IOException {

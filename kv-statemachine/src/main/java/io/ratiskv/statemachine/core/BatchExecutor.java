@@ -14,6 +14,12 @@ import io.ratiskv.protocol.v1.Selector;
 import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.protocol.v1.TransactionResult;
 import io.ratiskv.statemachine.core.OperationCounts.Kind;
+import io.ratiskv.statemachine.core.decode.EntryDecoder;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Expiry;
+import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.map.KeySelection;
+import io.ratiskv.statemachine.core.map.Value;
 import java.util.List;
 import java.util.OptionalLong;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -306,7 +312,7 @@ final class BatchExecutor {
       return null;
     }
     int limit = budget.mayExamine();
-    KeySelection selection = KeySelection.of(store, prefix, selector, limit);
+    KeySelection selection = store.values().select(prefix, selector, limit);
     budget.selected(selection);
     if (selection.examined() > limit) {
       refuse(Code.TOO_MANY_KEYS, selection.examined(), limit);

@@ -17,7 +17,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
  * <p>Immutable. Adding creates a new instance that shares the array; each instance sees only its
  * first {@code count} elements.
  */
-final class PastWrites {
+public final class PastWrites {
   /** The position that marks a whole batch as fenced. */
   private static final int FENCED = Limits.MAX_BATCH_OPERATIONS;
 
@@ -110,7 +110,7 @@ final class PastWrites {
     return result.build().toByteString();
   }
 
-  void write(CodedOutputStream out) throws IOException {
+  public void write(CodedOutputStream out) throws IOException {
     out.writeUInt64NoTag(first);
     out.writeUInt32NoTag(count);
     for (int i = 0; i < count; i++) {
@@ -118,12 +118,23 @@ final class PastWrites {
     }
   }
 
+  /** Reads the numbers of a snapshot. */
+  public interface Input {
+    /**
+     * Returns the next number.
+     *
+     * @param name what the number is, for error messages
+     * @throws IOException if it is missing or outside the inclusive bounds
+     */
+    long number(String name, long min, long max) throws IOException;
+  }
+
   /**
    * Reads what {@link #write} wrote.
    *
    * @param next the sequence number that the session executes next
    */
-  static PastWrites read(SectionReader in, long next) throws IOException {
+  public static PastWrites read(Input in, long next) throws IOException {
     long first = in.number("sequence number since which writes are known", 1, next);
     int count = (int) in.number("number of writes without effect", 0, Limits.SESSION_PAST_FAILURES);
     long[] failures = new long[count];

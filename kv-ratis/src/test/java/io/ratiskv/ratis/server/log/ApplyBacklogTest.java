@@ -1,0 +1,53 @@
+package io.ratiskv.ratis.server.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.StorageConfig;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.Test;
+
+class ApplyBacklogTest {
+  private final KvStateMachine machine =
+      new KvStateMachine(
+          SnapshotPolicy.DEFAULT,
+          StorageConfig.DEFAULT,
+          (reason, message, cause) -> {},
+          new LogWorkarounds());
+  private final ApplyBacklog backlog = LogWorkarounds.backlog(machine);
+
+  @Test
+  void theEntriesThatASnapshotSkipsAreNoLongerCounted() {
+    append(1, 1, "skipped");
+    append(1, 2, "next");
+
+    backlog.skip(1);
+
+    assertThat(backlog.bytes()).isEqualTo(ApplyBacklog.ENTRY_BYTES + 4);
+  }
+
+  @Test
+  void aReplacedEntryIsNoLongerCounted() {
+    append(1, 1, "replaced");
+    append(2, 1, "new");
+
+    assertThat(backlog.bytes()).isEqualTo(ApplyBacklog.ENTRY_BYTES + 3);
+  }
+
+  private void append(long term, long index, String data) {
+    var unused =
+        machine.startTransaction(
+            LogEntryProto.newBuilder()
+                .setTerm(term)
+                .setIndex(index)
+                .setStateMachineLogEntry(
+                    StateMachineLogEntryProto.newBuilder()
+                        .setLogData(ByteString.copyFromUtf8(data)))
+                .build(),
+            RaftPeerRole.FOLLOWER);
+  }
+}
