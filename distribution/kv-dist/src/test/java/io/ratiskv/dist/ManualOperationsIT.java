@@ -29,7 +29,7 @@ class ManualOperationsIT {
   @Test
   @Timeout(value = ManualShell.MINUTES_PER_PAGE + 1, unit = TimeUnit.MINUTES)
   void everyCommandPrintsTheOutputShownInTheManual() throws Exception {
-    shell.runCommands("operations.md");
+    shell.runCommands("operations.md", "disaster-recovery.md");
   }
 
   @Test

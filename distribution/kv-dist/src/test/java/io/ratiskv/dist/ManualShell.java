@@ -35,10 +35,14 @@ final class ManualShell {
     return new ManualShell(folder, firstPort);
   }
 
-  /** Runs all commands of a page in the docs directory, and checks their output. */
-  void runCommands(String page) throws Exception {
-    assumeThat(!page.equals("http.md") || Programs.isOnPath("curl")).as("curl").isTrue();
-    Manual manual = Manual.read(Files.readString(Path.of("../../docs", page)));
+  /** Runs all commands of pages in the docs directory in one shell, and checks their output. */
+  void runCommands(String... pages) throws Exception {
+    StringBuilder text = new StringBuilder();
+    for (String page : pages) {
+      assumeThat(!page.equals("http.md") || Programs.isOnPath("curl")).as("curl").isTrue();
+      text.append(Files.readString(Path.of("../../docs", page)));
+    }
+    Manual manual = Manual.read(text.toString());
     assertThat(manual.commands()).hasSizeGreaterThan(3);
     for (Manual.Program program : manual.programs()) {
       Files.writeString(folder.resolve(program.name()), program.source());
