@@ -37,6 +37,8 @@
     </menu>
     <menu name="Operating">
       <item name="Operations" href="docs/operations.html"/>
+      <item name="Disaster recovery" href="docs/disaster-recovery.html"/>
+      <item name="Storage engines" href="docs/storage.html"/>
       <item name="Command reference" href="docs/commands.html"/>
       <item name="Settings reference" href="docs/settings.html"/>
       <item name="Troubleshooting" href="docs/troubleshooting.html"/>
