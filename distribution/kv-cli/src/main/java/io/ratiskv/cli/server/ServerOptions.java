@@ -73,10 +73,11 @@ public final class ServerOptions {
       defaultValue = SNAPSHOT_LOG_BYTES,
       converter = SizeConverter.class,
       description =
-          "Take a snapshot and compact the log after this much log data, such as 64MiB, or after"
-              + " half the size of the last snapshot if that is larger. After two seconds without"
-              + " writes, an eighth of the last snapshot's size is enough. -1 disables the size"
-              + " trigger. Default: ${DEFAULT-VALUE}.")
+          "Take a snapshot and compact the log after this much log data, such as 64MiB. The memory"
+              + " engine waits for half the size of its last snapshot if that is larger. The"
+              + " rocksdb engine takes one sooner if its changes need too much heap or replay time."
+              + " An idle server takes one sooner too. -1 disables the size trigger."
+              + " Default: ${DEFAULT-VALUE}.")
   long snapshotLogBytes;
 
   @Option(
