@@ -6,9 +6,11 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
@@ -34,20 +36,38 @@ class PlainElectionsTest extends PlainRatis {
     assertThat(resultOf(second).getMatchIndex()).isEqualTo(1);
   }
 
+  /** Here the append waits for the thread of the election that it has ended. */
+  @Test
+  void withoutComposedAppendsAVoteStillOvertakesAnAppend() throws Exception {
+    settings =
+        properties -> RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
+    start("n1");
+    append(entries(1, 0, 1));
+    TermIndex last = TermIndex.valueOf(1, 0);
+    CompletableFuture<Void> election = gate();
+    holdVoteRequests(election, gate());
+    startElection("n1");
+    eventually(() -> threadThatWaitsForVotes().isPresent());
+    var reply =
+        new FutureTask<>(() -> resultOf(send(entries(2, 1, 1).setPreviousLog(last.toProto()))));
+    new Thread(reply).start();
+    eventually(member("n1").getInfo()::isFollower);
+
+    assertThat(votesFor(candidate(3, last))).isTrue();
+    election.complete(null);
+
+    assertThat(reply.get().getResult()).isEqualTo(AppendResult.SUCCESS);
+    assertThat(reply.get().getTerm()).isEqualTo(2);
+    assertThat(reply.get().getMatchIndex()).isEqualTo(1);
+  }
+
   @Test
   void aCandidateLeadsALaterTermWithTheVotesOfAnEarlierOne() throws Exception {
     start("n1", "n2");
     append(entries(1, 0, 1));
     CompletableFuture<Void> secondTerm = gate();
     CompletableFuture<Void> laterTerms = gate();
-    CodeInjectionForTesting.put(
-        SEND_REQUEST,
-        (from, to, args) -> {
-          if (args[0] instanceof RequestVoteRequestProto vote) {
-            (vote.getCandidateTerm() == 2 ? secondTerm : laterTerms).join();
-          }
-          return true;
-        });
+    holdVoteRequests(secondTerm, laterTerms);
     startElection("n1");
     eventually(() -> threadThatWaitsForVotes().isPresent());
     Thread election = threadThatWaitsForVotes().orElseThrow();
@@ -72,10 +92,26 @@ class PlainElectionsTest extends PlainRatis {
     assertThat(laterTerms).as("no vote request of term 3 was sent").isNotDone();
   }
 
+  private static void holdVoteRequests(
+      CompletableFuture<Void> secondTerm, CompletableFuture<Void> laterTerms) {
+    CodeInjectionForTesting.put(
+        SEND_REQUEST,
+        (from, to, args) -> {
+          if (args[0] instanceof RequestVoteRequestProto vote) {
+            (vote.getCandidateTerm() == 2 ? secondTerm : laterTerms).join();
+          }
+          return true;
+        });
+  }
+
   private Optional<Thread> threadThatWaitsForVotes() throws IOException {
     String name = member("n1").getMemberId().toString();
     return Thread.getAllStackTraces().keySet().stream()
-        .filter(thread -> thread.getName().startsWith(name) && isIn(thread, "waitForResults"))
+        .filter(
+            thread ->
+                thread.getName().startsWith(name)
+                    && isIn(thread, "waitForResults")
+                    && isIn(thread, "poll"))
         .findAny();
   }
 
