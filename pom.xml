@@ -91,7 +91,6 @@
     <awaitility.version>4.3.0</awaitility.version>
     <!-- The version that AssertJ uses. -->
     <byte-buddy.version>1.18.3</byte-buddy.version>
-    <cyclonedx-maven-plugin.version>2.9.1</cyclonedx-maven-plugin.version>
     <doxia-module-markdown.version>2.1.0</doxia-module-markdown.version>
     <!-- The last Error Prone that runs on JDK 17. -->
     <errorprone.version>2.42.0</errorprone.version>

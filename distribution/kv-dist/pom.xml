@@ -69,7 +69,25 @@
 
   <build>
     <plugins>
-      <!-- In this order: the Maven repository, the bill of materials, the archive, and the Debian package made from it. -->
+      <!-- In this order: the Maven repository, the notices and the SBOM, the archive, and the Debian package made from it. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>shipped-jars</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>list</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputAbsoluteArtifactFilename>true</outputAbsoluteArtifactFilename>
+              <outputFile>${project.build.directory}/dependencies.txt</outputFile>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
@@ -88,32 +106,27 @@
                   <property name="root" location="../.."/>
                   <property name="version" value="${project.version}"/>
                   <property name="repository" location="${project.build.directory}/repository"/>
-                  <property name="zip" location="${project.build.directory}/ratis-kv-${project.version}-maven-repository.zip"/>
-                  <property name="timestamp" value="${project.build.outputTimestamp}"/>
                 </ant>
               </target>
             </configuration>
           </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.cyclonedx</groupId>
-        <artifactId>cyclonedx-maven-plugin</artifactId>
-        <version>${cyclonedx-maven-plugin.version}</version>
-        <executions>
           <execution>
-            <id>bill-of-materials</id>
-            <phase>package</phase>
+            <id>notices-and-sbom</id>
+            <phase>prepare-package</phase>
             <goals>
-              <goal>makeBom</goal>
+              <goal>run</goal>
             </goals>
             <configuration>
-              <outputFormat>json</outputFormat>
-              <outputName>ratis-kv-${project.version}.cdx</outputName>
-              <projectType>application</projectType>
-              <includeTestScope>false</includeTestScope>
-              <skipNotDeployed>false</skipNotDeployed>
-              <includeBomSerialNumber>false</includeBomSerialNumber>
+              <target>
+                <java sourcefile="${project.basedir}/src/main/java/ThirdParty.java" fork="true" failonerror="true"
+                      classpath="${org.apache.ratis:ratis-thirdparty-misc:jar}">
+                  <jvmarg value="-XX:TieredStopAtLevel=1"/>
+                  <arg file="${project.build.directory}/dependencies.txt"/>
+                  <arg file="src/main/third-party"/>
+                  <arg value="${project.version}"/>
+                  <arg file="${project.build.directory}"/>
+                </java>
+              </target>
             </configuration>
           </execution>
         </executions>
@@ -122,6 +135,21 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-assembly-plugin</artifactId>
         <executions>
+          <execution>
+            <!-- Ant's zip task would write times that depend on the time zone. -->
+            <id>maven-repository</id>
+            <phase>package</phase>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <configuration>
+              <finalName>ratis-kv-${project.version}</finalName>
+              <attach>false</attach>
+              <descriptors>
+                <descriptor>src/main/assembly/maven-repository.xml</descriptor>
+              </descriptors>
+            </configuration>
+          </execution>
           <execution>
             <id>archive</id>
             <phase>package</phase>
@@ -237,7 +265,7 @@
                 <data>
                   <type>directory</type>
                   <src>${tree}</src>
-                  <includes>*.md,*.json,docs/**,examples/**,monitoring/**</includes>
+                  <includes>*.md,*.json,*.txt,docs/**,examples/**,monitoring/**</includes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/usr/share/doc/ratis-kv</prefix>

@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Lays out the libraries as a Maven repository, and zips it. The deploy plugin could do that too, but it fails offline
-     and leaves metadata in the user's local repository. The pom passes: root, version, repository, zip, timestamp. -->
-<project name="repository" default="zip" xmlns:if="ant:if">
+<!-- Lays out the libraries as a Maven repository. The deploy plugin could do that too, but it fails offline
+     and leaves metadata in the user's local repository. The pom passes: root, version, repository. -->
+<project name="repository" default="repository" xmlns:if="ant:if">
   <!-- Snapshot files are named with the build's timestamp. Otherwise Maven would never replace its cached copies. -->
   <tstamp>
     <format property="built" pattern="yyyyMMdd.HHmmss" timezone="UTC" locale="en,US"/>
@@ -53,9 +53,8 @@
     </sequential>
   </macrodef>
 
-  <target name="zip">
+  <target name="repository">
     <delete dir="${repository}"/>
-    <delete file="${zip}"/>
 
     <!-- The BOM and all artifacts that it lists; MavenRepositoryIT compares them. -->
     <pom name="kv-bom" in="distribution"/>
@@ -79,6 +78,5 @@
     <checksum algorithm="SHA-1" fileext=".sha1">
       <fileset refid="published"/>
     </checksum>
-    <zip destfile="${zip}" basedir="${repository}" modificationtime="${timestamp}"/>
   </target>
 </project>

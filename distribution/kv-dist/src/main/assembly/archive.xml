@@ -89,7 +89,8 @@
       <directory>${project.build.directory}</directory>
       <outputDirectory>/</outputDirectory>
       <includes>
-        <include>*.cdx.json</include>
+        <include>ratis-kv-${project.version}.cdx.json</include>
+        <include>THIRD-PARTY-NOTICES.txt</include>
       </includes>
       <fileMode>0644</fileMode>
     </fileSet>

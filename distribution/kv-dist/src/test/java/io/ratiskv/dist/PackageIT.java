@@ -26,18 +26,6 @@ class PackageIT {
     assertThat(use(Packages.DEBIAN)).endsWith("all well\n");
   }
 
-  @Test
-  void theBillOfMaterialsNamesTheDependencies() throws IOException {
-    assertThat(Packages.BILL_OF_MATERIALS)
-        .content()
-        .contains(
-            "\"CycloneDX\"",
-            "pkg:maven/org.apache.ratis/ratis-server@",
-            "pkg:maven/org.rocksdb/rocksdbjni@",
-            "pkg:maven/org.apache.ratis/ratis-thirdparty-misc@")
-        .doesNotContain("junit", "spring");
-  }
-
   private String use(Path packed) throws IOException, InterruptedException {
     Path out = folder.resolve("out");
     Path root = Files.createDirectory(folder.resolve("root"));

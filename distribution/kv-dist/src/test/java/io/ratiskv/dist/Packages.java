@@ -10,7 +10,9 @@ final class Packages {
   static final Path ARCHIVE = TARGET.resolve("ratis-kv-" + VERSION + ".tar.gz");
   static final Path DEBIAN = TARGET.resolve("ratis-kv_" + VERSION + "_all.deb");
   static final Path REPOSITORY = TARGET.resolve("ratis-kv-" + VERSION + "-maven-repository.zip");
-  static final Path BILL_OF_MATERIALS = TARGET.resolve("ratis-kv-" + VERSION + ".cdx.json");
+
+  /** The contents of the archive, from which the Debian package is also built. */
+  static final Path TREE = TARGET.resolve("ratis-kv-" + VERSION).resolve("ratis-kv-" + VERSION);
 
   private Packages() {}
 }

@@ -1,0 +1,87 @@
+package io.ratiskv.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.ZipOutputStream;
+import org.apache.ratis.thirdparty.io.grpc.internal.GrpcUtil;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the third-party notices and the SBOM, and the program that writes them. */
+class ThirdPartyIT {
+  private static final Path NOTICES = Packages.TREE.resolve("THIRD-PARTY-NOTICES.txt");
+  private static final Path SBOM =
+      Packages.TREE.resolve("ratis-kv-" + Packages.VERSION + ".cdx.json");
+
+  @Test
+  void theSbomHasEveryShippedJarAndNoOther() throws IOException {
+    assertThat(Files.readAllLines(SBOM))
+        .filteredOn(line -> line.contains("SHA-256"))
+        .hasSameSizeAs(jars());
+    assertThat(SBOM).content().contains("\"CycloneDX\"").doesNotContain("junit", "spring");
+  }
+
+  @Test
+  void theSbomHasTheShadedAndLinkedLibrariesButNotThoseThatRatisExcludes() {
+    assertThat(SBOM)
+        .content()
+        .contains(
+            "pkg:maven/io.grpc/grpc-netty@" + GrpcUtil.IMPLEMENTATION_VERSION + "?",
+            "pkg:maven/com.google.protobuf/protobuf-java@",
+            "pkg:maven/com.google.guava/guava@",
+            "pkg:maven/io.netty/netty-codec-http2@",
+            "pkg:maven/org.jctools/jctools-core@",
+            "pkg:generic/boringssl@",
+            "pkg:generic/zstd@")
+        .doesNotContain("netty-codec-socks", "jsr305");
+  }
+
+  @Test
+  void theNoticesHaveTheTextsFromTheJarsAndThoseThatTheJarsLack() {
+    assertThat(NOTICES)
+        .content()
+        .contains(
+            "This product bundles gRPC",
+            "Eclipse Public License - v 2.0",
+            "Neither the name of JLine",
+            "The LevelDB Authors",
+            "Julian R Seward");
+  }
+
+  @Test
+  void aMissingLicenseOrAnUpgradedNativeLibraryFailsTheBuild(@TempDir Path directory)
+      throws Exception {
+    new ZipOutputStream(Files.newOutputStream(directory.resolve("empty.jar"))).close();
+    Files.writeString(
+        directory.resolve("dependencies"),
+        """
+        com.example:unknown:jar:1:compile:empty.jar
+        org.slf4j:without-text:jar:1:compile:empty.jar
+        org.rocksdb:rocksdbjni:jar:linux64:99:runtime:empty.jar
+        """);
+    String script =
+        """
+        "$1/bin/java" -XX:TieredStopAtLevel=1 -cp "$2/lib/*" "$3/java/ThirdParty.java" \\
+          dependencies "$3/third-party" 1 . 2>&1 || echo "exit code $?"
+        """;
+    Path sources = Path.of("src/main").toAbsolutePath();
+
+    assertThat(Bash.run(directory, script, System.getProperty("java.home"), Packages.TREE, sources))
+        .contains(
+            "com.example:unknown:1 has no license;",
+            "org.slf4j:without-text:1 has no license text;")
+        .containsPattern("org.rocksdb:rocksdbjni:[0-9.]+ is no longer a dependency")
+        .endsWith("exit code 1\n");
+  }
+
+  private static List<Path> jars() throws IOException {
+    try (Stream<Path> files = Files.list(Packages.TREE.resolve("lib"))) {
+      return files.toList();
+    }
+  }
+}
