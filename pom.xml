@@ -7,7 +7,7 @@
 
   <groupId>io.ratiskv</groupId>
   <artifactId>ratis-kv-parent</artifactId>
-  <version>0.5.0-SNAPSHOT</version>
+  <version>0.5.0</version>
   <packaging>pom</packaging>
 
   <name>Ratis KV</name>
@@ -64,7 +64,7 @@
     <module.name>io.ratiskv.unpublished</module.name>
     <!-- Only a release has a public address, so other builds remove the links from the standalone poms. -->
     <pom.links>remove</pom.links>
-    <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-27T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 
     <!-- Tests. Surefire and Failsafe both read these properties; see also the profile "full". -->
@@ -91,7 +91,6 @@
     <awaitility.version>4.3.0</awaitility.version>
     <!-- The version that AssertJ uses. -->
     <byte-buddy.version>1.18.3</byte-buddy.version>
-    <cyclonedx-maven-plugin.version>2.9.1</cyclonedx-maven-plugin.version>
     <doxia-module-markdown.version>2.1.0</doxia-module-markdown.version>
     <!-- The last Error Prone that runs on JDK 17. -->
     <errorprone.version>2.42.0</errorprone.version>
