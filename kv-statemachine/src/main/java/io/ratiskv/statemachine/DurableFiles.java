@@ -13,6 +13,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Set;
 import org.apache.ratis.util.FileUtils;
 
@@ -81,6 +82,36 @@ public final class DurableFiles {
       out.flush();
       channel.force(true);
     }
+  }
+
+  /**
+   * Writes the same content to one or more files, and produces it only once. Also fsyncs their
+   * directory entries. A crash during the call may leave partial files.
+   */
+  public static void createCopies(List<Path> files, Content content) throws IOException {
+    List<Path> others = files.subList(1, files.size());
+    write(
+        files.get(0),
+        others.isEmpty()
+            ? content
+            : first -> createCopies(others, rest -> content.writeTo(both(first, rest))));
+    forceParent(files.get(0));
+  }
+
+  private static OutputStream both(OutputStream one, OutputStream other) {
+    return new OutputStream() {
+      @Override
+      public void write(int b) throws IOException {
+        one.write(b);
+        other.write(b);
+      }
+
+      @Override
+      public void write(byte[] bytes, int offset, int length) throws IOException {
+        one.write(bytes, offset, length);
+        other.write(bytes, offset, length);
+      }
+    };
   }
 
   /** Fsyncs {@code directory}, which makes its entries durable. */

@@ -58,6 +58,7 @@ public final class KvStateMachine extends BaseStateMachine {
 
   private final SnapshotStorage files;
   private final LogListener log;
+  private final ReadAhead readAhead;
   private final SnapshotScheduler scheduler;
   private final SnapshotAccess snapshots;
   private final LongSteps steps;
@@ -103,6 +104,7 @@ public final class KvStateMachine extends BaseStateMachine {
     this.steps = steps;
     this.fatal = fatal;
     this.log = log;
+    this.readAhead = new ReadAhead(log);
     this.members = members;
     this.leaderChanged = leaderChanged;
   }
@@ -270,6 +272,7 @@ public final class KvStateMachine extends BaseStateMachine {
     try {
       beginWithoutSnapshot();
       applied.entryStarted();
+      readAhead.before(entry.getIndex(), applied.state());
       byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
       // Only an entry that this server submitted has a listener.
       EntryListener listener =

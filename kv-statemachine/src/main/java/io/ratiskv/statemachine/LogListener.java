@@ -1,11 +1,14 @@
 package io.ratiskv.statemachine;
 
+import java.util.Collections;
+import java.util.SortedMap;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.statemachine.StateMachine;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Follows the entries of a Raft log on their way to a {@link KvStateMachine}. The methods are
- * called without the apply lock, and must be thread-safe and quick.
+ * Follows the entries of a Raft log on their way to a {@link KvStateMachine}. The methods must be
+ * thread-safe and quick. Only {@link #unapplied} is called with the apply lock held.
  */
 public interface LogListener {
   LogListener NONE = new LogListener() {};
@@ -17,6 +20,16 @@ public interface LogListener {
 
   /** Reports an entry that this server has not submitted itself. */
   default void received(LogEntryProto entry) {}
+
+  /**
+   * Returns the data of the oldest {@linkplain #received received} entries that are not applied, by
+   * index. They may be uncommitted, and may never be applied.
+   *
+   * @param maxBytes the limit on their total size
+   */
+  default SortedMap<Long, ByteString> unapplied(int maxBytes) {
+    return Collections.emptySortedMap();
+  }
 
   /** Reports that the entries up to an index are applied. */
   default void applied(long index) {}

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -58,25 +59,19 @@ public final class NewCluster {
       DataDirectory directory, Incarnation member, List<Peer> members, int featureLevel)
       throws IOException {
     SnapshotView state = KvState.empty(member.epoch(), featureLevel).view(TERM, INDEX);
-    var unused =
-        write(
-            RaftDirectory.in(directory.root(), member),
-            members,
-            state.summary(),
-            out -> SnapshotWriter.write(state, out));
+    Path snapshot = prepare(RaftDirectory.in(directory.root(), member), members, state.summary());
+    DurableFiles.write(snapshot, out -> SnapshotWriter.write(state, out));
+    DurableFiles.forceParent(snapshot);
   }
 
-  private static Path write(
-      RaftDirectory raft, List<Peer> members, SnapshotSummary state, DurableFiles.Content content)
+  /** Writes everything but the snapshot, and returns the path for that. */
+  private static Path prepare(RaftDirectory raft, List<Peer> members, SnapshotSummary state)
       throws IOException {
     DurableFiles.createDirectory(raft.log());
     DurableFiles.createDirectory(raft.snapshots());
-    Path snapshot = raft.snapshots().resolve(SnapshotFile.name(state.term(), state.index()));
-    DurableFiles.write(snapshot, content);
-    DurableFiles.forceParent(snapshot);
     write(raft.voteFile(), new RaftDirectory.Vote(state.term(), "").text());
     write(raft.membersFile(), entry(members, state.term(), state.index()).toByteArray());
-    return snapshot;
+    return raft.snapshots().resolve(SnapshotFile.name(state.term(), state.index()));
   }
 
   private static void write(Path file, byte[] content) throws IOException {
@@ -137,18 +132,16 @@ public final class NewCluster {
     DurableFiles.createDirectory(parent);
     Path partial = Files.createTempDirectory(parent, target.getFileName() + ".partial-");
     try {
+      List<Path> snapshots = new ArrayList<>();
       for (Incarnation server : servers) {
         Incarnation member = server.asInitialMember(numbers);
         Path directory = partial.resolve(member.server().server());
-        Path snapshot =
-            write(
-                RaftDirectory.in(directory, member),
-                members,
-                data.summary(),
-                out -> data.writeInEpoch(epoch, start.version(), out));
+        snapshots.add(prepare(RaftDirectory.in(directory, member), members, data.summary()));
         member.write(directory);
-        SnapshotReader.check(snapshot);
       }
+      DurableFiles.createCopies(snapshots, out -> data.writeInEpoch(epoch, start.version(), out));
+      // All copies got the same bytes, and each server verifies its own when it starts.
+      SnapshotReader.check(snapshots.get(0));
       DurableFiles.forceDirectory(partial);
       Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
       DurableFiles.forceParent(target);

@@ -17,6 +17,8 @@ import io.ratiskv.statemachine.core.map.KeyWalk;
 import io.ratiskv.statemachine.core.map.Lookup;
 import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.statemachine.core.watch.ChangeHistory;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Threads</h2>
  *
- * One thread applies entries, calls {@link #get}, {@link #lookUp} and {@link #walk}, and takes
- * snapshots. Any thread may call the other methods. While an entry is being applied, their results
- * may already include some of its commands.
+ * One thread applies entries, calls {@link #prefetch}, {@link #get}, {@link #lookUp} and {@link
+ * #walk}, and takes snapshots. Any thread may call the other methods. While an entry is being
+ * applied, their results may already include some of its commands.
  */
 public final class KvState {
   /** The average heap overhead of a key in the store, in bytes. */
@@ -128,6 +130,23 @@ public final class KvState {
       reply(0, new Reply.Refused(e.code(), e.actual(), e.limit()), listener);
     }
     digest.end(index);
+  }
+
+  /**
+   * Reads the keys that some entries name, so that applying them waits less for the disk. This
+   * never affects a result, so the entries need not be committed, or even valid.
+   */
+  public void prefetch(Collection<ByteString> entries) {
+    List<EntryDecoder.Request> requests = new ArrayList<>();
+    for (ByteString entry : entries) {
+      try {
+        requests.addAll(EntryDecoder.decode(entry.toByteArray(), featureLevel).requests());
+      } catch (MalformedException | IllegalStateException e) {
+        // If the entry is committed, apply reports its fault.
+        break;
+      }
+    }
+    var unused = Prefetch.next(store.values(), requests, 0);
   }
 
   /**

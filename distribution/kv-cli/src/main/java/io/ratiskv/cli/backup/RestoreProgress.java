@@ -15,7 +15,6 @@ final class RestoreProgress implements SnapshotSource {
   private final SnapshotSource backup;
   private final long totalBytes;
   private final Shell shell;
-  private int copies;
 
   RestoreProgress(SnapshotSource backup, long totalBytes, Shell shell) {
     this.backup = backup;
@@ -35,7 +34,6 @@ final class RestoreProgress implements SnapshotSource {
 
   @Override
   public void writeInEpoch(long epoch, long version, OutputStream out) throws IOException {
-    int copy = ++copies;
     backup.writeInEpoch(
         epoch,
         version,
@@ -49,7 +47,8 @@ final class RestoreProgress implements SnapshotSource {
             if (written % STEP_BYTES < length && written >= STEP_BYTES) {
               shell.note(
                   String.format(
-                      "data directory %s: %s of %s MiB", copy, written >> 20, totalBytes >> 20));
+                      "writing the data directories: %s of %s MiB",
+                      written >> 20, totalBytes >> 20));
             }
           }
         });

@@ -4,11 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.ratis.RatisInternals;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +24,8 @@ public final class ApplyBacklog {
   /** Counted for each entry besides its data, so that a bound on bytes also bounds their number. */
   public static final int ENTRY_BYTES = 4 << 10;
 
-  /** The size counted for each entry, in bytes, by log index. */
-  private final TreeMap<Long, Long> weights = new TreeMap<>();
+  /** The data of the entries by log index, which Ratis holds anyway. */
+  private final TreeMap<Long, ByteString> entries = new TreeMap<>();
 
   private long bytes;
 
@@ -50,9 +52,27 @@ public final class ApplyBacklog {
 
   /** Counts an entry that this server has not submitted itself. */
   synchronized void add(LogEntryProto entry) {
-    long weight = (long) ENTRY_BYTES + entry.getStateMachineLogEntry().getLogData().size();
-    Long truncated = weights.put(entry.getIndex(), weight);
-    bytes += weight - (truncated == null ? 0 : truncated);
+    ByteString data = entry.getStateMachineLogEntry().getLogData();
+    ByteString truncated = entries.put(entry.getIndex(), data);
+    bytes += weight(data) - (truncated == null ? 0 : weight(truncated));
+  }
+
+  private static long weight(ByteString data) {
+    return (long) ENTRY_BYTES + data.size();
+  }
+
+  /** Returns the data of the oldest entries by index, up to a total size. */
+  synchronized SortedMap<Long, ByteString> oldest(int maxBytes) {
+    SortedMap<Long, ByteString> oldest = new TreeMap<>();
+    int space = maxBytes;
+    for (Map.Entry<Long, ByteString> each : entries.entrySet()) {
+      space -= each.getValue().size();
+      if (space < 0) {
+        break;
+      }
+      oldest.put(each.getKey(), each.getValue());
+    }
+    return oldest;
   }
 
   /** Frees the entries up to the index of a loaded snapshot. */
@@ -71,19 +91,16 @@ public final class ApplyBacklog {
       all.keySet().removeIf(entry -> entry.getIndex() >= firstRemoved);
     }
     synchronized (this) {
-      Map<Long, Long> removed = weights.tailMap(firstRemoved);
-      bytes -= removed.values().stream().mapToLong(Long::longValue).sum();
+      Map<Long, ByteString> removed = entries.tailMap(firstRemoved);
+      bytes -= removed.values().stream().mapToLong(ApplyBacklog::weight).sum();
       removed.clear();
     }
   }
 
   /** Stops counting the entries up to an index, which have now been applied. */
   synchronized void release(long appliedIndex) {
-    Map.Entry<Long, Long> first = weights.firstEntry();
-    while (first != null && first.getKey() <= appliedIndex) {
-      weights.remove(first.getKey());
-      bytes -= first.getValue();
-      first = weights.firstEntry();
+    while (!entries.isEmpty() && entries.firstKey() <= appliedIndex) {
+      bytes -= weight(entries.pollFirstEntry().getValue());
     }
     notifyAll();
   }

@@ -2,9 +2,11 @@ package io.ratiskv.ratis.server.log;
 
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.LogListener;
+import java.util.SortedMap;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.statemachine.StateMachine;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * Connects a state machine to its {@link PendingTruncations} and its {@link ApplyBacklog}. Every
@@ -39,6 +41,11 @@ public final class LogWorkarounds implements LogListener {
   @Override
   public void received(LogEntryProto entry) {
     backlog.add(entry);
+  }
+
+  @Override
+  public SortedMap<Long, ByteString> unapplied(int maxBytes) {
+    return backlog.oldest(maxBytes);
   }
 
   @Override

@@ -1,7 +1,12 @@
 package io.ratiskv.ratis.server.snapshot;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.ratiskv.ratis.server.settings.RaftSettings;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
@@ -25,6 +30,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
   private final Semaphore window = new Semaphore(RaftSettings.SNAPSHOT_WINDOW);
+
+  /** The number of chunks in each request in flight, oldest first. */
+  private final Queue<Integer> inFlight = new ConcurrentLinkedQueue<>();
+
   private volatile @Nullable Status closed;
   private boolean hasSent;
 
@@ -39,13 +48,13 @@ public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
           @Override
           public void onMessage(A reply) {
             super.onMessage(reply);
-            window.release();
+            window.release(requireNonNullElse(inFlight.poll(), 0));
           }
 
           @Override
           public void onClose(Status status, Metadata trailers) {
             closed = status;
-            window.release();
+            window.release(RaftSettings.SNAPSHOT_WINDOW);
             super.onClose(status, trailers);
           }
         },
@@ -57,13 +66,14 @@ public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
   public void request(int replies) {}
 
   @Override
-  public void sendMessage(Q chunk) {
+  public void sendMessage(Q request) {
     if (hasSent) {
       super.request(1);
     }
     hasSent = true;
+    int chunks = chunksOf(request);
     try {
-      window.acquire();
+      window.acquire(chunks);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw Status.CANCELLED.withCause(e).asRuntimeException();
@@ -72,7 +82,16 @@ public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
     if (status != null) {
       throw status.augmentDescription("the snapshot transfer has ended").asRuntimeException();
     }
-    super.sendMessage(chunk);
+    inFlight.add(chunks);
+    super.sendMessage(request);
+  }
+
+  private static int chunksOf(Object request) {
+    int bytes =
+        request instanceof InstallSnapshotRequestProto install && install.hasSnapshotChunk()
+            ? install.getSnapshotChunk().getFileChunks(0).getData().size()
+            : 0;
+    return 1 + Math.max(0, bytes - 1) / RaftSettings.SNAPSHOT_CHUNK_BYTES;
   }
 
   @Override

@@ -1,14 +1,17 @@
 package io.ratiskv.ratis.server.snapshot;
 
 import io.ratiskv.ratis.server.settings.RaftSettings;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.thirdparty.com.google.common.collect.Iterables;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /**
- * The buffers in which a leader sends snapshots to one follower.
+ * Packs the chunks of a snapshot into the requests that a leader sends to one follower. On a fast
+ * link, a request takes several chunks: see {@link ChunkRate}.
  *
  * <p>Ratis 3.3.0 keeps each request in a timer until its timeout, even after it was acknowledged
  * ({@code StreamObserverWithTimeout}), so a transfer would put the whole snapshot on the heap. Here
@@ -21,28 +24,79 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * <p>Used only by the thread of the log appender.
  */
 public final class SnapshotChunks {
-  /** One buffer for each chunk in flight, one for the chunk waiting to be sent, and a spare. */
-  private final byte[][] buffers = new byte[RaftSettings.SNAPSHOT_WINDOW + 2][0];
+  /** One buffer for each chunk in flight or in the request that waits to be sent, and a spare. */
+  private final byte[][] buffers =
+      new byte[RaftSettings.SNAPSHOT_WINDOW + ChunkRate.MAX_PER_REQUEST + 1][0];
 
-  /** Returns the same requests, with their data in this object's buffers. */
-  public Iterable<InstallSnapshotRequestProto> of(Iterable<InstallSnapshotRequestProto> requests) {
-    return Iterables.transform(requests, this::inBuffer);
+  private final Duration electionTimeout;
+  private final LongSupplier nanoTime;
+
+  public SnapshotChunks(Duration electionTimeout, LongSupplier nanoTime) {
+    this.electionTimeout = electionTimeout;
+    this.nanoTime = nanoTime;
   }
 
-  private InstallSnapshotRequestProto inBuffer(InstallSnapshotRequestProto request) {
-    InstallSnapshotRequestProto.Builder copy = request.toBuilder();
-    // Ratis puts exactly one chunk into each request.
-    FileChunkProto.Builder chunk = copy.getSnapshotChunkBuilder().getFileChunksBuilder(0);
-    ByteString data = chunk.getData();
-    int slot = request.getSnapshotChunk().getRequestIndex() % buffers.length;
+  /**
+   * Returns requests with the same data, in this object's buffers.
+   *
+   * @param chunks the requests for one file, with one chunk each
+   */
+  public Iterable<InstallSnapshotRequestProto> of(Iterable<InstallSnapshotRequestProto> chunks) {
+    return () -> new Requests(chunks.iterator());
+  }
+
+  private final class Requests implements Iterator<InstallSnapshotRequestProto> {
+    private final Iterator<InstallSnapshotRequestProto> chunks;
+    private final ChunkRate rate = new ChunkRate(electionTimeout, nanoTime.getAsLong());
+    private int index;
+
+    Requests(Iterator<InstallSnapshotRequestProto> chunks) {
+      this.chunks = chunks;
+    }
+
+    @Override
+    public boolean hasNext() {
+      return chunks.hasNext();
+    }
+
+    @Override
+    public InstallSnapshotRequestProto next() {
+      int count = rate.nextRequest(nanoTime.getAsLong());
+      InstallSnapshotRequestProto last = chunks.next();
+      long offset = file(last).getOffset();
+      ByteString data = inBuffer(last);
+      for (int i = 1; i < count && !file(last).getDone(); i++) {
+        last = chunks.next();
+        data = data.concat(inBuffer(last));
+      }
+      // The last chunk says whether the file is complete, and has its digest.
+      InstallSnapshotRequestProto.Builder request = last.toBuilder();
+      request
+          .getSnapshotChunkBuilder()
+          .setRequestIndex(index)
+          .getFileChunksBuilder(0)
+          .setChunkIndex(index)
+          .setOffset(offset)
+          .setData(data);
+      if (index > 0 && !last.getSnapshotChunk().getDone()) {
+        request.clearLastRaftConfigurationLogEntryProto();
+      }
+      index++;
+      return request.build();
+    }
+  }
+
+  private static FileChunkProto file(InstallSnapshotRequestProto chunk) {
+    return chunk.getSnapshotChunk().getFileChunks(0);
+  }
+
+  private ByteString inBuffer(InstallSnapshotRequestProto chunk) {
+    ByteString data = file(chunk).getData();
+    int slot = chunk.getSnapshotChunk().getRequestIndex() % buffers.length;
     if (buffers[slot].length < data.size()) {
       buffers[slot] = new byte[data.size()];
     }
     data.copyTo(buffers[slot], 0);
-    chunk.setData(UnsafeByteOperations.unsafeWrap(buffers[slot], 0, data.size()));
-    if (request.getSnapshotChunk().getRequestIndex() > 0 && !request.getSnapshotChunk().getDone()) {
-      copy.clearLastRaftConfigurationLogEntryProto();
-    }
-    return copy.build();
+    return UnsafeByteOperations.unsafeWrap(buffers[slot], 0, data.size());
   }
 }

@@ -6,6 +6,7 @@ import io.ratiskv.statemachine.SnapshotFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.MessageDigest;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
 import java.util.function.Supplier;
@@ -93,7 +94,9 @@ public final class SnapshotRequests
         throw new IOException(
             "the snapshot at index " + last.getIndex() + " was replaced by " + content.index());
       }
-      return content.bytes().readNBytes(RaftSettings.SNAPSHOT_CHUNK_BYTES);
+      byte[] data = new byte[RaftSettings.SNAPSHOT_CHUNK_BYTES];
+      int length = content.bytes().readNBytes(data, 0, data.length);
+      return length == data.length ? data : Arrays.copyOf(data, length);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -98,7 +98,7 @@ public final class PeerRpcType implements RpcType {
 
   private static final class Appender extends GrpcLogAppender {
     private final AwaitForSignal signal = new KeptSignal(this);
-    private final SnapshotChunks chunks = new SnapshotChunks();
+    private final SnapshotChunks chunks;
     private final PeerLink link;
     private final long heartbeatMillis;
 
@@ -109,6 +109,7 @@ public final class PeerRpcType implements RpcType {
         RaftServer.Division division, LeaderState state, FollowerInfo follower, PeerLink link) {
       super(division, state, follower);
       this.link = link;
+      this.chunks = new SnapshotChunks(Timeouts.of(division).election(), System::nanoTime);
       this.heartbeatMillis = Timeouts.of(division).heartbeat().toMillis();
     }
 

@@ -16,8 +16,11 @@ import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.statemachine.core.map.Values;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,25 +95,24 @@ final class Layers implements Values {
     return encoded == null ? null : Rows.decode(row, encoded, base);
   }
 
-  /** Reads the keys that the trees do not have, and keeps them until the next call or seal. */
+  /**
+   * Reads the keys that the trees do not have, unless an earlier call has read them all. They are
+   * kept until the next such read, or the next seal.
+   */
   @Override
   public void prefetch(List<Bytes> keys) {
-    fetched = new HashMap<>();
-    List<Bytes> rows = new ArrayList<>();
+    Set<Bytes> rows = new LinkedHashSet<>();
     for (Bytes key : keys) {
       Bytes row = Rows.data(key);
-      if (changeOf(row) == null
-          && RadixTree.get(sealed, row) == null
-          && !fetched.containsKey(row)) {
-        fetched.put(row, null);
+      if (changeOf(row) == null && RadixTree.get(sealed, row) == null) {
         rows.add(row);
       }
     }
-    if (!rows.isEmpty()) {
-      List<byte @Nullable []> values = base.getAll(rows.stream().map(Bytes::array).toList());
-      for (int i = 0; i < rows.size(); i++) {
-        fetched.put(rows.get(i), values.get(i));
-      }
+    if (!fetched.keySet().containsAll(rows)) {
+      fetched = new HashMap<>();
+      Iterator<byte @Nullable []> values =
+          base.getAll(rows.stream().map(Bytes::array).toList()).iterator();
+      rows.forEach(row -> fetched.put(row, values.next()));
     }
   }
 
