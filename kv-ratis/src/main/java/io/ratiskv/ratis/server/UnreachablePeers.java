@@ -1,14 +1,10 @@
 package io.ratiskv.ratis.server;
 
-import io.ratiskv.protocol.HostNames;
 import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Waiting;
 import io.ratiskv.ratis.server.election.FastFailover;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.io.IOException;
-import java.net.ConnectException;
-import java.net.Proxy;
-import java.net.Socket;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -64,7 +60,7 @@ public final class UnreachablePeers {
               () -> {
                 String name = peer.getId() + " at " + peer.getAddress();
                 try {
-                  connect(peer, CONNECT_MILLIS);
+                  FastFailover.connect(peer, CONNECT_MILLIS);
                   // Skip the pre-vote if this log is empty: peers with empty logs would grant it,
                   // and postpone their own elections each time.
                   if (FastFailover.lastOf(division) != null) {
@@ -79,17 +75,6 @@ public final class UnreachablePeers {
                 }
               })
           .start();
-    }
-  }
-
-  /**
-   * Opens and closes a TCP connection to a peer's port.
-   *
-   * @throws ConnectException if the connection is refused
-   */
-  public static void connect(RaftPeer peer, int timeoutMillis) throws IOException {
-    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-      socket.connect(HostNames.addresses(peer.getAddress()).get(0), timeoutMillis);
     }
   }
 

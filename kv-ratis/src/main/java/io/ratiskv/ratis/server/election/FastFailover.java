@@ -1,10 +1,12 @@
 package io.ratiskv.ratis.server.election;
 
+import io.ratiskv.protocol.HostNames;
 import io.ratiskv.ratis.PeerGate;
-import io.ratiskv.ratis.server.UnreachablePeers;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.Proxy;
+import java.net.Socket;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
@@ -114,7 +116,7 @@ public final class FastFailover {
   private static boolean hasExited(@Nullable RaftPeer leader) {
     try {
       if (leader != null) {
-        UnreachablePeers.connect(leader, CONNECT_MILLIS);
+        connect(leader, CONNECT_MILLIS);
       }
       return false;
     } catch (IOException e) {
@@ -197,5 +199,16 @@ public final class FastFailover {
         .setReplyId(to.toByteString())
         .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(division.getMemberId().getGroupId()))
         .build();
+  }
+
+  /**
+   * Opens and closes a TCP connection to a peer's port.
+   *
+   * @throws ConnectException if the connection is refused
+   */
+  public static void connect(RaftPeer peer, int timeoutMillis) throws IOException {
+    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+      socket.connect(HostNames.addresses(peer.getAddress()).get(0), timeoutMillis);
+    }
   }
 }
