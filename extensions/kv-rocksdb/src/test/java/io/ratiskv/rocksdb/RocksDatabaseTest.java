@@ -89,6 +89,27 @@ class RocksDatabaseTest {
   }
 
   @Test
+  void loadersAndCursorsKeepRowsAndValuesOfAnyLength() throws IOException {
+    List<Integer> lengths = List.of(1, 511, 512, 513, 5_000);
+    List<String> expected = new ArrayList<>();
+    try (Database database = open(Mode.CREATE);
+        Database.Loader loader = database.loader()) {
+      for (int valueLength : List.of(0, 511, 512, 513, 5_000)) {
+        char first = (char) ('a' + expected.size() / lengths.size());
+        for (int rowLength : lengths) {
+          String row = first + "r".repeat(rowLength - 1);
+          String value = Character.toString('A' + expected.size()).repeat(valueLength);
+          loader.add(bytes(row), bytes(value));
+          expected.add(row + "=" + value);
+        }
+      }
+      loader.finish();
+
+      assertThat(rows(database.base(), "a", "z", false)).isEqualTo(expected);
+    }
+  }
+
+  @Test
   void aLoaderCanContinueAfterEachFile() throws IOException {
     try (Database database = open(Mode.CREATE);
         Database.Loader loader = database.loader()) {

@@ -62,6 +62,18 @@ class RocksSettingsTest {
   }
 
   @Test
+  void aFilterPartitionCoversOverAThousandKeys() throws RocksDBException {
+    int keys = 20_000;
+    for (int i = 0; i < keys; i++) {
+      db.put(Integer.toString(i).getBytes(UTF_8), new byte[1]);
+    }
+    flush();
+
+    assertThat(settings.statistics.getTickerCount(TickerType.BLOCK_CACHE_FILTER_ADD))
+        .isBetween(2L, keys / 1_000L);
+  }
+
+  @Test
   void readingAValueDoesNotReadTheLongValueAfterIt() throws RocksDBException {
     db.put("a".getBytes(UTF_8), new byte[300]);
     db.put("b".getBytes(UTF_8), new byte[30_000]);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.StorageConfig;
+import java.util.Map;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
@@ -36,6 +37,20 @@ class ApplyBacklogTest {
     append(2, 1, "new");
 
     assertThat(backlog.bytes()).isEqualTo(ApplyBacklog.ENTRY_BYTES + 3);
+  }
+
+  @Test
+  void theOldestUnappliedEntriesAreListedUpToASize() {
+    append(1, 1, "applied");
+    append(1, 2, "two");
+    append(1, 3, "three");
+    append(1, 4, "four");
+    backlog.release(1);
+
+    assertThat(machine.logListener().unapplied(11))
+        .containsExactly(
+            Map.entry(2L, ByteString.copyFromUtf8("two")),
+            Map.entry(3L, ByteString.copyFromUtf8("three")));
   }
 
   private void append(long term, long index, String data) {

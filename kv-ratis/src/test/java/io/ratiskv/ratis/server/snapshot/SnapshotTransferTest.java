@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.ratis.server.settings.RaftSettings;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -18,13 +22,20 @@ import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How a leader sends a snapshot: {@link SnapshotChunks} and {@link SnapshotCall}. */
 class SnapshotTransferTest {
-  private final Wire wire = new Wire();
-  private final SnapshotCall<String, String> call = new SnapshotCall<>(wire);
+  /** The length of a chunk. Protobuf would copy shorter strings instead of joining them. */
+  private static final int BYTES = 200;
 
-  private static final class Wire extends ClientCall<String, String> {
+  private final Wire wire = new Wire();
+  private final SnapshotCall<Object, String> call = new SnapshotCall<>(wire);
+  private long nanos;
+  private final SnapshotChunks chunks = new SnapshotChunks(Duration.ofSeconds(1), () -> nanos);
+
+  private static final class Wire extends ClientCall<Object, String> {
     Listener<String> listener;
     volatile int requested;
     volatile int sent;
@@ -40,7 +51,7 @@ class SnapshotTransferTest {
     }
 
     @Override
-    public synchronized void sendMessage(String chunk) {
+    public synchronized void sendMessage(Object request) {
       sent++;
     }
 
@@ -83,50 +94,123 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void aBufferIsReusedOnlyAfterItsChunkHasLeftTheWindow() {
-    List<InstallSnapshotRequestProto> original =
-        IntStream.range(100, 200).mapToObj(SnapshotTransferTest::chunk).toList();
-    List<InstallSnapshotRequestProto> sent = new ArrayList<>();
+  void largeRequestsHaveNoMoreBytesInFlightThanSmallOnes() {
+    byte[] data = new byte[ChunkRate.MAX_PER_REQUEST * RaftSettings.SNAPSHOT_CHUNK_BYTES];
+    InstallSnapshotRequestProto large = chunk(0, ByteString.copyFrom(data), false);
+    CompletableFuture<Void> sender =
+        CompletableFuture.runAsync(
+            () -> IntStream.range(0, 100).forEach(i -> call.sendMessage(large)));
+    int fit = RaftSettings.SNAPSHOT_WINDOW / ChunkRate.MAX_PER_REQUEST;
+    await().until(() -> wire.sent == fit);
+    wire.listener.onMessage("reply");
+    await().until(() -> wire.sent == fit + 1);
 
-    for (InstallSnapshotRequestProto request : new SnapshotChunks().of(original)) {
-      sent.add(request);
-      int oldest = Math.max(0, sent.size() - RaftSettings.SNAPSHOT_WINDOW - 1);
-      assertThat(sent.subList(oldest, sent.size()))
-          .isEqualTo(original.subList(oldest, sent.size()));
+    wire.listener.onClose(Status.UNAVAILABLE, new Metadata());
+
+    assertThatThrownBy(sender::join).hasMessageContaining("UNAVAILABLE");
+    assertThat(wire.sent).isEqualTo(fit + 1);
+  }
+
+  @Test
+  void requestsAreLargeOnlyWhileTheLinkIsFast() {
+    Iterator<InstallSnapshotRequestProto> requests = chunks.of(file(10_000)).iterator();
+    Duration slow = Duration.ofMillis(500);
+
+    assertThat(sizes(requests, 3 * ChunkRate.ROUND_CHUNKS, slow)).containsOnly(1);
+    assertThat(sizes(requests, 2 * ChunkRate.ROUND_CHUNKS, Duration.ofMillis(1))).endsWith(8);
+    assertThat(sizes(requests, 10, slow.multipliedBy(8))).containsOnly(1);
+  }
+
+  /** Returns the number of chunks in each of the next requests, which leave at this interval. */
+  private List<Integer> sizes(
+      Iterator<InstallSnapshotRequestProto> requests, int count, Duration interval) {
+    List<Integer> sizes = new ArrayList<>();
+    while (sizes.size() < count) {
+      nanos += interval.toNanos();
+      sizes.add(requests.next().getSnapshotChunk().getFileChunks(0).getData().size() / BYTES);
+    }
+    return sizes;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 129, 400, 401, 407})
+  void theRequestsHoldTheWholeFileInOrderAndKeepTheirDataWhileInFlight(int length) {
+    List<InstallSnapshotRequestProto> file = file(length);
+    ByteString all = ByteString.copyFrom(file.stream().map(each -> data(each)).toList());
+    Deque<FileChunkProto> inFlight = new ArrayDeque<>();
+    int index = 0;
+    int offset = 0;
+
+    for (InstallSnapshotRequestProto request : chunks.of(file)) {
+      FileChunkProto part = request.getSnapshotChunk().getFileChunks(0);
+      assertThat(request.getSnapshotChunk().getRequestIndex()).isEqualTo(index++);
+      assertThat(part.getOffset()).isEqualTo(offset);
+      int window = offset - RaftSettings.SNAPSHOT_WINDOW * BYTES;
+      inFlight.removeIf(each -> each.getOffset() < window);
+      inFlight.add(part);
+      for (FileChunkProto each : inFlight) {
+        int from = (int) each.getOffset();
+        assertThat(each.getData()).isEqualTo(all.substring(from, from + each.getData().size()));
+      }
+      offset += part.getData().size();
+      assertThat(List.of(part.getDone(), request.getSnapshotChunk().getDone()))
+          .containsOnly(offset == all.size());
     }
 
-    assertThat(
-            sent.stream()
-                .map(each -> each.getSnapshotChunk().getFileChunks(0).getData().toStringUtf8())
-                .distinct())
-        .hasSize(RaftSettings.SNAPSHOT_WINDOW + 2);
+    assertThat(offset).isEqualTo(all.size());
+  }
+
+  @Test
+  void acknowledgedRequestsKeepNoDataOfTheirOwn() {
+    List<InstallSnapshotRequestProto> sent = new ArrayList<>();
+    chunks.of(file(1_000)).forEach(sent::add);
+
+    assertThat(sent.stream().map(each -> data(each).substring(0, BYTES)).distinct())
+        .hasSizeLessThanOrEqualTo(RaftSettings.SNAPSHOT_WINDOW + ChunkRate.MAX_PER_REQUEST + 1);
   }
 
   @Test
   void onlyTheFirstAndTheLastChunkMakeTheFollowerWriteItsConfiguration() {
     List<InstallSnapshotRequestProto> original = new ArrayList<>();
-    for (int i = 0; i < 4; i++) {
-      InstallSnapshotRequestProto.Builder request = chunk(i).toBuilder();
-      request.setLastRaftConfigurationLogEntryProto(LogEntryProto.newBuilder().setIndex(7));
-      request.getSnapshotChunkBuilder().setDone(i == 3);
-      original.add(request.build());
+    for (InstallSnapshotRequestProto each : file(4)) {
+      LogEntryProto members = LogEntryProto.newBuilder().setIndex(7).build();
+      original.add(each.toBuilder().setLastRaftConfigurationLogEntryProto(members).build());
     }
+
     List<Boolean> hasConfiguration = new ArrayList<>();
 
-    for (InstallSnapshotRequestProto request : new SnapshotChunks().of(original)) {
+    for (InstallSnapshotRequestProto request : chunks.of(original)) {
       hasConfiguration.add(request.hasLastRaftConfigurationLogEntryProto());
     }
 
     assertThat(hasConfiguration).containsExactly(true, false, false, true);
   }
 
-  private static InstallSnapshotRequestProto chunk(int index) {
+  private static ByteString data(InstallSnapshotRequestProto request) {
+    return request.getSnapshotChunk().getFileChunks(0).getData();
+  }
+
+  /** Returns the chunks of a file, which all differ. */
+  private static List<InstallSnapshotRequestProto> file(int chunks) {
+    return IntStream.range(0, chunks)
+        .mapToObj(
+            i ->
+                chunk(
+                    i,
+                    ByteString.copyFromUtf8("%05d".formatted(i).repeat(BYTES / 5)),
+                    i == chunks - 1))
+        .toList();
+  }
+
+  private static InstallSnapshotRequestProto chunk(int index, ByteString data, boolean isLast) {
+    FileChunkProto.Builder part =
+        FileChunkProto.newBuilder().setOffset((long) index * BYTES).setData(data).setDone(isLast);
     return InstallSnapshotRequestProto.newBuilder()
         .setSnapshotChunk(
             InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder()
                 .setRequestIndex(index)
-                .addFileChunks(
-                    FileChunkProto.newBuilder().setData(ByteString.copyFromUtf8("" + index))))
+                .setDone(isLast)
+                .addFileChunks(part))
         .build();
   }
 }

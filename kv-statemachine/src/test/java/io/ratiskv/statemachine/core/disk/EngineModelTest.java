@@ -188,6 +188,9 @@ class EngineModelTest {
 
     private void applySome() {
       for (int i = random.nextInt(3); i > 0; i--) {
+        if (random.nextInt(4) == 0) {
+          prefetchEverything();
+        }
         millis += random.nextInt(10);
         if (random.nextInt(20) == 0) {
           maxData = random.nextInt(3) > 0 ? 0 : 1 + memory.state().dataBytes();
@@ -195,6 +198,13 @@ class EngineModelTest {
         Command batch = client.batch(operations().toArray(new Operation[0]));
         apply(Entries.limited(maxData, Entries.at(millis, batch)));
       }
+    }
+
+    /** Reads the rows that later entries need, for an entry that is never committed. */
+    private void prefetchEverything() {
+      Operation[] writes = Stream.generate(() -> delete(key())).limit(40).toArray(Operation[]::new);
+      byte[] entry = Entries.entry(Entries.batch(ALICE, 1, 1, 1, writes));
+      disk.replica().state().prefetch(List.of(ByteString.copyFrom(entry)));
     }
 
     private void apply(byte[] entry) {

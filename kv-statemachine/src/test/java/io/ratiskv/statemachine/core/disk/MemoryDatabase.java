@@ -23,6 +23,7 @@ public final class MemoryDatabase implements Database {
   long passedTombstones;
   long passedRows;
   long longValueReads;
+  public long dataReads;
 
   /** Makes every read fail. */
   boolean isBroken;
@@ -109,6 +110,7 @@ public final class MemoryDatabase implements Database {
     @Override
     public byte[] get(byte[] row) {
       checkReadable();
+      dataReads += row[0] == Rows.DATA ? 1 : 0;
       longValueReads += row[0] == Rows.LONG_VALUE ? 1 : 0;
       return contents.getOrDefault(Bytes.wrap(row), Optional.empty()).orElse(null);
     }
