@@ -1,5 +1,6 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
@@ -8,6 +9,7 @@ import java.util.concurrent.Phaser;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -21,11 +23,15 @@ import org.HdrHistogram.Recorder;
  * <pre>
  * put CALLERS KEYS BYTES [RATE]   starts overwriting random keys
  * get CALLERS KEYS BYTES          starts reading random keys
+ * insert CALLERS KEYS BYTES       starts writing new keys among the others, or after all if KEYS is 0
  * report                          only answers
  * stop                            waits for the calls in flight
  * </pre>
  */
 abstract class Driver {
+  private static final byte[] LAST = key(999_999_999_999L);
+
+  private final AtomicLong inserted = new AtomicLong();
   private final Recorder micros = new Recorder(3);
   private final LongAdder errors = new LongAdder();
   private final Phaser callers = new Phaser(1);
@@ -63,7 +69,7 @@ abstract class Driver {
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       String[] words = line.split(" ");
       switch (words[0]) {
-        case "put", "get" -> start(words);
+        case "put", "get", "insert" -> start(words);
         case "report" -> {}
         case "stop" -> stop();
         default -> other(words);
@@ -80,12 +86,15 @@ abstract class Driver {
   private void start(String[] words) {
     int keys = number(words, 2);
     int valueBytes = number(words, 3);
+    Supplier<byte[]> existing = () -> key(ThreadLocalRandom.current().nextInt(keys));
     Supplier<CompletableFuture<?>> call =
-        () -> {
-          byte[] key = key(ThreadLocalRandom.current().nextInt(keys));
-          return words[0].equals("put")
-              ? put(key, value(valueBytes))
-              : get(key).thenAccept(length -> expect(length == valueBytes, "length " + length));
+        switch (words[0]) {
+          case "put" -> () -> put(existing.get(), value(valueBytes));
+          case "insert" -> () -> put(newKey(keys == 0 ? LAST : existing.get()), value(valueBytes));
+          default ->
+              () ->
+                  get(existing.get())
+                      .thenAccept(length -> expect(length == valueBytes, "length " + length));
         };
     if (words.length > 4) {
       atRate(call, number(words, 1), number(words, 4));
@@ -95,6 +104,13 @@ abstract class Driver {
       callers.register();
       repeat(call);
     }
+  }
+
+  private byte[] newKey(byte[] prefix) {
+    return ByteBuffer.allocate(prefix.length + Long.BYTES)
+        .put(prefix)
+        .putLong(inserted.incrementAndGet())
+        .array();
   }
 
   static void expect(boolean holds, String wrong) {

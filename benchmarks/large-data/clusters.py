@@ -99,10 +99,13 @@ class Cluster:
         begin = time.time()
         for i in servers or SERVERS:
             while not self.is_ready(i):
-                if self.servers[i].poll() is not None:
-                    raise SystemExit(f"a server exited with {self.servers[i].returncode}: see {self.log(i)}")
+                self.check_running(i)
                 time.sleep(0.1)
         return time.time() - begin
+
+    def check_running(self, i):
+        if self.servers[i].poll() is not None:
+            raise SystemExit(f"a server exited with {self.servers[i].returncode}: see {self.log(i)}")
 
     def compile(self, *sources):
         classes = self.dir / "classes"
@@ -177,20 +180,30 @@ class Ours(Cluster):
         lines = (self.fetch(self.address(i, 2), "/metrics") or "").splitlines()
         return sum(float(line.split()[-1]) for line in lines if line.split("{")[0].split(" ")[0] == name)
 
+    def lag(self, i):
+        """Returns how many entries the first server has applied and this one has not."""
+        return self.metric(0, "ratiskv_applied_index") - self.metric(i, "ratiskv_applied_index")
+
     def tool(self, *arguments):
         """Runs a command with a small heap, and returns the seconds that it took."""
         begin = time.time()
         subprocess.run([self.kv, *arguments], check=True, stdout=subprocess.DEVNULL, env={**os.environ, "KV_JAVA_OPTS": "-Xmx64m"})
         return time.time() - begin
 
-    def preload(self, keys, value_bytes):
-        """Restores a generated backup. Returns the seconds that the restore took."""
-        backup = self.dir / "backup"
+    def write_backup(self, backup, keys, value_bytes):
+        """Generates a backup. This uses internal classes, so the archive must match this script."""
         java = self.compile("GeneratedBackup.java")
         subprocess.run([*java, "io.ratiskv.statemachine.core.snapshot.GeneratedBackup", backup, str(keys), str(value_bytes)], check=True)
-        seconds = self.tool("restore", backup, "--into", self.dir / "data", "--servers", self.members)
+
+    def restore(self, backup):
+        """Returns the seconds that the restore took."""
+        return self.tool("restore", backup, "--into", self.dir / "data", "--servers", self.members)
+
+    def preload(self, keys, value_bytes):
+        backup = self.dir / "backup"
+        self.write_backup(backup, keys, value_bytes)
+        self.restore(backup)
         backup.unlink()
-        return seconds
 
 
 class Etcd(Cluster):

@@ -24,7 +24,8 @@ def say(*cells):
 
 def text(result):
     errors = f", {result['errors']} errors" if result["errors"] else ""
-    return f"{result['rate']:,.0f}/s, p99 {result['p99']:.0f} ms{errors}"
+    spread = f" ({min(result['rates']):,.0f} to {max(result['rates']):,.0f})" if "rates" in result else ""
+    return f"{result['rate']:,.0f}/s{spread}, p99 {result['p99']:.0f} ms{errors}"
 
 
 def cap_bytes():
@@ -38,9 +39,10 @@ def ours(name, port=24000, engine="rocksdb", archive=None):
 
 
 def in_turns(clusters, load):
-    """Returns the median rate and p99 of each cluster over the rounds, and all its errors."""
+    """Returns the median rate and p99 of each cluster over the rounds, and all its rates and errors."""
     rounds = [[cluster.measure(load, args.seconds / 4, args.seconds) for cluster in clusters] for _ in range(args.rounds)]
     return [{"rate": statistics.median(each["rate"] for each in results),
+             "rates": [each["rate"] for each in results],
              "p99": statistics.median(each["p99"] for each in results),
              "errors": sum(each["errors"] for each in results)} for results in zip(*rounds)]
 
@@ -109,13 +111,80 @@ def drain(kv, jobs):
     return rates
 
 
+def large_keys():
+    return int(10 * GB * args.scale / (KEY_BYTES + 100))
+
+
+def heal():
+    keys = large_keys()
+    backup = args.work / "backup"
+    with ExitStack() as stack:
+        clusters = [stack.enter_context(ours("rocksdb"))]
+        if args.baseline:
+            clusters.append(stack.enter_context(ours("baseline", 24200, archive=args.baseline)))
+        clusters[0].write_backup(backup, keys, 100)
+        for cluster in clusters:
+            restore(cluster, backup)
+        backup.unlink()
+        # The memory engine starts empty, and needs the heap for all new keys.
+        with Ours("memory", args.work, 24100, 3 * 2**30, args.archive, "2g", []) as memory:
+            memory.start()
+            memory.await_ready()
+            compare_writes(clusters, memory, keys)
+        for _ in range(args.rounds):
+            for cluster in clusters:
+                rejoin(cluster, keys)
+
+
+def restore(kv, backup):
+    seconds = kv.restore(backup)
+    kv.start()
+    say(kv.name, f"restore to three directories {seconds:.0f} s", f"first start, which imports them, {kv.await_ready():.0f} s")
+
+
+def compare_writes(clusters, memory, keys):
+    overwrites = f"put 64 {keys} 100"
+    for cluster in clusters:
+        cluster.measure(overwrites, args.warm, 0)
+    say("load", *(cluster.name for cluster in [*clusters, memory]))
+    say("overwrites", *map(text, in_turns(clusters, overwrites)))
+    memory.measure("put 64 10000 100", args.warm, 0)
+    for name, among in ("new ascending keys", 0), ("new random keys", keys):
+        say(name, *map(text, in_turns([*clusters, memory], f"insert 64 {among} 100")))
+
+
+def rejoin(kv, keys):
+    kv.ask(f"put 4096 {keys} 100 2000")
+    time.sleep(10)
+    kv.ask("report")
+    time.sleep(20)
+    say(kv.name, "before the rejoin", text(kv.ask("report")))
+    kv.stop(2, how=signal.SIGKILL)
+    shutil.rmtree(kv.data(2))
+    kv.log(2).unlink()
+    begin = time.time()
+    kv.start(2)
+    for step, is_done in [
+        ("admitted", lambda: "receiving a snapshot" in kv.log(2).read_text()),
+        ("transferred", lambda: "into RocksDB" in kv.log(2).read_text()),
+        ("imported", lambda: "imported the snapshot" in kv.log(2).read_text()),
+        ("caught up", lambda: kv.is_ready(2) and kv.lag(2) < 1000),
+    ]:
+        while not is_done():
+            kv.check_running(2)
+            time.sleep(1)
+        say(kv.name, f"{step} after {time.time() - begin:.0f} s", text(kv.ask("report")))
+    kv.ask("stop")
+    say(kv.name, f"{kv.log(2).read_text().count('imported the snapshot')} snapshot(s)", f"{kv.kills()} memory kills")
+
+
 def large():
-    keys = int(10 * GB * args.scale / (KEY_BYTES + 100))
+    keys = large_keys()
     backup = args.work / "backup"
     with ours("large") as kv:
-        say(f"restore of {keys:,} keys to three directories, with a heap of 64 MiB", f"{kv.preload(keys, 100):.0f} s")
-        kv.start()
-        say("first start, which imports them", f"{kv.await_ready():.0f} s")
+        kv.write_backup(backup, keys, 100)
+        restore(kv, backup)
+        backup.unlink()
         writes(kv, keys)
         restarts(kv, keys)
         rejoin(kv, keys)
@@ -148,19 +217,6 @@ def restarts(kv, keys):
             kv.ask("stop")
 
 
-def rejoin(kv, keys):
-    kv.stop(2, how=signal.SIGKILL)
-    shutil.rmtree(kv.data(2))
-    kv.log(2).unlink()
-    kv.ask(f"put 4096 {keys} 100 2000")
-    begin = time.time()
-    kv.start(2)
-    kv.await_ready(2)
-    while kv.metric(2, "ratiskv_applied_index") < kv.metric(0, "ratiskv_applied_index") - 1000:
-        time.sleep(1)
-    say("rejoin", f"{time.time() - begin:.0f} s", f"{kv.log(2).read_text().count('imported the snapshot')} snapshot(s)", text(kv.ask("stop")))
-
-
 def soak():
     keys = int(GB * args.scale / (KEY_BYTES + 1024))
     with ours("soak") as kv:
@@ -181,7 +237,7 @@ def soak():
 
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-parser.add_argument("scenario", choices=["sizes", "hot", "queue", "large", "soak"])
+parser.add_argument("scenario", choices=["sizes", "hot", "queue", "heal", "large", "soak"])
 parser.add_argument("archive", type=Path, help="an unpacked archive of Ratis KV")
 parser.add_argument("--work", type=Path, default=HERE / "target", help="directory for data and logs, on a real disk")
 parser.add_argument("--scale", type=float, default=1, help="factor for the data, the heap, the cache and the memory cap")
@@ -190,7 +246,7 @@ parser.add_argument("--rounds", type=int, default=3, help="measurements of each 
 parser.add_argument("--seconds", type=float, default=10, help="length of a measurement")
 parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.25, 2, 6], help="sizes: the data sizes")
 parser.add_argument("--jetcd", type=Path, default=HERE.parent / "stores/peers/etcd/target/lib", help="sizes: jetcd's jars")
-parser.add_argument("--baseline", type=Path, help="hot: another archive, whose memory engine is measured too")
+parser.add_argument("--baseline", type=Path, help="hot, heal: another archive to compare with")
 parser.add_argument("--jobs", type=int, default=1_000_000, help="queue: the number of jobs")
 parser.add_argument("--workers", type=int, default=64, help="queue: the number of workers")
 parser.add_argument("--minutes", type=int, default=20, help="large, soak: how long to write")
