@@ -18,16 +18,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -97,6 +104,37 @@ class DiskSnapshotsTest {
   @AfterEach
   void close() {
     snapshots.close();
+  }
+
+  @Test
+  void aStateMachineOnADatabaseLooksForEntriesToReadAhead() throws IOException {
+    snapshots.close();
+    AtomicBoolean hasLooked = new AtomicBoolean();
+    LogListener log =
+        new LogListener() {
+          @Override
+          public SortedMap<Long, ByteString> unapplied(int maxBytes) {
+            hasLooked.set(true);
+            return new TreeMap<>();
+          }
+        };
+    StorageConfig disk = new StorageConfig(StorageConfig.Engine.ROCKSDB, 1 << 20);
+    KvStateMachine machine =
+        new KvStateMachine(
+            SnapshotPolicy.DEFAULT, disk, (reason, message, cause) -> halts.add(reason), log);
+    snapshots = (DiskSnapshots) machine.getStateMachineStorage();
+    snapshots.init(storage());
+    LogEntryProto entry =
+        LogEntryProto.newBuilder()
+            .setTerm(1)
+            .setIndex(1)
+            .setStateMachineLogEntry(StateMachineLogEntryProto.getDefaultInstance())
+            .build();
+
+    machine.applyTransaction(machine.startTransaction(entry, RaftPeerRole.FOLLOWER)).join();
+
+    assertThat(hasLooked).isTrue();
+    assertThat(halts).isEmpty();
   }
 
   /** Seals the applied entries, which count as {@link #SEAL_BYTES} of log. Returns their index. */

@@ -1,9 +1,11 @@
 package io.ratiskv.it.engine;
 
 import static io.ratiskv.statemachine.StorageConfig.Engine.ROCKSDB;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.ClusterMembers;
+import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.it.Engines;
@@ -28,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Slow
 class OlderReleasesIT {
   private static final int DATA_UNUSABLE = 7;
+  private static final String BALLAST = "ballast/";
 
   private final Ledger ledger = new Ledger();
   private final List<Member> members = Servers.members(2);
@@ -49,6 +52,10 @@ class OlderReleasesIT {
           OutputStream out = Files.newOutputStream(backup)) {
         ledger.write(kv, 25);
         servers.admin.backup(servers.endpoint(0), out);
+        // Enough data for a transfer to begin with small requests and to end with large ones.
+        for (int i = 0; i < 10; i++) {
+          kv.put((BALLAST + i).getBytes(UTF_8), new byte[1 << 20]);
+        }
       }
       Eventually.until("the log is purged", () -> servers.logStart(0) > 1);
       join(release, servers);
@@ -77,6 +84,9 @@ class OlderReleasesIT {
       Eventually.until("the release responds", () -> responds(servers, endpoint));
       var member = new ClusterMembers.Member("n1", endpoint, members.get(1).raft().toString());
       servers.admin.addMember(servers.endpoint(0), member);
+      try (KvClient kv = servers.client().build()) {
+        kv.deleteRange(KeyRange.prefix(BALLAST));
+      }
       // A follower of release 0.1.0 serves no backups.
       if (release != Release.V0_1_0) {
         Engines.awaitEqualBackups(List.of(servers.endpoint(0), endpoint));

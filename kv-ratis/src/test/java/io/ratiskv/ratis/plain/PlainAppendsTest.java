@@ -81,7 +81,7 @@ class PlainAppendsTest extends PlainRatis {
   private CompletableFuture<AppendEntriesReplyProto> replaceFiveEntriesWhileTheDiskHangs()
       throws Exception {
     append(entries(1, 0, 5));
-    register().truncation = gate();
+    stateMachine().truncation = gate();
     var replacement = send(entries(2, 0, 1));
     eventually(() -> TermIndex.valueOf(2, 0).equals(log().getLastEntryTermIndex()));
     assertThat(log().getFlushIndex()).as("counts the replaced entries").isEqualTo(4);

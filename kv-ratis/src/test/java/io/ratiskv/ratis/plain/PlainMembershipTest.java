@@ -68,7 +68,7 @@ class PlainMembershipTest extends PlainRatis {
     start("n1");
     assertThat(install(snapshot().setLastRaftConfigurationLogEntryProto(jointConfiguration(2, 20))))
         .isEqualTo(InstallSnapshotResult.SUCCESS);
-    eventually(() -> register().getLatestSnapshot() != null);
+    eventually(() -> stateMachine().getLatestSnapshot() != null);
     assertThat(usesJointConfiguration()).isTrue();
 
     append(entries(2, 6, 1));

@@ -112,7 +112,7 @@ abstract class PlainRatis {
           RaftServer.newBuilder()
               .setServerId(RaftPeerId.valueOf(id))
               .setProperties(properties)
-              .setStateMachine(new Register())
+              .setStateMachine(new LastValue())
               .build();
       servers.put(id, server);
       server.start();
@@ -164,8 +164,8 @@ abstract class PlainRatis {
     return member("n1").getRaftLog();
   }
 
-  Register register() throws IOException {
-    return (Register) member("n1").getStateMachine();
+  LastValue stateMachine() throws IOException {
+    return (LastValue) member("n1").getStateMachine();
   }
 
   /** Returns a future that completes when the test completes it, or ends. */
@@ -226,15 +226,15 @@ abstract class PlainRatis {
     return entry.build();
   }
 
-  /** Returns the only chunk of {@link Register#SNAPSHOT}, from the leader of its term. */
+  /** Returns the only chunk of {@link LastValue#SNAPSHOT}, from the leader of its term. */
   InstallSnapshotRequestProto.Builder snapshot() {
     return InstallSnapshotRequestProto.newBuilder()
         .setServerRequest(header("n2", "n1"))
-        .setLeaderTerm(Register.SNAPSHOT.getTerm())
+        .setLeaderTerm(LastValue.SNAPSHOT.getTerm())
         .setSnapshotChunk(
             InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder()
                 .setRequestId("transfer")
-                .setTermIndex(Register.SNAPSHOT.toProto())
+                .setTermIndex(LastValue.SNAPSHOT.toProto())
                 .setDone(true));
   }
 

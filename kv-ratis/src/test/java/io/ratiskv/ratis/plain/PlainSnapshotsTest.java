@@ -16,7 +16,7 @@ class PlainSnapshotsTest extends PlainRatis {
     append(entries(1, 0, 9));
 
     assertThat(install(snapshot())).isEqualTo(InstallSnapshotResult.SUCCESS);
-    eventually(() -> register().getLatestSnapshot() != null);
+    eventually(() -> stateMachine().getLatestSnapshot() != null);
 
     TermIndex contradicting = TermIndex.valueOf(1, 8);
     assertThat(log().getLastEntryTermIndex()).isEqualTo(contradicting);
@@ -41,13 +41,13 @@ class PlainSnapshotsTest extends PlainRatis {
   void aServerThatLoadsASnapshotVotesForACandidateThatLacksIt() throws Exception {
     start("n1");
     TermIndex older = TermIndex.valueOf(1, 4);
-    register().load = gate();
+    stateMachine().load = gate();
     assertThat(install(snapshot())).isEqualTo(InstallSnapshotResult.SUCCESS);
 
     assertThat(votesFor(candidate(3, older))).isTrue();
 
-    register().load.complete(null);
-    eventually(() -> register().getLatestSnapshot() != null);
+    stateMachine().load.complete(null);
+    eventually(() -> stateMachine().getLatestSnapshot() != null);
     assertThat(votesFor(candidate(4, older))).as("after the load").isFalse();
   }
 }

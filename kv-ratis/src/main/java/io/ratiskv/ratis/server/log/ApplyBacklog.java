@@ -24,7 +24,7 @@ public final class ApplyBacklog {
   /** Counted for each entry besides its data, so that a bound on bytes also bounds their number. */
   public static final int ENTRY_BYTES = 4 << 10;
 
-  /** The data of the entries by log index, which Ratis holds anyway. */
+  /** The data of the entries, by log index. It is shared with Ratis. */
   private final TreeMap<Long, ByteString> entries = new TreeMap<>();
 
   private long bytes;

@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server.snapshot;
 
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 
 /**
  * Decides how many chunks of a snapshot go into one request. Requests replace the heartbeats, so a
@@ -9,18 +10,21 @@ import java.time.Duration;
  *
  * <p>Requests are large while each round of chunks leaves within two election timeouts. A round
  * exceeds two windows, so most of it has then arrived, and a large request takes less than a
- * quarter of an election timeout. Not thread-safe.
+ * quarter of an election timeout. If the link then slows down, those in flight arrive too late, so
+ * requests stay small if the leader needs this follower's responses. Not thread-safe.
  */
 final class ChunkRate {
   static final int MAX_PER_REQUEST = 8;
   static final int ROUND_CHUNKS = 2 * (RaftSettings.SNAPSHOT_WINDOW + MAX_PER_REQUEST);
 
   private final long maxRoundNanos;
+  private final BooleanSupplier hasOtherQuorum;
   private long roundStartNanos;
   private int roundChunks;
   private boolean wasLastRoundFast;
 
-  ChunkRate(Duration electionTimeout, long now) {
+  ChunkRate(Duration electionTimeout, BooleanSupplier hasOtherQuorum, long now) {
+    this.hasOtherQuorum = hasOtherQuorum;
     this.maxRoundNanos = 2 * electionTimeout.toNanos();
     this.roundStartNanos = now;
   }
@@ -33,7 +37,8 @@ final class ChunkRate {
       roundStartNanos = now;
       roundChunks = 0;
     }
-    int chunks = isFast && wasLastRoundFast ? MAX_PER_REQUEST : 1;
+    boolean isLarge = isFast && wasLastRoundFast && hasOtherQuorum.getAsBoolean();
+    int chunks = isLarge ? MAX_PER_REQUEST : 1;
     roundChunks += chunks;
     return chunks;
   }

@@ -3,6 +3,7 @@ package io.ratiskv.ratis.server.snapshot;
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -29,9 +30,17 @@ public final class SnapshotChunks {
       new byte[RaftSettings.SNAPSHOT_WINDOW + ChunkRate.MAX_PER_REQUEST + 1][0];
 
   private final Duration electionTimeout;
+  private final BooleanSupplier hasOtherQuorum;
   private final LongSupplier nanoTime;
 
-  public SnapshotChunks(Duration electionTimeout, LongSupplier nanoTime) {
+  /**
+   * Creates the buffers for one follower.
+   *
+   * @param hasOtherQuorum returns whether a quorum responds to the leader without that follower
+   */
+  public SnapshotChunks(
+      Duration electionTimeout, BooleanSupplier hasOtherQuorum, LongSupplier nanoTime) {
+    this.hasOtherQuorum = hasOtherQuorum;
     this.electionTimeout = electionTimeout;
     this.nanoTime = nanoTime;
   }
@@ -47,7 +56,8 @@ public final class SnapshotChunks {
 
   private final class Requests implements Iterator<InstallSnapshotRequestProto> {
     private final Iterator<InstallSnapshotRequestProto> chunks;
-    private final ChunkRate rate = new ChunkRate(electionTimeout, nanoTime.getAsLong());
+    private final ChunkRate rate =
+        new ChunkRate(electionTimeout, hasOtherQuorum, nanoTime.getAsLong());
     private int index;
 
     Requests(Iterator<InstallSnapshotRequestProto> chunks) {

@@ -20,8 +20,10 @@ import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
@@ -109,7 +111,9 @@ public final class PeerRpcType implements RpcType {
         RaftServer.Division division, LeaderState state, FollowerInfo follower, PeerLink link) {
       super(division, state, follower);
       this.link = link;
-      this.chunks = new SnapshotChunks(Timeouts.of(division).election(), System::nanoTime);
+      this.chunks =
+          new SnapshotChunks(
+              Timeouts.of(division).election(), this::hasOtherQuorum, System::nanoTime);
       this.heartbeatMillis = Timeouts.of(division).heartbeat().toMillis();
     }
 
@@ -219,6 +223,19 @@ public final class PeerRpcType implements RpcType {
     /** Returns whether the follower has responded within a minute, which allows for a restart. */
     private boolean isResponsive() {
       return getFollower().getLastRpcResponseTime().elapsedTimeMs() < 60_000;
+    }
+
+    /** Returns whether a quorum of the members responds to this leader without this follower. */
+    private boolean hasOtherQuorum() {
+      RaftConfiguration members = getServer().getRaftConf();
+      long timeoutMillis = Timeouts.of(getServer()).election().toMillis();
+      long others =
+          getServer().getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+              .filter(each -> each.getLastRpcElapsedTimeMs() < timeoutMillis)
+              .map(each -> RaftPeerId.valueOf(each.getId().getId()))
+              .filter(id -> !id.equals(getFollowerId()) && members.getPeer(id) != null)
+              .count();
+      return 1 + others > members.getCurrentPeers().size() / 2;
     }
 
     private boolean isWindowFull() {

@@ -33,7 +33,9 @@ class SnapshotTransferTest {
   private final Wire wire = new Wire();
   private final SnapshotCall<Object, String> call = new SnapshotCall<>(wire);
   private long nanos;
-  private final SnapshotChunks chunks = new SnapshotChunks(Duration.ofSeconds(1), () -> nanos);
+  private boolean hasOtherQuorum = true;
+  private final SnapshotChunks chunks =
+      new SnapshotChunks(Duration.ofSeconds(1), () -> hasOtherQuorum, () -> nanos);
 
   private static final class Wire extends ClientCall<Object, String> {
     Listener<String> listener;
@@ -119,6 +121,14 @@ class SnapshotTransferTest {
     assertThat(sizes(requests, 3 * ChunkRate.ROUND_CHUNKS, slow)).containsOnly(1);
     assertThat(sizes(requests, 2 * ChunkRate.ROUND_CHUNKS, Duration.ofMillis(1))).endsWith(8);
     assertThat(sizes(requests, 10, slow.multipliedBy(8))).containsOnly(1);
+  }
+
+  @Test
+  void requestsStaySmallWhileTheLeaderNeedsTheFollowerForItsQuorum() {
+    hasOtherQuorum = false;
+    Iterator<InstallSnapshotRequestProto> requests = chunks.of(file(1_000)).iterator();
+
+    assertThat(sizes(requests, 3 * ChunkRate.ROUND_CHUNKS, Duration.ofMillis(1))).containsOnly(1);
   }
 
   /** Returns the number of chunks in each of the next requests, which leave at this interval. */

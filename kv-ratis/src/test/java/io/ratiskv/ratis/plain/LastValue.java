@@ -14,7 +14,7 @@ import org.apache.ratis.util.LifeCycle;
 /**
  * A state machine that holds the last written value. A test can delay its loads and truncations.
  */
-final class Register extends BaseStateMachine {
+final class LastValue extends BaseStateMachine {
   /** The last entry of the only snapshot that a test may install. */
   static final TermIndex SNAPSHOT = TermIndex.valueOf(2, 5);
 
