@@ -118,14 +118,20 @@
             </goals>
             <configuration>
               <target>
-                <java sourcefile="${project.basedir}/src/main/java/ThirdParty.java" fork="true" failonerror="true"
-                      classpath="${org.apache.ratis:ratis-thirdparty-misc:jar}">
+                <java sourcefile="${project.basedir}/src/main/java/ThirdParty.java" fork="true"
+                      classpath="${org.apache.ratis:ratis-thirdparty-misc:jar}"
+                      resultproperty="exit.code" outputproperty="problems">
                   <jvmarg value="-XX:TieredStopAtLevel=1"/>
                   <arg file="${project.build.directory}/dependencies.txt"/>
                   <arg file="src/main/third-party"/>
                   <arg value="${project.version}"/>
                   <arg file="${project.build.directory}"/>
                 </java>
+                <fail message="${problems}">
+                  <condition>
+                    <isfailure code="${exit.code}"/>
+                  </condition>
+                </fail>
               </target>
             </configuration>
           </execution>
