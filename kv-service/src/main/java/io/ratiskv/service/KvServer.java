@@ -68,8 +68,8 @@ public final class KvServer implements AutoCloseable {
    * aborts the wait.
    *
    * @param fatal notified when the server must stop because of a failure
-   * @throws MemberDataLostException if the data directory is empty, but the server was a member
-   *     before and cannot rejoin automatically
+   * @throws io.ratiskv.service.bootstrap.MemberDataLostException if the data directory is empty,
+   *     but the server was a member before and cannot rejoin automatically
    * @throws IOException if startup fails, for example because the data directory is unusable or a
    *     port is in use; the message gives the cause and the remedy
    */
