@@ -25,7 +25,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@link KvStateMachine#readAt} from threads other than the applying thread. */
+/** Tests {@link AppliedState#readAt} from threads other than the applying thread. */
 class ReadAtTest {
   private final KvStateMachine machine =
       new KvStateMachine(

@@ -14,7 +14,7 @@ import java.util.Objects;
 
 /**
  * The bytes of a snapshot, produced on demand from a {@link SnapshotView}. They equal those that
- * {@link SnapshotView#writeTo} writes. The export retains the view's data until it is closed. Not
+ * {@link SnapshotWriter} writes. The export retains the view's data until it is closed. Not
  * thread-safe.
  */
 public final class SnapshotExport extends InputStream {
