@@ -143,14 +143,13 @@ def restore(kv, backup):
 
 
 def compare_writes(clusters, memory, keys):
-    overwrites = f"put 64 {keys} 100"
-    for cluster in clusters:
-        cluster.measure(overwrites, args.warm, 0)
+    # Slow overwrites would need many minutes to warm up a JVM.
+    for cluster in [*clusters, memory]:
+        cluster.measure("insert 64 0 100", args.warm, 0)
     say("load", *(cluster.name for cluster in [*clusters, memory]))
-    say("overwrites", *map(text, in_turns(clusters, overwrites)))
-    memory.measure("put 64 10000 100", args.warm, 0)
     for name, among in ("new ascending keys", 0), ("new random keys", keys):
         say(name, *map(text, in_turns([*clusters, memory], f"insert 64 {among} 100")))
+    say("overwrites", *map(text, in_turns(clusters, f"put 64 {keys} 100")))
 
 
 def rejoin(kv, keys):
