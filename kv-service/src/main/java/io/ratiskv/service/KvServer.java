@@ -111,9 +111,12 @@ public final class KvServer implements AutoCloseable {
       Rejoin rejoin = Rejoin.automatic(config, context.security(), context.status());
       server = rejoin.open(() -> open(config, context, rejoin, steps));
       String id = server.directory.incarnation().server().server();
-      // A leader failure can roll back the membership change even after the new member was listed.
-      while (!id.equals(config.id()) && !server.directory.wasMember()) {
-        rejoin.join(config.as(id).self(), server.status()::now, server.gate::isClosed);
+      if (!id.equals(config.id())) {
+        rejoin.joinUntilApplied(
+            config.as(id).self(),
+            server.status()::now,
+            server.gate::isClosed,
+            server.directory::wasMember);
       }
       server.membership.start();
       isStarting.set(false);

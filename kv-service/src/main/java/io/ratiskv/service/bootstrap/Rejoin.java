@@ -57,6 +57,9 @@ public final class Rejoin {
   /** Rejections are retried, because a newly elected leader may reject a valid request. */
   private static final int MAX_REJECTIONS = 3;
 
+  /** Each look at the members adds a log entry, which a member that catches up must apply too. */
+  private static final int PAUSES_PER_JOIN = 25;
+
   private final ServerConfig config;
   private final boolean automatic;
   private final Duration timeout;
@@ -65,6 +68,8 @@ public final class Rejoin {
 
   /** The epoch that the data directory is bound to; 0 while that is unknown. */
   private long epoch;
+
+  private boolean wasListed;
 
   private Rejoin(
       ServerConfig config,
@@ -231,7 +236,10 @@ public final class Rejoin {
     while (!failed.getAsBoolean()) {
       Leader leader = leader(ownCluster());
       if (ids(leader.members()).contains(self.id())) {
-        LOG.info("{} is now a voting member", self.id());
+        if (!wasListed) {
+          LOG.info("{} is now a voting member", self.id());
+        }
+        wasListed = true;
         return;
       }
       ClusterMember.Builder member =
@@ -262,6 +270,27 @@ public final class Rejoin {
       }
     }
     throw new IOException(self.id() + " stopped before it had copied all data from the cluster");
+  }
+
+  /** Tells whether the new member has applied the change that adds it. */
+  public interface Applied {
+    boolean get() throws IOException;
+  }
+
+  /**
+   * Like {@link #join}, but returns only once the new member has applied the change. Until then, a
+   * failure of the leader can roll it back, even if the leader has listed the member.
+   */
+  public void joinUntilApplied(
+      Member self, Supplier<ServerStatus> selfStatus, BooleanSupplier failed, Applied applied)
+      throws IOException {
+    for (int pauses = 0; !applied.get(); pauses++) {
+      if (pauses % PAUSES_PER_JOIN == 0 || failed.getAsBoolean()) {
+        join(self, selfStatus, failed);
+      } else {
+        PeerAdminClient.pause();
+      }
+    }
   }
 
   private Leader leader(PeerAdminClient via) throws IOException {

@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
@@ -49,6 +50,7 @@ class OtherClustersTest {
   private volatile String cluster = "prod";
   private volatile MemberList members = list(EPOCH, "n1", "n2");
   private volatile boolean hasQuorum = true;
+  private final AtomicInteger listings = new AtomicInteger();
   private Server leader;
   private ServerConfig config;
   private Security security;
@@ -69,6 +71,7 @@ class OtherClustersTest {
                   @Override
                   public void listMembers(
                       ListMembersRequest request, StreamObserver<MemberList> out) {
+                    listings.incrementAndGet();
                     if (hasQuorum) {
                       out.onNext(members);
                       out.onCompleted();
@@ -117,6 +120,24 @@ class OtherClustersTest {
     assertThatThrownBy(() -> Rejoin.asked(config, security, Duration.ZERO).makeRoom("n4"))
         .hasMessageContaining("no leader");
     assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void aListedMemberThatStillCatchesUpDoesNotKeepAskingTheLeader() throws IOException {
+    AtomicInteger checks = new AtomicInteger();
+    AtomicInteger listingsOfJoin = new AtomicInteger();
+
+    Rejoin.automatic(config, security, status -> {})
+        .joinUntilApplied(
+            config.self(),
+            ServerStatus::getDefaultInstance,
+            () -> false,
+            () -> {
+              listingsOfJoin.compareAndSet(0, listings.get());
+              return checks.incrementAndGet() > 3;
+            });
+
+    assertThat(listings.get()).isPositive().isEqualTo(listingsOfJoin.get());
   }
 
   @Test
