@@ -66,7 +66,10 @@ public final class KvStateMachine extends BaseStateMachine {
   private final Consumer<LogEntryProto> members;
   private final Runnable leaderChanged;
 
-  /** Creates a state machine with the memory engine and without listeners. A Ratis server cannot run it, because its workarounds need a {@link LogListener}. */
+  /**
+   * Creates a state machine with the memory engine and without listeners. A Ratis server cannot run
+   * it, because its workarounds need a {@link LogListener}.
+   */
   public KvStateMachine(SnapshotPolicy policy, Fatal fatal) {
     this(policy, StorageConfig.DEFAULT, fatal, LogListener.NONE);
   }
