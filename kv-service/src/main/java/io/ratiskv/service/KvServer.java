@@ -8,6 +8,7 @@ import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.server.RatisServer;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.DataDirectoryException;
+import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.bootstrap.FirstStart;
 import io.ratiskv.service.bootstrap.MembershipWatch;
 import io.ratiskv.service.bootstrap.Rejoin;
@@ -112,11 +113,8 @@ public final class KvServer implements AutoCloseable {
       server = rejoin.open(() -> open(config, context, rejoin, steps));
       String id = server.directory.incarnation().server().server();
       if (!id.equals(config.id())) {
-        rejoin.joinUntilApplied(
-            config.as(id).self(),
-            server.status()::now,
-            server.gate::isClosed,
-            server.directory::wasMember);
+        rejoin.join(
+            config.as(id).self(), server.status()::now, server.gate::isClosed, server::hasJoined);
       }
       server.membership.start();
       isStarting.set(false);
@@ -261,6 +259,14 @@ public final class KvServer implements AutoCloseable {
    */
   public Optional<String> transferLeadership() {
     return service.transferLeadership();
+  }
+
+  /**
+   * Returns whether this server is an initial member, or has applied the change that adds it. Until
+   * then, a failure of the leader can roll that change back. Reads the data directory.
+   */
+  public boolean hasJoined() throws IOException {
+    return directory.incarnation().status() == Incarnation.Status.INITIAL || directory.wasMember();
   }
 
   /** Returns the source of this server's status, readiness and metrics. */

@@ -49,7 +49,7 @@ record JoiningStarter(ServerConfig config, ServerConfig joining, Membership memb
       server.kill();
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("stopped while joining the cluster");
-    } catch (RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       server.kill();
       throw e;
     }
@@ -87,9 +87,9 @@ record JoiningStarter(ServerConfig config, ServerConfig joining, Membership memb
    */
   private void awaitMembership(
       KvServer server, Fatal fatal, BooleanSupplier failed, Consumer<String> status)
-      throws InterruptedException {
+      throws InterruptedException, IOException {
     String id = server.status().identity().server();
-    while (!failed.getAsBoolean() && !server.status().raft().isMember()) {
+    while (!failed.getAsBoolean() && !(server.status().raft().isMember() && server.hasJoined())) {
       switch (membership.standingOf(id)) {
         case NEW -> add(status);
         case MEMBER, UNKNOWN -> status.accept("joining the cluster: waiting for its leader");

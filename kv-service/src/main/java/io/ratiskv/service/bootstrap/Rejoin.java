@@ -58,7 +58,7 @@ public final class Rejoin {
   private static final int MAX_REJECTIONS = 3;
 
   /** Each look at the members adds a log entry, which a member that catches up must apply too. */
-  private static final int PAUSES_PER_JOIN = 25;
+  private static final int PAUSES_WHILE_LISTED = 25;
 
   private final ServerConfig config;
   private final boolean automatic;
@@ -68,8 +68,6 @@ public final class Rejoin {
 
   /** The epoch that the data directory is bound to; 0 while that is unknown. */
   private long epoch;
-
-  private boolean wasListed;
 
   private Rejoin(
       ServerConfig config,
@@ -200,7 +198,11 @@ public final class Rejoin {
    * @throws IllegalArgumentException if the id was used before
    */
   public Optional<Path> makeRoom(String id) throws IOException {
-    MemberList members = leader(peers).members();
+    MemberList members =
+        peers
+            .awaitLeader(config, timeout, status)
+            .orElseThrow(() -> cannot("for " + timeout.toSeconds() + " s there was no leader"))
+            .members();
     epoch = members.getEpoch();
     if (members.getRetiredList().contains(id)) {
       throw new IllegalArgumentException(
@@ -219,8 +221,14 @@ public final class Rejoin {
     return aside;
   }
 
+  /** Tells whether the new member has applied the change that adds it. */
+  public interface Applied {
+    boolean get() throws IOException;
+  }
+
   /**
-   * Adds the new member, and returns when it has caught up and is a voter.
+   * Adds the new member, and returns when it has caught up and applied that change. Until then, a
+   * failure of the leader can roll the change back, even if the leader has listed the member.
    *
    * @param self the new member, which must be running
    * @param selfStatus returns the status of the new member, which shows its progress
@@ -228,74 +236,65 @@ public final class Rejoin {
    * @throws MemberDataLostException if the cluster rejects the change, or the member makes no
    *     progress
    */
-  public void join(Member self, Supplier<ServerStatus> selfStatus, BooleanSupplier failed)
+  public void join(
+      Member self, Supplier<ServerStatus> selfStatus, BooleanSupplier failed, Applied applied)
       throws IOException {
+    if (applied.get()) {
+      return;
+    }
     CatchUpTimeout catchUp = new CatchUpTimeout(timeout, selfStatus.get(), System.nanoTime());
+    Duration round = timeout.compareTo(ROUND) < 0 ? timeout : ROUND;
     boolean hasAdvanced = false;
     int rejections = 0;
     while (!failed.getAsBoolean()) {
-      Leader leader = leader(ownCluster());
-      if (ids(leader.members()).contains(self.id())) {
-        if (!wasListed) {
-          LOG.info("{} is now a voting member", self.id());
+      Leader leader = ownCluster().awaitLeader(config, round, status).orElse(null);
+      String obstacle = "it has not received the change that adds it";
+      int pauses = 1;
+      if (leader == null) {
+        obstacle = "there is no leader";
+      } else if (ids(leader.members()).contains(self.id())) {
+        pauses = PAUSES_WHILE_LISTED;
+      } else {
+        try {
+          add(leader, self, hasAdvanced);
+          pauses = PAUSES_WHILE_LISTED;
+        } catch (StatusRuntimeException e) {
+          obstacle = e.getStatus().getDescription();
+          rejections += e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION ? 1 : 0;
         }
-        wasListed = true;
+      }
+      for (; pauses > 0 && !applied.get() && !failed.getAsBoolean(); pauses--) {
+        PeerAdminClient.pause();
+      }
+      if (applied.get()) {
+        LOG.info("{} is now a voting member", self.id());
         return;
       }
-      ClusterMember.Builder member =
-          ClusterMember.newBuilder()
-              .setServer(self.id())
-              .setEndpoint(self.client().toString())
-              .setRaftEndpoint(self.raft().toString());
-      String replaced = replaced(leader.members(), self.id());
-      try {
-        if (!hasAdvanced) {
-          LOG.info("{} is catching up to replace {}", self.id(), replaced);
-        }
-        peers.add(
-            leader,
-            AddMemberRequest.newBuilder().setMember(member).setReplaced(replaced).build(),
-            CALL_TIMEOUT);
-      } catch (StatusRuntimeException e) {
-        String why = e.getStatus().getDescription();
-        rejections += e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION ? 1 : 0;
-        hasAdvanced = catchUp.restartIfAdvanced(selfStatus.get(), System.nanoTime());
-        if (rejections == MAX_REJECTIONS || catchUp.hasExpired(System.nanoTime())) {
-          throw cannot(why);
-        }
-        if (!hasAdvanced) {
-          LOG.warn("{} is not added yet: {}", self.id(), why);
-        }
-        PeerAdminClient.pause();
+      hasAdvanced = catchUp.restartIfAdvanced(selfStatus.get(), System.nanoTime());
+      if (rejections == MAX_REJECTIONS || catchUp.hasExpired(System.nanoTime())) {
+        throw cannot(obstacle);
+      }
+      if (!hasAdvanced) {
+        LOG.warn("{} is not added yet: {}", self.id(), obstacle);
       }
     }
     throw new IOException(self.id() + " stopped before it had copied all data from the cluster");
   }
 
-  /** Tells whether the new member has applied the change that adds it. */
-  public interface Applied {
-    boolean get() throws IOException;
-  }
-
-  /**
-   * Like {@link #join}, but returns only once the new member has applied the change. Until then, a
-   * failure of the leader can roll it back, even if the leader has listed the member.
-   */
-  public void joinUntilApplied(
-      Member self, Supplier<ServerStatus> selfStatus, BooleanSupplier failed, Applied applied)
-      throws IOException {
-    for (int pauses = 0; !applied.get(); pauses++) {
-      if (pauses % PAUSES_PER_JOIN == 0 || failed.getAsBoolean()) {
-        join(self, selfStatus, failed);
-      } else {
-        PeerAdminClient.pause();
-      }
+  private void add(Leader leader, Member self, boolean isQuiet) throws MemberDataLostException {
+    ClusterMember.Builder member =
+        ClusterMember.newBuilder()
+            .setServer(self.id())
+            .setEndpoint(self.client().toString())
+            .setRaftEndpoint(self.raft().toString());
+    String replaced = replaced(leader.members(), self.id());
+    if (!isQuiet) {
+      LOG.info("{} is catching up to replace {}", self.id(), replaced);
     }
-  }
-
-  private Leader leader(PeerAdminClient via) throws IOException {
-    return via.awaitLeader(config, timeout, status)
-        .orElseThrow(() -> cannot("for " + timeout.toSeconds() + " s there was no leader"));
+    peers.add(
+        leader,
+        AddMemberRequest.newBuilder().setMember(member).setReplaced(replaced).build(),
+        CALL_TIMEOUT);
   }
 
   /** Returns the id of the member to replace; empty if an operator has already removed it. */

@@ -128,7 +128,7 @@ class OtherClustersTest {
     AtomicInteger listingsOfJoin = new AtomicInteger();
 
     Rejoin.automatic(config, security, status -> {})
-        .joinUntilApplied(
+        .join(
             config.self(),
             ServerStatus::getDefaultInstance,
             () -> false,
@@ -138,6 +138,29 @@ class OtherClustersTest {
             });
 
     assertThat(listings.get()).isPositive().isEqualTo(listingsOfJoin.get());
+  }
+
+  @Test
+  void aRejoinEndsOnceTheChangeIsAppliedEvenIfTheLeaderIsGone() throws IOException {
+    hasQuorum = false;
+
+    Rejoin.asked(config, security, Duration.ZERO)
+        .join(
+            config.self(), ServerStatus::getDefaultInstance, () -> false, () -> listings.get() > 0);
+
+    assertThat(listings.get()).isPositive();
+  }
+
+  @Test
+  void aListedMemberThatNeverReceivesTheChangeGivesUp() {
+    Rejoin rejoin = Rejoin.asked(config, security, Duration.ZERO);
+
+    assertThatThrownBy(
+            () ->
+                rejoin.join(
+                    config.self(), ServerStatus::getDefaultInstance, () -> false, () -> false))
+        .isInstanceOf(MemberDataLostException.class)
+        .hasMessage("n2 cannot rejoin: it has not received the change that adds it");
   }
 
   @Test

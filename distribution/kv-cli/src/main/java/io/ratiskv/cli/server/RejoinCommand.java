@@ -95,7 +95,8 @@ public final class RejoinCommand implements Callable<Integer> {
       Rejoin rejoin = Rejoin.asked(old, security, timeout);
       rejoin.makeRoom(config.id()).ifPresent(aside -> shell.say("its data was moved to " + aside));
       server = ServerCommand.start(shell, options, config);
-      rejoin.join(config.self(), server.first().status()::now, () -> false);
+      rejoin.join(
+          config.self(), server.first().status()::now, () -> false, server.first()::hasJoined);
       return server;
     } catch (IllegalArgumentException e) {
       throw new CommandException(

@@ -12,6 +12,9 @@ import io.ratiskv.ratis.server.snapshot.SnapshotRequests;
 import io.ratiskv.statemachine.KvStateMachine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.Parameters;
@@ -20,6 +23,7 @@ import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
@@ -54,6 +58,18 @@ public final class PeerRpcType implements RpcType {
   /** Returns the ports that a server was configured with. */
   public static RaftPorts ports(RaftServer server) {
     return ((Factory) server.getFactory()).ports;
+  }
+
+  /** Returns whether the servers are a quorum. A joint configuration needs two majorities. */
+  static boolean isQuorum(Set<RaftPeerId> servers, RaftConfiguration members) {
+    return isMajority(servers, members.getCurrentPeers())
+        && (members.getPreviousPeers().isEmpty()
+            || isMajority(servers, members.getPreviousPeers()));
+  }
+
+  private static boolean isMajority(Set<RaftPeerId> servers, Collection<RaftPeer> members) {
+    return members.stream().map(RaftPeer::getId).filter(servers::contains).count()
+        > members.size() / 2;
   }
 
   private static final class Factory extends GrpcFactory {
@@ -227,15 +243,13 @@ public final class PeerRpcType implements RpcType {
 
     /** Returns whether a quorum of the members responds to this leader without this follower. */
     private boolean hasOtherQuorum() {
-      RaftConfiguration members = getServer().getRaftConf();
       long timeoutMillis = Timeouts.of(getServer()).election().toMillis();
-      long others =
-          getServer().getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-              .filter(each -> each.getLastRpcElapsedTimeMs() < timeoutMillis)
-              .map(each -> RaftPeerId.valueOf(each.getId().getId()))
-              .filter(id -> !id.equals(getFollowerId()) && members.getPeer(id) != null)
-              .count();
-      return 1 + others > members.getCurrentPeers().size() / 2;
+      Set<RaftPeerId> others = new HashSet<>(Set.of(getServer().getId()));
+      getServer().getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+          .filter(each -> each.getLastRpcElapsedTimeMs() < timeoutMillis)
+          .forEach(each -> others.add(RaftPeerId.valueOf(each.getId().getId())));
+      others.remove(getFollowerId());
+      return isQuorum(others, getServer().getRaftConf());
     }
 
     private boolean isWindowFull() {
