@@ -93,6 +93,16 @@ public final class RatisInternals {
     }
   }
 
+  /** Returns a class that the class of {@code owner} declares. */
+  public static Class<?> nestedClass(Object owner, String name) {
+    try {
+      Class<?> outer = owner.getClass();
+      return Class.forName(outer.getName() + "$" + name, false, outer.getClassLoader());
+    } catch (ClassNotFoundException e) {
+      throw failure(owner, name, e);
+    }
+  }
+
   /** Returns the value of a field of {@code owner} that {@code type} declares. */
   public static @Nullable Object read(Class<?> type, String name, Object owner)
       throws ReflectiveOperationException {

@@ -26,6 +26,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -59,6 +60,7 @@ public final class RaftServers implements AutoCloseable {
     static final TermIndex INSTALLED = TermIndex.valueOf(2, 5);
 
     volatile CountDownLatch disk = new CountDownLatch(0);
+    volatile boolean hasLogFailed;
 
     /** How many more requests of peers do not see an installed snapshot, as during its load. */
     final AtomicInteger hiddenFor = new AtomicInteger();
@@ -81,6 +83,11 @@ public final class RaftServers implements AutoCloseable {
     @Override
     public DataApi data() {
       return truncations;
+    }
+
+    @Override
+    public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
+      hasLogFailed = true;
     }
 
     @Override
@@ -168,6 +175,10 @@ public final class RaftServers implements AutoCloseable {
   /** Stalls a server's log worker in each truncation until the latch is released. */
   public static void stallTruncations(RaftServer.Division server, CountDownLatch disk) {
     ((EmptyStateMachine) server.getStateMachine()).disk = disk;
+  }
+
+  static boolean hasLogFailed(RaftServer.Division server) {
+    return ((EmptyStateMachine) server.getStateMachine()).hasLogFailed;
   }
 
   /** Makes a server act as if it loaded a snapshot until Ratis has asked for it this often. */

@@ -22,7 +22,8 @@ public final class LogWorkarounds implements LogListener {
    * @throws IllegalStateException if the log is not open yet, or a field is not accessible
    */
   public static void attach(RaftServer.Division server) {
-    ((PendingTruncations) server.getStateMachine().data()).attach(server.getRaftLog());
+    ((PendingTruncations) server.getStateMachine().data())
+        .attach(server.getRaftLog(), server.getStateMachine().event());
     if (server.getStateMachine() instanceof KvStateMachine machine) {
       backlog(machine).attach(server);
     }

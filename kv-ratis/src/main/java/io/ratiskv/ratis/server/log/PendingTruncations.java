@@ -7,6 +7,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIndex;
@@ -32,15 +33,18 @@ public class PendingTruncations implements StateMachine.DataApi {
 
   private volatile @Nullable Truncation executed;
 
+  private final AtomicLong executions = new AtomicLong();
+
   private boolean isAttached;
 
   /**
    * Corrects the flush index of the log that reports its truncations to this object. Must be called
    * before the log receives entries from a leader; further calls do nothing.
    *
+   * @param events is told when a {@linkplain FailedTruncations truncation fails}
    * @throws IllegalStateException if the index cannot be replaced; the server must not run then
    */
-  synchronized void attach(RaftLog log) {
+  synchronized void attach(RaftLog log, StateMachine.EventApi events) {
     if (isAttached) {
       return;
     }
@@ -48,6 +52,7 @@ public class PendingTruncations implements StateMachine.DataApi {
       Object logWorker = requireNonNull(RatisInternals.read(log.getClass(), "fileLogWorker", log));
       RatisInternals.<RaftLogIndex>wrap(
           logWorker.getClass(), "flushIndex", logWorker, FlushIndex::new);
+      FailedTruncations.watch(logWorker, executions::get, events);
       isAttached = true;
     } catch (ReflectiveOperationException | RuntimeException e) {
       throw new IllegalStateException(
@@ -82,6 +87,7 @@ public class PendingTruncations implements StateMachine.DataApi {
     public Void get() throws InterruptedException, ExecutionException {
       worker = Thread.currentThread();
       executed = this;
+      executions.incrementAndGet();
       return super.get();
     }
   }
