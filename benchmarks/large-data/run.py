@@ -153,12 +153,14 @@ def compare_writes(clusters, memory, keys):
 
 
 def rejoin(kv, keys):
+    """Replaces a server under load. If that takes too long, the server stays stopped until the next call."""
     kv.ask(f"put 4096 {keys} 100 2000")
     time.sleep(10)
     kv.ask("report")
     time.sleep(20)
-    say(kv.name, "before the rejoin", text(kv.ask("report")))
-    kv.stop(2, how=signal.SIGKILL)
+    say(kv.name, f"before the rejoin, with {len(kv.servers)} servers", text(kv.ask("report")))
+    if 2 in kv.servers:
+        kv.stop(2, how=signal.SIGKILL)
     shutil.rmtree(kv.data(2))
     kv.log(2).unlink()
     begin = time.time()
@@ -169,10 +171,13 @@ def rejoin(kv, keys):
         ("imported", lambda: "imported the snapshot" in kv.log(2).read_text()),
         ("caught up", lambda: kv.is_ready(2) and kv.lag(2) < 1000),
     ]:
-        while not is_done():
+        while not (done := is_done()) and time.time() - begin < 60 * args.rejoin_minutes:
             kv.check_running(2)
             time.sleep(1)
-        say(kv.name, f"{step} after {time.time() - begin:.0f} s", text(kv.ask("report")))
+        say(kv.name, f"{'' if done else 'not '}{step} after {time.time() - begin:.0f} s", text(kv.ask("report")))
+        if not done:
+            kv.stop(2, how=signal.SIGKILL)
+            break
     kv.ask("stop")
     say(kv.name, f"{kv.log(2).read_text().count('imported the snapshot')} snapshot(s)", f"{kv.kills()} memory kills")
 
@@ -246,6 +251,7 @@ parser.add_argument("--seconds", type=float, default=10, help="length of a measu
 parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.25, 2, 6], help="sizes: the data sizes")
 parser.add_argument("--jetcd", type=Path, default=HERE.parent / "stores/peers/etcd/target/lib", help="sizes: jetcd's jars")
 parser.add_argument("--baseline", type=Path, help="hot, heal: another archive to compare with")
+parser.add_argument("--rejoin-minutes", type=float, default=60, help="heal, large: when to give up a rejoin")
 parser.add_argument("--jobs", type=int, default=1_000_000, help="queue: the number of jobs")
 parser.add_argument("--workers", type=int, default=64, help="queue: the number of workers")
 parser.add_argument("--minutes", type=int, default=20, help="large, soak: how long to write")
