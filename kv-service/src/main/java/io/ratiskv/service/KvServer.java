@@ -263,10 +263,17 @@ public final class KvServer implements AutoCloseable {
 
   /**
    * Returns whether this server is an initial member, or has applied the change that adds it. Until
-   * then, a failure of the leader can roll that change back. Reads the data directory.
+   * then, a failure of the leader can roll that change back. A change that arrives with a snapshot
+   * counts at once. Reads the data directory.
    */
   public boolean hasJoined() throws IOException {
-    return directory.incarnation().status() == Incarnation.Status.INITIAL || directory.wasMember();
+    try {
+      return directory.incarnation().status() == Incarnation.Status.INITIAL
+          || directory.wasMember();
+    } catch (DataDirectoryException e) {
+      // A full disk empties the file of members until RaftMetaGuard has restored it.
+      return false;
+    }
   }
 
   /** Returns the source of this server's status, readiness and metrics. */

@@ -29,6 +29,9 @@ record JoiningStarter(ServerConfig config, ServerConfig joining, Membership memb
   private static final Logger LOG = LoggerFactory.getLogger(JoiningStarter.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
+  /** A lookup of the members adds a log entry, which the joining server must apply too. */
+  private static final int POLLS_PER_LOOKUP = 4;
+
   @Override
   public KvServer start(Fatal fatal, Consumer<String> status) throws IOException {
     AtomicBoolean failed = new AtomicBoolean();
@@ -89,18 +92,24 @@ record JoiningStarter(ServerConfig config, ServerConfig joining, Membership memb
       KvServer server, Fatal fatal, BooleanSupplier failed, Consumer<String> status)
       throws InterruptedException, IOException {
     String id = server.status().identity().server();
-    while (!failed.getAsBoolean() && !(server.status().raft().isMember() && server.hasJoined())) {
-      switch (membership.standingOf(id)) {
-        case NEW -> add(status);
-        case MEMBER, UNKNOWN -> status.accept("joining the cluster: waiting for its leader");
-        case REMOVED -> {
-          String message =
-              "it is no longer a member of its cluster, and its id is retired and cannot be reused";
-          fatal.halt(Fatal.Reason.REMOVED, message, new IllegalStateException(message));
+    for (int polls = 0; !failed.getAsBoolean() && !hasJoined(server); polls++) {
+      if (polls % POLLS_PER_LOOKUP == 0) {
+        switch (membership.standingOf(id)) {
+          case NEW -> add(status);
+          case MEMBER, UNKNOWN -> status.accept("joining the cluster: waiting for its leader");
+          case REMOVED -> {
+            String message =
+                "it is no longer a member of its cluster, and its id is retired and cannot be reused";
+            fatal.halt(Fatal.Reason.REMOVED, message, new IllegalStateException(message));
+          }
         }
       }
       Thread.sleep(POLL_INTERVAL.toMillis());
     }
+  }
+
+  private static boolean hasJoined(KvServer server) throws IOException {
+    return server.status().raft().isMember() && server.hasJoined();
   }
 
   private void add(Consumer<String> status) {

@@ -9,9 +9,10 @@ import java.nio.file.Path;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.Test;
 
-/** Tests a follower whose file system fails while a new leader replaces the entries from 2 on. */
+/** Tests a follower whose file system fails while it truncates its log. */
 class FailedTruncationTest extends ScriptedLeader {
   @Test
   void theLogFailsAndGetsNoFurtherSegment() throws Exception {
@@ -24,6 +25,18 @@ class FailedTruncationTest extends ScriptedLeader {
     n1.getRaftServer().close();
     assertThat(segment(n1, 2)).doesNotExist();
     assertThat(n1.getRaftLog().getFlushIndex()).isEqualTo(1);
+  }
+
+  @Test
+  void noSnapshotIsInstalledBesideTheEntriesThatItContradicts() throws Exception {
+    start(true);
+    RaftServer.Division n1 = appendToABrokenSegment();
+
+    var unused = install(true);
+
+    assertThat(reply()).isEqualTo(Status.Code.INTERNAL);
+    assertThat(RaftServers.hasLogFailed(n1)).isTrue();
+    assertThat(n1.getRaftLog().getSnapshotIndex()).isEqualTo(-1);
   }
 
   @Test
@@ -47,14 +60,20 @@ class FailedTruncationTest extends ScriptedLeader {
     assertThat(RaftServers.hasLogFailed(n1)).isFalse();
   }
 
+  /** Replaces the entries from 2 on, as a new leader does. */
   private RaftServer.Division failToTruncate() throws Exception {
+    RaftServer.Division n1 = appendToABrokenSegment();
+    send(entries(2, 2, 1).setPreviousLog(TermIndex.valueOf(1, 1).toProto()));
+    return n1;
+  }
+
+  private RaftServer.Division appendToABrokenSegment() throws Exception {
     RaftServer.Division n1 = servers.division(servers.running().get(0));
-    append(1, 5);
+    append(1, 8);
     assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
     // Permissions would not stop root.
     Files.delete(segment(n1, 0));
     Files.createDirectory(segment(n1, 0));
-    send(entries(2, 2, 1).setPreviousLog(TermIndex.valueOf(1, 1).toProto()));
     return n1;
   }
 

@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server.snapshot;
 
 import io.ratiskv.ratis.server.election.Elections;
 import io.ratiskv.ratis.server.log.ApplyingThread;
+import io.ratiskv.ratis.server.log.FailedTruncations;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.DurableFiles;
@@ -116,6 +117,8 @@ public final class SnapshotInstaller {
 
   /** Removes the entries from an index on, which contradict a committed entry. */
   private static void truncate(long index, RaftServer.Division server) throws IOException {
+    // A snapshot can arrive before the server has finished starting.
+    LogWorkarounds.attach(server);
     CompletableFuture<Long> truncated = server.getRaftLog().truncate(index);
     if (server.getStateMachine() instanceof KvStateMachine machine) {
       LogWorkarounds.backlog(machine).truncate(index);
@@ -125,6 +128,7 @@ public final class SnapshotInstaller {
       pause(server);
     }
     IOUtils.getFromFuture(truncated, () -> "the truncation of the log");
+    FailedTruncations.checkRunning(server.getRaftLog());
   }
 
   /**
