@@ -18,6 +18,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Membership changes neither split a cluster nor leave a live majority without a leader. */
 @Slow
@@ -103,8 +105,10 @@ class MembershipIT extends RejoiningServers {
     }
   }
 
-  @Test
-  void aServerThatStartsWithItsFormerDiskBeforeTheOthersRejoins() throws IOException {
+  @ParameterizedTest(name = "Ratis can shut it down: {0}")
+  @ValueSource(booleans = {true, false})
+  void aServerThatStartsWithItsFormerDiskBeforeTheOthersRejoins(boolean isShutDownByRatis)
+      throws IOException {
     startCluster(3);
     Member replaced = members.get(0);
     kill(replaced);
@@ -116,8 +120,10 @@ class MembershipIT extends RejoiningServers {
     KvProcesses.delete(data(replaced));
     Files.move(formerDisk, data(replaced));
 
-    // Block Ratis's own shutdown request, which would not arrive if the others had new ids too.
-    cutOff.add(replaced.id());
+    // Ratis's own shutdown request would not arrive if the others had new ids too.
+    if (!isShutDownByRatis) {
+      cutOff.add(replaced.id());
+    }
     start(replaced);
     startAll(members.subList(1, 3));
     assertThat(awaitHalt(replaced)).isEqualTo(Fatal.Reason.MEMBERSHIP_CONFLICT);

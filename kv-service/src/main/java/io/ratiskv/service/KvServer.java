@@ -238,7 +238,7 @@ public final class KvServer implements AutoCloseable {
               config.limits(),
               context.security(),
               gate,
-              raft.fatal(),
+              membership::haltWithCause,
               raft::checkFiles);
       service.start();
       if (context.http() != null) {

@@ -90,7 +90,7 @@ public final class KvService implements AutoCloseable {
   private final ScheduledExecutorService checkExecutor =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-checks"));
 
-  /** Whether this server has been a member since it started. Confined to the checks' thread. */
+  /** Whether this server has been a member since it started. Only the checks use it then. */
   private boolean wasMember;
 
   /**
@@ -226,6 +226,8 @@ public final class KvService implements AutoCloseable {
     committer.dataLimit().update(disk.sizes().isLow());
     committer.start(fatal);
     defaultLimit.start();
+    // The server may be removed before the first check.
+    wasMember = raft.isMember();
     var unused =
         checkExecutor.scheduleWithFixedDelay(
             this::check, PERIOD.toMillis(), PERIOD.toMillis(), TimeUnit.MILLISECONDS);

@@ -54,6 +54,8 @@ public final class MembershipWatch implements Closeable {
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-membership"));
 
+  private volatile boolean isStarted;
+
   // Confined to the watch's thread.
   private int leaderlessChecks;
   private int checksUntilClaim;
@@ -105,8 +107,25 @@ public final class MembershipWatch implements Closeable {
   }
 
   public void start() {
+    isStarted = true;
     var unused =
         thread.scheduleWithFixedDelay(this::check, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Halts the server, with a more specific reason if there is one. Ratis also shuts down a server
+   * that missed its own removal or replacement, and no restart would help that server. After such a
+   * shutdown, this method therefore blocks while it asks the leader. Thread-safe.
+   */
+  public void haltWithCause(Fatal.Reason reason, String message, Throwable cause) {
+    try {
+      if (reason == Fatal.Reason.DIVISION_CLOSED && isStarted && haltIfFormerMember()) {
+        return;
+      }
+    } catch (IOException | RuntimeException e) {
+      cause.addSuppressed(e);
+    }
+    server.fatal().halt(reason, message, cause);
   }
 
   private void check() {
@@ -116,7 +135,7 @@ public final class MembershipWatch implements Closeable {
       leaderlessChecks = raft.leader() == null && raft.isMember() ? leaderlessChecks + 1 : 0;
       if (leaderlessChecks == LEADERLESS_CHECKS) {
         leaderlessChecks = 0;
-        checkStillMember();
+        haltIfFormerMember();
       }
     } catch (IOException | RuntimeException e) {
       if (!thread.isShutdown() && raft.terminalState().isEmpty()) {
@@ -171,8 +190,10 @@ public final class MembershipWatch implements Closeable {
   /**
    * Halts this server if the leader no longer lists it. Ratis notifies a former member only if that
    * member contacts the leader under an id that the leader knows.
+   *
+   * @return whether it halted the server
    */
-  private void checkStillMember() throws IOException {
+  private boolean haltIfFormerMember() throws IOException {
     MemberList list =
         peers
             .of(new ClusterIdentity(config.cluster(), directory.incarnation().epoch()))
@@ -180,17 +201,21 @@ public final class MembershipWatch implements Closeable {
             .map(PeerAdminClient.Leader::members)
             .orElse(null);
     if (list == null || thread.isShutdown()) {
-      return;
+      return false;
     }
     List<String> ids = list.getMembersList().stream().map(ClusterMember::getServer).toList();
     if (ids.contains(raft.id())) {
-      return;
+      return false;
     }
     if (ids.stream().anyMatch(id -> Incarnation.isOf(id, config.id()))) {
       halt(DataDirectory.Block.REPLACED, Rejoin.staleData(raft.id(), ids));
-    } else if (list.getRetiredList().stream().anyMatch(id -> Incarnation.isOf(raft.id(), id))) {
-      halt(Fatal.Reason.REMOVED, "it is no longer a member of its cluster");
+      return true;
     }
+    if (list.getRetiredList().stream().anyMatch(id -> Incarnation.isOf(raft.id(), id))) {
+      halt(Fatal.Reason.REMOVED, "it is no longer a member of its cluster");
+      return true;
+    }
+    return false;
   }
 
   private void halt(DataDirectory.Block block, String message) {
