@@ -3,6 +3,7 @@ package io.ratiskv.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.it.process.KvProcesses;
 import io.ratiskv.service.KvServer;
@@ -105,12 +106,13 @@ class MembershipIT extends RejoiningServers {
     }
   }
 
-  @ParameterizedTest(name = "Ratis can shut it down: {0}")
+  @ParameterizedTest(name = "its vote requests reach the leader: {0}")
   @ValueSource(booleans = {true, false})
-  void aServerThatStartsWithItsFormerDiskBeforeTheOthersRejoins(boolean isShutDownByRatis)
+  void aServerThatStartsWithItsFormerDiskBeforeTheOthersRejoins(boolean reachesLeader)
       throws IOException {
     startCluster(3);
     Member replaced = members.get(0);
+    takeSnapshot(replaced);
     kill(replaced);
     Path formerDisk = Files.move(data(replaced), folder.resolve("former"));
     start(replaced);
@@ -120,8 +122,8 @@ class MembershipIT extends RejoiningServers {
     KvProcesses.delete(data(replaced));
     Files.move(formerDisk, data(replaced));
 
-    // Ratis's own shutdown request would not arrive if the others had new ids too.
-    if (!isShutDownByRatis) {
+    // They would not reach it if the others had new ids too.
+    if (!reachesLeader) {
       cutOff.add(replaced.id());
     }
     start(replaced);
@@ -132,6 +134,32 @@ class MembershipIT extends RejoiningServers {
     start(replaced);
     assertThat(data(replaced).resolve("damaged-n1")).isDirectory();
     assertThat(ids()).hasSize(3).doesNotContain("n1");
+  }
+
+  @Test
+  void aServerThatWasRemovedWhileItWasDownLearnsThatFromMembersThatItsSettingsDoNotList()
+      throws IOException {
+    startCluster(1);
+    Member first = members.get(0);
+    add("n2");
+    add("n3");
+    takeSnapshot(first);
+    kill(first);
+    askLeader((admin, leader) -> admin.removeMember(leader, first.id()));
+
+    running.put(first.id(), open(first, List.of(first), data(first)));
+
+    assertThat(awaitHalt(first)).isEqualTo(Fatal.Reason.REMOVED);
+  }
+
+  /** After a restart, only a snapshot tells Ratis that the server was a member. */
+  private void takeSnapshot(Member server) {
+    try (KvClient client = client();
+        KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT)) {
+      client.put("before", "the snapshot");
+      Eventually.until(
+          server.id() + " has a snapshot", () -> admin.snapshot(server.client().toString()) > 0);
+    }
   }
 
   /** Waits for a server's fatal error, then kills the server as its process would exit. */

@@ -238,7 +238,7 @@ public final class KvServer implements AutoCloseable {
               config.limits(),
               context.security(),
               gate,
-              membership::haltWithCause,
+              raft.fatal(),
               raft::checkFiles);
       service.start();
       if (context.http() != null) {

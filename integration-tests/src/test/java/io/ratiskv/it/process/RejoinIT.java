@@ -168,19 +168,6 @@ class RejoinIT {
     assertThat(removed.lastOutput()).contains("is no longer a member of its cluster");
   }
 
-  @Test
-  void aServerThatWasRemovedWhileItWasDownExitsLikeAnyRemovedServer() throws IOException {
-    ServerProcess removed = servers.follower();
-    removed.kill();
-    KvProgram.Result result = member(servers.leader(), "remove", removed.id());
-    assertThat(result.exitCode()).as(result.output()).isZero();
-
-    servers.start(removed, 0);
-
-    assertThat(removed.awaitEnd(Eventually.TIMEOUT)).isZero();
-    assertThat(removed.lastOutput()).contains("is no longer a member of its cluster");
-  }
-
   /** Starts a server with {@code --join}, and asserts that it refuses to start. */
   private void join(ServerProcess server) throws IOException {
     List<String> command = servers.serverCommand(server, server.data());

@@ -17,7 +17,9 @@ import io.ratiskv.statemachine.Fatal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -53,8 +55,6 @@ public final class MembershipWatch implements Closeable {
 
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-membership"));
-
-  private volatile boolean isStarted;
 
   // Confined to the watch's thread.
   private int leaderlessChecks;
@@ -107,25 +107,8 @@ public final class MembershipWatch implements Closeable {
   }
 
   public void start() {
-    isStarted = true;
     var unused =
         thread.scheduleWithFixedDelay(this::check, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
-  }
-
-  /**
-   * Halts the server, with a more specific reason if there is one. Ratis also shuts down a server
-   * that missed its own removal or replacement, and no restart would help that server. After such a
-   * shutdown, this method therefore blocks while it asks the leader. Thread-safe.
-   */
-  public void haltWithCause(Fatal.Reason reason, String message, Throwable cause) {
-    try {
-      if (reason == Fatal.Reason.DIVISION_CLOSED && isStarted && haltIfFormerMember()) {
-        return;
-      }
-    } catch (IOException | RuntimeException e) {
-      cause.addSuppressed(e);
-    }
-    server.fatal().halt(reason, message, cause);
   }
 
   private void check() {
@@ -135,7 +118,7 @@ public final class MembershipWatch implements Closeable {
       leaderlessChecks = raft.leader() == null && raft.isMember() ? leaderlessChecks + 1 : 0;
       if (leaderlessChecks == LEADERLESS_CHECKS) {
         leaderlessChecks = 0;
-        haltIfFormerMember();
+        checkStillMember();
       }
     } catch (IOException | RuntimeException e) {
       if (!thread.isShutdown() && raft.terminalState().isEmpty()) {
@@ -188,34 +171,30 @@ public final class MembershipWatch implements Closeable {
   }
 
   /**
-   * Halts this server if the leader no longer lists it. Ratis notifies a former member only if that
-   * member contacts the leader under an id that the leader knows.
-   *
-   * @return whether it halted the server
+   * Halts this server if the leader no longer lists it. Ratis does not stop a server that missed
+   * its removal or replacement.
    */
-  private boolean haltIfFormerMember() throws IOException {
+  private void checkStillMember() throws IOException {
+    Map<String, String> others = new HashMap<>(raft.endpoints());
+    others.remove(raft.id());
     MemberList list =
         peers
             .of(new ClusterIdentity(config.cluster(), directory.incarnation().epoch()))
-            .awaitLeader(config, Duration.ZERO, status -> {})
+            .findLeader(config, others.values())
             .map(PeerAdminClient.Leader::members)
             .orElse(null);
     if (list == null || thread.isShutdown()) {
-      return false;
+      return;
     }
     List<String> ids = list.getMembersList().stream().map(ClusterMember::getServer).toList();
     if (ids.contains(raft.id())) {
-      return false;
+      return;
     }
     if (ids.stream().anyMatch(id -> Incarnation.isOf(id, config.id()))) {
       halt(DataDirectory.Block.REPLACED, Rejoin.staleData(raft.id(), ids));
-      return true;
-    }
-    if (list.getRetiredList().stream().anyMatch(id -> Incarnation.isOf(raft.id(), id))) {
+    } else if (list.getRetiredList().stream().anyMatch(id -> Incarnation.isOf(raft.id(), id))) {
       halt(Fatal.Reason.REMOVED, "it is no longer a member of its cluster");
-      return true;
     }
-    return false;
   }
 
   private void halt(DataDirectory.Block block, String message) {

@@ -18,6 +18,7 @@ import io.ratiskv.service.security.Credentials;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -169,7 +170,7 @@ public final class PeerAdminClient {
     Waiting waiting = new Waiting(status);
     while (true) {
       Map<String, String> failures = new LinkedHashMap<>();
-      Leader leader = leader(config, failures);
+      Leader leader = leader(config, List.of(), failures);
       if (leader != null || System.nanoTime() - start > timeout.toNanos()) {
         return Optional.ofNullable(leader);
       }
@@ -179,9 +180,14 @@ public final class PeerAdminClient {
     }
   }
 
+  /** Looks for the leader once, through the configured members and these client endpoints. */
+  Optional<Leader> findLeader(ServerConfig config, Collection<String> known) {
+    return Optional.ofNullable(leader(config, known, new LinkedHashMap<>()));
+  }
+
   /** Returns the leader, or null if none responds within a second. */
   @Nullable Leader presentLeader(ServerConfig config) {
-    return CompletableFuture.supplyAsync(() -> leader(config, new LinkedHashMap<>()))
+    return CompletableFuture.supplyAsync(() -> leader(config, List.of(), new LinkedHashMap<>()))
         .completeOnTimeout(null, 1, TimeUnit.SECONDS)
         .join();
   }
@@ -196,13 +202,17 @@ public final class PeerAdminClient {
   }
 
   /** Returns the leader, or null. Adds the reason for each failed endpoint to {@code failures}. */
-  private @Nullable Leader leader(ServerConfig config, Map<String, String> failures) {
+  private @Nullable Leader leader(
+      ServerConfig config, Collection<String> known, Map<String, String> failures) {
     // Maps each candidate to the cluster epoch that it must have; 0 for any. A leader address that
     // a peer reports may belong to a different cluster when it is resolved on this host.
     Map<String, Long> endpoints = new LinkedHashMap<>();
     config.members().stream()
         .filter(member -> !member.id().equals(config.id()))
         .forEach(member -> endpoints.put(member.client().toString(), cluster.epoch()));
+    known.stream()
+        .filter(each -> !each.isEmpty())
+        .forEach(each -> endpoints.put(each, cluster.epoch()));
     for (String endpoint : Set.copyOf(endpoints.keySet())) {
       try {
         ServerStatus status = status(endpoint);

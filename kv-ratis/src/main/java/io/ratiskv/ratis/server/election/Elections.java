@@ -69,21 +69,29 @@ public final class Elections implements Timekeeper {
   }
 
   /**
-   * Makes a candidate a follower again if it is still joining, and returns whether it is. Ratis
-   * would stop it like a removed server, if the entry that adds it is late or was replaced.
+   * Makes a candidate a follower again, unless its own log shows its removal. Ratis would also stop
+   * a joining server whose entry is late or was replaced, and a server that missed its removal or
+   * replacement. The latter must run until it has asked the leader which of the two happened.
+   *
+   * @return whether the server keeps running
    */
-  private boolean stepsDownAsJoiner(Object election) {
+  private boolean stepsDown(Object election) {
     synchronized (server) {
-      if (wasMember()) {
+      if (wasMember() && !isMember()) {
         return false;
       }
       if (election.equals(running.get())) {
         long term = server.getInfo().getCurrentTerm();
         RatisInternals.call(
-            server, "changeToFollowerAndPersistMetadata", term, false, "not added yet");
+            server, "changeToFollowerAndPersistMetadata", term, false, "not listed by the leader");
       }
       return true;
     }
+  }
+
+  private boolean isMember() {
+    return server.getRaftConf().getCurrentPeers().stream()
+        .anyMatch(peer -> peer.getId().equals(server.getId()));
   }
 
   /** Returns whether a committed configuration that Ratis has seen since its start lists it. */
@@ -124,7 +132,7 @@ public final class Elections implements Timekeeper {
   }
 
   private @Nullable Object step(Object election, Call call) throws Throwable {
-    if (call.name().equals("shutdown") && stepsDownAsJoiner(election)) {
+    if (call.name().equals("shutdown") && stepsDown(election)) {
       return null;
     }
     if (!STEPS.contains(call.name())) {
