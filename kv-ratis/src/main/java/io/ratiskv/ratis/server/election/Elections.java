@@ -9,6 +9,8 @@ import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes each step of a candidate atomic with the check that its election still runs.
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * starts the election's timer. So this class takes the place of that timer. Thread-safe.
  */
 public final class Elections implements Timekeeper {
+  private static final Logger LOG = LoggerFactory.getLogger(Elections.class);
   private static final String TIMER = "electionTime";
   private static final String WIN = "changeToLeader";
 
@@ -33,6 +36,9 @@ public final class Elections implements Timekeeper {
 
   /** Ratis's running election. It changes only under the server's lock, or when that closes. */
   private final AtomicReference<?> running;
+
+  /** Guarded by the server's lock. */
+  private boolean hasWarned;
 
   private Elections(RaftServer.Division server, Timekeeper timer) {
     this.server = server;
@@ -79,6 +85,13 @@ public final class Elections implements Timekeeper {
     synchronized (server) {
       if (wasMember() && !isMember()) {
         return false;
+      }
+      if (wasMember() && !hasWarned) {
+        hasWarned = true;
+        LOG.warn(
+            "The leader does not list {} as a member. It stops once it has confirmed that on the"
+                + " leader's client port",
+            server.getId());
       }
       if (election.equals(running.get())) {
         long term = server.getInfo().getCurrentTerm();
