@@ -71,8 +71,8 @@ class PublicApiTest {
     options.setAccessModifier(AccessModifier.PROTECTED);
     options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true);
     List<JApiCmpArchive> old =
-        Stream.of("ratis-kv.jar", "integrations.jar")
-            .map(name -> new JApiCmpArchive(release.file(name).toFile(), release.toString()))
+        Stream.of(release.jar("ratis-kv.jar"), release.jar("integrations.jar"))
+            .map(jar -> new JApiCmpArchive(jar.toFile(), release.toString()))
             .toList();
 
     List<JApiClass> types =

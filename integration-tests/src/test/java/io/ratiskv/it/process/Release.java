@@ -1,5 +1,7 @@
 package io.ratiskv.it.process;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +19,8 @@ public enum Release {
   V0_1_0("0.1.0", 2),
   V0_2_0("0.2.0", 3),
   V0_3_0("0.3.0", 4),
-  V0_4_0("0.4.0", 5);
+  V0_4_0("0.4.0", 5),
+  V0_5_0("0.5.0", 5);
 
   /** The cluster name in the releases' data directories. The server id is n1. */
   static final String CLUSTER = "kept";
@@ -36,6 +39,34 @@ public enum Release {
 
   public Path file(String name) {
     return RELEASES.resolve(version).resolve(name);
+  }
+
+  /**
+   * Returns {@code ratis-kv.jar} or {@code integrations.jar}. If only the release's commit was
+   * recorded, {@code releases/build} builds it once; a checkout without that commit skips the test.
+   */
+  public Path jar(String name) throws IOException {
+    if (Files.exists(file(name))) {
+      return file(name);
+    }
+    String commit = Files.readString(file("commit")).strip();
+    assumeTrue(
+        Shell.succeeds("git", "cat-file", "-e", commit),
+        "this checkout lacks the commit of release " + version);
+    String printed =
+        Shell.run(RELEASES.resolve("build").toString(), commit, maven(), localRepository()).strip();
+    return Path.of(printed.substring(printed.lastIndexOf('\n') + 1), name);
+  }
+
+  private static String maven() {
+    String home = System.getProperty("maven.home");
+    return home == null ? "mvn" : Path.of(home, "bin", "mvn").toString();
+  }
+
+  private static String localRepository() {
+    return "-Dmaven.repo.local="
+        + System.getProperty(
+            "localRepository", System.getProperty("user.home") + "/.m2/repository");
   }
 
   /** Returns the deliberate differences from this release that start with the prefix. */
@@ -61,22 +92,19 @@ public enum Release {
     Path libraries = Path.of("target", "releases", version).toAbsolutePath();
     Path done = libraries.resolveSibling(version + ".done");
     if (!Files.exists(done)) {
-      String home = System.getProperty("maven.home");
       Shell.run(
-          home == null ? "mvn" : Path.of(home, "bin", "mvn").toString(),
+          maven(),
           "-q",
           "-B",
           "-f",
           file("libraries.pom").toString(),
-          "-Dmaven.repo.local="
-              + System.getProperty(
-                  "localRepository", System.getProperty("user.home") + "/.m2/repository"),
+          localRepository(),
           "-DoutputDirectory=" + libraries,
           "dependency:copy-dependencies");
       Files.createFile(done);
     }
     try (Stream<Path> jars = Files.list(libraries)) {
-      return Stream.concat(Stream.of(file("ratis-kv.jar")), jars)
+      return Stream.concat(Stream.of(jar("ratis-kv.jar")), jars)
           .map(Path::toString)
           .collect(Collectors.joining(File.pathSeparator));
     }
