@@ -162,13 +162,6 @@ class MembershipIT extends RejoiningServers {
     }
   }
 
-  /** Waits for a server's fatal error, then kills the server as its process would exit. */
-  private Fatal.Reason awaitHalt(Member server) throws IOException {
-    Eventually.until(server.id() + " halts", () -> halted.containsKey(server.id()));
-    kill(server);
-    return halted.remove(server.id());
-  }
-
   /** Starts a server with the check that tests usually skip. */
   private static KvServer withFormerClusterCheck(Start<KvServer> start) throws IOException {
     System.setProperty(TestHooks.SKIP_FORMER_CLUSTER_CHECK, "false");

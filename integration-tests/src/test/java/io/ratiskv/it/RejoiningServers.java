@@ -108,7 +108,7 @@ abstract class RejoiningServers {
     return added;
   }
 
-  private KvServer open(Member server, ServerConfig config) throws IOException {
+  KvServer open(Member server, ServerConfig config) throws IOException {
     return KvServer.start(
         config,
         (reason, message, cause) -> {
@@ -122,6 +122,17 @@ abstract class RejoiningServers {
 
   void kill(Member server) throws IOException {
     running.remove(server.id()).kill();
+  }
+
+  /** Waits for a server's fatal error, then kills the server as its process would exit. */
+  Fatal.Reason awaitHalt(Member server) throws IOException {
+    Eventually.until(server.id() + " halts", () -> halted.containsKey(server.id()));
+    kill(server);
+    return halted.remove(server.id());
+  }
+
+  ServerConfig.Builder config(Member server) {
+    return ServerConfig.builder(CLUSTER, server.id(), members, data(server));
   }
 
   Path data(Member server) {

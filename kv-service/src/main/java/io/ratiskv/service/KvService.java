@@ -90,9 +90,6 @@ public final class KvService implements AutoCloseable {
   private final ScheduledExecutorService checkExecutor =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-checks"));
 
-  /** Whether this server has been a member since it started. Only the checks use it then. */
-  private boolean wasMember;
-
   /**
    * Creates a service that accepts no requests until {@link #start}.
    *
@@ -187,6 +184,7 @@ public final class KvService implements AutoCloseable {
 
     checks =
         List.of(
+            raft::checkElectionTimer,
             health::check,
             sessions::check,
             snapshots::check,
@@ -226,8 +224,6 @@ public final class KvService implements AutoCloseable {
     committer.dataLimit().update(disk.sizes().isLow());
     committer.start(fatal);
     defaultLimit.start();
-    // The server may be removed before the first check.
-    wasMember = raft.isMember();
     var unused =
         checkExecutor.scheduleWithFixedDelay(
             this::check, PERIOD.toMillis(), PERIOD.toMillis(), TimeUnit.MILLISECONDS);
@@ -240,7 +236,6 @@ public final class KvService implements AutoCloseable {
             new IllegalStateException("the state of the Ratis server is " + raft.terminalState()));
         return;
       }
-      wasMember |= raft.isMember();
       checks.forEach(Runnable::run);
     } catch (RuntimeException e) {
       // An uncaught exception would cancel the periodic task. If Ratis has closed its log
@@ -253,23 +248,17 @@ public final class KvService implements AutoCloseable {
 
   /**
    * Reports a fatal error because Ratis has closed its division. Ratis does so without notification
-   * after some faults, or a few seconds after the server was removed from its cluster. The process
-   * would otherwise keep running without serving any client.
+   * after some faults. The process would otherwise keep running without serving any client.
    */
   private void reportTermination(Exception cause) {
     checkExecutor.shutdown();
-    // A removed follower often sees only the joint configuration, which still includes it.
-    if (wasMember && !raft.isMember()) {
-      fatal.halt(Fatal.Reason.REMOVED, "it is no longer a member of its cluster", cause);
-    } else {
-      fatal.halt(
-          Fatal.Reason.DIVISION_CLOSED,
-          "Ratis has shut down ("
-              + cause.getMessage()
-              + "), for example after a process pause of"
-              + " over a minute. The logger org.apache.ratis reports the cause",
-          cause);
-    }
+    fatal.halt(
+        Fatal.Reason.DIVISION_CLOSED,
+        "Ratis has shut down ("
+            + cause.getMessage()
+            + "), for example after a process pause of"
+            + " over a minute. The logger org.apache.ratis reports the cause",
+        cause);
   }
 
   /** Returns the source of this server's status, readiness and metrics. */

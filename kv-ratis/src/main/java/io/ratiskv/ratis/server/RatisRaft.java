@@ -7,6 +7,7 @@ import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.Lifecycle;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.Raft;
+import io.ratiskv.ratis.server.election.Standing;
 import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.EngineStatus;
 import io.ratiskv.statemachine.EntryMessage;
@@ -146,10 +147,24 @@ public final class RatisRaft implements Raft {
 
   /** Returns the members, sorted by id. */
   public List<Peer> members() {
-    return division.getRaftConf().getCurrentPeers().stream()
+    return members(division.getRaftConf());
+  }
+
+  private static List<Peer> members(RaftConfiguration configuration) {
+    return configuration.getCurrentPeers().stream()
         .map(Peer::of)
         .sorted(Comparator.comparing(Peer::id))
         .toList();
+  }
+
+  /** Returns the members like {@link #members()}; empty until the latest change is committed. */
+  public Optional<List<Peer>> committedMembers() {
+    // Read first, because an entry that is not committed yet can be replaced.
+    long committed = division.getRaftLog().getLastCommittedIndex();
+    RaftConfiguration latest = division.getRaftConf();
+    return latest.getLogEntryIndex() <= committed && latest.getPreviousPeers().isEmpty()
+        ? Optional.of(members(latest))
+        : Optional.empty();
   }
 
   /**
@@ -158,8 +173,7 @@ public final class RatisRaft implements Raft {
    */
   public boolean isMembershipChanging() {
     RaftConfiguration members = division.getRaftConf();
-    return members.getLogEntryIndex() > division.getRaftLog().getLastCommittedIndex()
-        || !members.getPreviousPeers().isEmpty()
+    return committedMembers().isEmpty()
         || followers().stream()
             .map(follower -> RaftPeerId.valueOf(follower.getId().getId()))
             .anyMatch(id -> members.getPeer(id) == null);
@@ -233,15 +247,21 @@ public final class RatisRaft implements Raft {
    * both configurations count.
    */
   boolean votes() {
-    RaftConfiguration members = division.getRaftConf();
-    return isMember()
-        && (members.getPreviousPeers().isEmpty()
-            || members.getPreviousPeers().stream().anyMatch(this::isSelf));
+    return Standing.in(division.getRaftConf(), division.getId()).serves();
   }
 
   /** Returns whether this server is in the latest configuration. */
   public boolean isMember() {
-    return division.getRaftConf().getCurrentPeers().stream().anyMatch(this::isSelf);
+    return Standing.in(division.getRaftConf(), division.getId()).stays();
+  }
+
+  public Standing standing() {
+    return Standing.of(division);
+  }
+
+  /** Lets this server start elections if its standing requires that. Call it periodically. */
+  public void checkElectionTimer() {
+    Standing.checkElectionTimer(division);
   }
 
   private boolean isSelf(RaftPeer peer) {

@@ -3,6 +3,8 @@ package io.ratiskv.ratis.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.ratis.RatisInternals;
+import io.ratiskv.ratis.server.election.Standing;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.time.Duration;
@@ -293,6 +295,43 @@ class RaftRulesTest extends ScriptedLeader {
   }
 
   @Test
+  void aJoiningServerVotesOnceInATermAsSoonAsItHasALog() throws Exception {
+    startAsJoiner(true);
+    assertThat(votesFor("n3", 1, 5)).as("without a log").isFalse();
+    appendAndAwait(entries(1, 0, 2).setInitializing(true));
+
+    assertThat(votesFor("n3", 2, 0)).as("for a shorter log").isFalse();
+    assertThat(votesFor("n3", 2, 1)).isTrue();
+    assertThat(votesFor("n2", 2, 1)).as("for a second candidate").isFalse();
+
+    assertThat(n1().getRaftLog().loadMetadata().getVotedFor()).hasToString("n3");
+    send(entries(1, 2, 1));
+    assertThat(reply()).isEqualTo(AppendResult.NOT_LEADER);
+  }
+
+  @Test
+  void aLeaderThatHasCommittedItsRemovalStepsDownInsteadOfClosingUnderItsLock() throws Exception {
+    start(true, 3);
+    LogEntryProto.Builder removal = LogEntryProto.newBuilder().setTerm(1).setIndex(1);
+    for (RaftPeer peer : n1().getGroup().getPeers()) {
+      removal.getConfigurationEntryBuilder().addOldPeers(peer.getRaftPeerProto());
+      if (!peer.getId().equals(n1().getId())) {
+        removal.getConfigurationEntryBuilder().addPeers(peer.getRaftPeerProto());
+      }
+    }
+    appendAndAwait(entries(1, 0, 1).addEntries(removal));
+    assertThat(Standing.of(n1())).isEqualTo(Standing.OLD_HALF);
+
+    RatisInternals.call(n1(), "changeToCandidate", false);
+
+    // Before it closes, Ratis sleeps for an election timeout, which here is ten minutes.
+    awaitThreadIn("checkAndUpdateConfiguration", "sleep").interrupt();
+    await().until(n1().getInfo()::isFollower);
+    assertThat(Standing.of(n1())).isEqualTo(Standing.REMOVED);
+    assertThat(n1().getInfo().isAlive()).isTrue();
+  }
+
+  @Test
   void aJoiningServerKeepsRunningIfASnapshotReplacesTheEntryThatAddsIt() throws Exception {
     startAsJoiner(true);
     appendAndAwait(entries(1, 0, 1).addEntries(members(1, "n1", "n2").setTerm(1)));
@@ -317,6 +356,10 @@ class RaftRulesTest extends ScriptedLeader {
 
   /** Waits until n1's election thread waits for its votes, and returns it. */
   private Thread awaitElectionThread() throws IOException {
+    return awaitThreadIn("waitForResults", "poll");
+  }
+
+  private Thread awaitThreadIn(String caller, String callee) throws IOException {
     String name = n1().getMemberId().toString();
     return await()
         .until(
@@ -325,8 +368,8 @@ class RaftRulesTest extends ScriptedLeader {
                     .filter(
                         thread ->
                             thread.getName().startsWith(name)
-                                && isIn(thread, "waitForResults")
-                                && isIn(thread, "poll"))
+                                && isIn(thread, caller)
+                                && isIn(thread, callee))
                     .findAny(),
             Optional::isPresent)
         .orElseThrow();

@@ -157,7 +157,7 @@ public abstract class ScriptedLeader {
   }
 
   /** Returns a request with entries of one term, which follow an entry of that term, if any. */
-  static AppendEntriesRequestProto.Builder entries(long term, int first, int count) {
+  public static AppendEntriesRequestProto.Builder entries(long term, int first, int count) {
     AppendEntriesRequestProto.Builder request =
         AppendEntriesRequestProto.newBuilder().setLeaderTerm(term).setLeaderCommit(-1);
     if (first > 0) {

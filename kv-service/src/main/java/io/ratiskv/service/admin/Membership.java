@@ -16,12 +16,14 @@ import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.statemachine.core.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
@@ -39,15 +41,35 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
 
   /** Returns the current members. The read is linearizable. */
   CompletableFuture<MemberList> list() {
-    return parameters.current().thenApply(this::list);
+    return withMembers(
+        (members, configured) -> CompletableFuture.completedFuture(list(members, configured)));
   }
 
-  private MemberList list(Reply.Configured configured) {
+  /**
+   * Runs a step with the committed members, so that no caller learns of a change that can still be
+   * rolled back. Each attempt commits an entry, so a change in progress completes after two.
+   */
+  private CompletableFuture<MemberList> withMembers(
+      BiFunction<List<Peer>, Reply.Configured, CompletableFuture<MemberList>> step) {
+    return parameters
+        .current()
+        .thenCompose(
+            configured ->
+                raft.committedMembers()
+                    .map(members -> step.apply(members, configured))
+                    .orElseGet(() -> later().thenCompose(later -> withMembers(step))));
+  }
+
+  private static CompletableFuture<Void> later() {
+    return CompletableFuture.runAsync(() -> {}, LATER);
+  }
+
+  private MemberList list(List<Peer> members, Reply.Configured configured) {
     MemberList.Builder list =
         MemberList.newBuilder()
             .addAllRetired(configured.parameters().retiredServers())
             .setEpoch(parameters.committer().raft().state().clusterEpoch());
-    for (Peer member : raft.members()) {
+    for (Peer member : members.stream().sorted(Comparator.comparing(Peer::id)).toList()) {
       list.addMembers(
           ClusterMember.newBuilder()
               .setServer(member.id())
@@ -65,27 +87,23 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
    */
   CompletableFuture<MemberList> add(ClusterMember member, String replaced) {
     Peer added = checked(member);
-    return parameters
-        .current()
-        .thenCompose(
-            configured -> {
-              List<Peer> members = raft.members();
-              if (members.contains(added)) {
-                return CompletableFuture.completedFuture(list(configured));
-              }
-              List<Peer> changed = without(replaced, members);
-              rejectDuplicate(added, members, changed);
-              if (configured.parameters().retiredServers().contains(added.id())) {
-                throw refused(
-                    added.id() + " is a retired id and cannot be reused. Choose another id");
-              }
-              changed.add(added);
-              if (changed.size() > members.size()) {
-                return raft.change(members, changed).thenApply(done -> list(configured));
-              }
-              return awaitSilence(replaced)
-                  .thenCompose(gone -> retire(replaced, members, changed, configured));
-            });
+    return withMembers(
+        (members, configured) -> {
+          if (members.contains(added)) {
+            return CompletableFuture.completedFuture(list(members, configured));
+          }
+          List<Peer> changed = without(replaced, members);
+          rejectDuplicate(added, members, changed);
+          if (configured.parameters().retiredServers().contains(added.id())) {
+            throw refused(added.id() + " is a retired id and cannot be reused. Choose another id");
+          }
+          changed.add(added);
+          if (changed.size() > members.size()) {
+            return raft.change(members, changed).thenApply(done -> list(changed, configured));
+          }
+          return awaitSilence(replaced)
+              .thenCompose(gone -> retire(replaced, members, changed, configured));
+        });
   }
 
   private static Peer checked(ClusterMember member) {
@@ -114,21 +132,18 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
 
   /** Removes a member; completes when the configuration without it has taken effect. */
   CompletableFuture<MemberList> remove(String id) {
-    return parameters
-        .current()
-        .thenCompose(
-            configured -> {
-              List<Peer> members = raft.members();
-              List<Peer> rest = without(id, members);
-              if (rest.size() < members.size()) {
-                return awaitQuorum(id, rest, System.nanoTime())
-                    .thenCompose(there -> retire(id, members, rest, configured));
-              }
-              if (retired(id, configured).isPresent()) {
-                return CompletableFuture.completedFuture(list(configured));
-              }
-              throw refused("there is no member " + id + ". 'kv member list' shows the members");
-            });
+    return withMembers(
+        (members, configured) -> {
+          List<Peer> rest = without(id, members);
+          if (rest.size() < members.size()) {
+            return awaitQuorum(id, rest, System.nanoTime())
+                .thenCompose(there -> retire(id, members, rest, configured));
+          }
+          if (retired(id, configured).isPresent()) {
+            return CompletableFuture.completedFuture(list(members, configured));
+          }
+          throw refused("there is no member " + id + ". 'kv member list' shows the members");
+        });
   }
 
   private static List<Peer> without(String id, List<Peer> members) {
@@ -152,7 +167,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
         .thenCompose(
             now ->
                 raft.change(members, changed)
-                    .thenApply(done -> list(now))
+                    .thenApply(done -> list(changed, now))
                     .exceptionally(
                         failure -> {
                           // The id is already retired, so the removal is partly applied.
@@ -206,7 +221,6 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
                   + " the others first",
               id, rest.size(), there));
     }
-    return CompletableFuture.supplyAsync(() -> null, LATER)
-        .thenCompose(later -> awaitQuorum(id, rest, start));
+    return later().thenCompose(later -> awaitQuorum(id, rest, start));
   }
 }

@@ -7,6 +7,7 @@ import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.FormerCluster;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.RatisServer;
+import io.ratiskv.ratis.server.election.Standing;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.config.RatisMapping;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -30,8 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks, on a dedicated thread, that a running server is still a valid member of its cluster. It
- * halts a server that was replaced or removed while it was down, or that a {@link FormerCluster}
- * confirms as a member, and warns if the {@code servers} setting is stale.
+ * halts a server that was replaced or removed, or that a {@link FormerCluster} confirms as a
+ * member, and warns if the {@code servers} setting is stale.
  */
 public final class MembershipWatch implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipWatch.class);
@@ -39,6 +41,13 @@ public final class MembershipWatch implements Closeable {
 
   /** The number of consecutive checks without a leader after which the peers are queried. */
   private static final int LEADERLESS_CHECKS = 12;
+
+  /**
+   * How many lookups in a row must omit this server. A leader before release 0.6.0 lists the new
+   * members as soon as a change begins, but each lookup commits one more of the change's two
+   * entries.
+   */
+  private static final int LOOKUPS = 3;
 
   /** The number of checks to skip after verifying a former cluster's claim to this server. */
   private static final int CLAIM_CHECKS = 4;
@@ -115,11 +124,7 @@ public final class MembershipWatch implements Closeable {
     try {
       checkFormerCluster();
       checkSettings();
-      leaderlessChecks = raft.leader() == null && raft.isMember() ? leaderlessChecks + 1 : 0;
-      if (leaderlessChecks == LEADERLESS_CHECKS) {
-        leaderlessChecks = 0;
-        checkStillMember();
-      }
+      checkStanding();
     } catch (IOException | RuntimeException e) {
       if (!thread.isShutdown() && raft.terminalState().isEmpty()) {
         LOG.warn("Cannot check the membership of {}", raft.id(), e);
@@ -170,29 +175,57 @@ public final class MembershipWatch implements Closeable {
                     || member.client().equals(each.client().toString()));
   }
 
-  /**
-   * Halts this server if the leader no longer lists it. Ratis does not stop a server that missed
-   * its removal or replacement.
-   */
-  private void checkStillMember() throws IOException {
+  private void checkStanding() throws IOException {
+    Standing standing = raft.standing();
+    if (standing.exits()) {
+      leave(raft.members().stream().map(Peer::id).toList());
+      return;
+    }
+    // A joining server has no election timer, so it never notices that its leader is silent.
+    boolean hasLeader = raft.leader() != null && standing != Standing.JOINING;
+    leaderlessChecks = hasLeader ? 0 : leaderlessChecks + 1;
+    if (leaderlessChecks == LEADERLESS_CHECKS) {
+      leaderlessChecks = 0;
+      checkStillMember(standing);
+    }
+  }
+
+  /** Halts this server if the leader confirms a removal or replacement that the server missed. */
+  private void checkStillMember(Standing standing) throws IOException {
+    boolean wasAdded =
+        standing == Standing.NEW_HALF ? directory.wasMember() : standing != Standing.JOINING;
+    List<String> ids = List.of();
+    for (int lookup = 0; lookup < LOOKUPS; lookup++) {
+      MemberList list = askLeader().orElse(null);
+      if (list == null || thread.isShutdown()) {
+        return;
+      }
+      ids = list.getMembersList().stream().map(ClusterMember::getServer).toList();
+      // A server that rejoins is not listed yet when the id that it replaces is retired.
+      boolean isRetired =
+          list.getRetiredList().stream()
+              .anyMatch(id -> wasAdded ? Incarnation.isOf(raft.id(), id) : raft.id().equals(id));
+      if (ids.contains(raft.id()) || !isRetired) {
+        return;
+      }
+    }
+    leave(ids);
+  }
+
+  private Optional<MemberList> askLeader() {
     Map<String, String> others = new HashMap<>(raft.endpoints());
     others.remove(raft.id());
-    MemberList list =
-        peers
-            .of(new ClusterIdentity(config.cluster(), directory.incarnation().epoch()))
-            .findLeader(config, others.values())
-            .map(PeerAdminClient.Leader::members)
-            .orElse(null);
-    if (list == null || thread.isShutdown()) {
-      return;
-    }
-    List<String> ids = list.getMembersList().stream().map(ClusterMember::getServer).toList();
-    if (ids.contains(raft.id())) {
-      return;
-    }
+    return peers
+        .of(new ClusterIdentity(config.cluster(), directory.incarnation().epoch()))
+        .findLeader(config, others.values())
+        .map(PeerAdminClient.Leader::members);
+  }
+
+  /** Halts this server, whose cluster has these members instead. */
+  private void leave(List<String> ids) {
     if (ids.stream().anyMatch(id -> Incarnation.isOf(id, config.id()))) {
       halt(DataDirectory.Block.REPLACED, Rejoin.staleData(raft.id(), ids));
-    } else if (list.getRetiredList().stream().anyMatch(id -> Incarnation.isOf(raft.id(), id))) {
+    } else {
       halt(Fatal.Reason.REMOVED, "it is no longer a member of its cluster");
     }
   }

@@ -1,19 +1,22 @@
 package io.ratiskv.ratis.server.election;
 
+import static java.util.Objects.requireNonNull;
+
 import io.ratiskv.ratis.RatisInternals;
 import io.ratiskv.ratis.RatisInternals.Call;
-import java.util.NavigableMap;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.metrics.Timekeeper;
-import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes each step of a candidate atomic with the check that its election still runs.
+ * Makes each step of a candidate atomic with the check that its election still runs, and applies
+ * the candidate's {@link Standing}.
  *
  * <p>In Ratis 3.3.0, {@code LeaderElection} locks a private adapter of the server instead of the
  * server. Its thread can therefore act after a peer has ended the election. It then writes an older
@@ -26,10 +29,12 @@ import org.slf4j.LoggerFactory;
 public final class Elections implements Timekeeper {
   private static final Logger LOG = LoggerFactory.getLogger(Elections.class);
   private static final String TIMER = "electionTime";
+  private static final String BEGIN = "initElection";
   private static final String WIN = "changeToLeader";
+  private static final String STOP = "shutdown";
 
   /** The methods of {@code LeaderElection.ServerInterface} that change the term or the role. */
-  private static final Set<String> STEPS = Set.of("initElection", "rejected", WIN);
+  private static final Set<String> STEPS = Set.of(BEGIN, "rejected", WIN, STOP);
 
   private final RaftServer.Division server;
   private final Timekeeper timer;
@@ -37,8 +42,7 @@ public final class Elections implements Timekeeper {
   /** Ratis's running election. It changes only under the server's lock, or when that closes. */
   private final AtomicReference<?> running;
 
-  /** Guarded by the server's lock. */
-  private boolean hasWarned;
+  private final AtomicBoolean hasWarned = new AtomicBoolean();
 
   private Elections(RaftServer.Division server, Timekeeper timer) {
     this.server = server;
@@ -57,6 +61,7 @@ public final class Elections implements Timekeeper {
     Object metrics = RatisInternals.get(server, "leaderElectionMetrics");
     Timekeeper timer = (Timekeeper) RatisInternals.get(metrics, TIMER);
     if (!(timer instanceof Elections)) {
+      var unused = Removal.of(server);
       RatisInternals.set(metrics, TIMER, new Elections(server, timer));
     }
   }
@@ -74,79 +79,14 @@ public final class Elections implements Timekeeper {
     return timer.time();
   }
 
-  /**
-   * Makes a candidate a follower again, unless its own log shows its removal. Ratis would also stop
-   * a joining server whose entry is late or was replaced, and a server that missed its removal or
-   * replacement. The latter must run until it has asked the leader which of the two happened.
-   *
-   * @return whether the server keeps running
-   */
-  private boolean stepsDown(Object election) {
-    synchronized (server) {
-      if (wasMember() && !isMember()) {
-        return false;
-      }
-      if (wasMember() && !hasWarned) {
-        hasWarned = true;
-        LOG.warn(
-            "The leader does not list {} as a member. It stops once it has confirmed that on the"
-                + " leader's client port",
-            server.getId());
-      }
-      if (election.equals(running.get())) {
-        long term = server.getInfo().getCurrentTerm();
-        RatisInternals.call(
-            server, "changeToFollowerAndPersistMetadata", term, false, "not listed by the leader");
-      }
-      return true;
-    }
-  }
-
-  private boolean isMember() {
-    return server.getRaftConf().getCurrentPeers().stream()
-        .anyMatch(peer -> peer.getId().equals(server.getId()));
-  }
-
-  /** Returns whether a committed configuration that Ratis has seen since its start lists it. */
-  private boolean wasMember() {
-    long committed = server.getRaftLog().getLastCommittedIndex();
-    Object manager = configurationManager(server);
-    synchronized (manager) {
-      return configurations(manager).headMap(committed, true).values().stream()
-          .anyMatch(each -> each.getPeer(server.getId()) != null);
-    }
-  }
-
-  /**
-   * Forgets the configurations of a log that a snapshot has replaced, except the current one. They
-   * would count as committed, although another leader may have overwritten their entries.
-   *
-   * @param committed the commit index before the snapshot
-   */
-  public static void forgetConfigurationsAfter(long committed, RaftServer.Division server) {
-    Object manager = configurationManager(server);
-    synchronized (manager) {
-      NavigableMap<Long, RaftConfiguration> later =
-          configurations(manager).tailMap(committed, false);
-      while (later.size() > 1) {
-        later.pollFirstEntry();
-      }
-    }
-  }
-
-  private static Object configurationManager(RaftServer.Division server) {
-    return RatisInternals.get(RatisInternals.get(server, "state"), "configurationManager");
-  }
-
-  /** Returns the configurations by log index. The caller must hold the manager's lock. */
-  @SuppressWarnings("unchecked") // The cast matches the declared type of the Ratis field.
-  private static NavigableMap<Long, RaftConfiguration> configurations(Object manager) {
-    return (NavigableMap<Long, RaftConfiguration>) RatisInternals.get(manager, "configurations");
+  /** Makes a server a follower in a term, and stores that term. */
+  static void follow(RaftServer.Division server, long term, String reason) {
+    RatisInternals.call(server, "changeToFollowerAndPersistMetadata", term, false, reason);
   }
 
   private @Nullable Object step(Object election, Call call) throws Throwable {
-    if (call.name().equals("shutdown") && stepsDown(election)) {
-      return null;
+    if (call.name().equals("requestVote")) {
+      return ask(call);
     }
     if (!STEPS.contains(call.name())) {
       return call.proceed();
@@ -156,7 +96,39 @@ public final class Elections implements Timekeeper {
         // Ratis ignores this exception, and ends the thread.
         throw new IllegalStateException("the election has ended");
       }
-      return call.name().equals(WIN) ? JointConsensus.keep(server, call) : call.proceed();
+      return switch (call.name()) {
+        case BEGIN -> {
+          Object round = requireNonNull(call.proceed());
+          RatisInternals.set(round, "conf", Standing.electorate(server));
+          yield round;
+        }
+        case WIN -> JointConsensus.keep(server, call);
+        case STOP -> {
+          // Ratis would stop any candidate that its own or the leader's configuration omits.
+          follow(server, server.getInfo().getCurrentTerm(), "not listed");
+          yield null;
+        }
+        default -> call.proceed();
+      };
     }
+  }
+
+  /** Asks for a vote, and notes if a leader replies that its committed members omit this server. */
+  private RequestVoteReplyProto ask(Call call) throws Throwable {
+    Standing standing = Standing.of(server);
+    RequestVoteReplyProto reply = (RequestVoteReplyProto) requireNonNull(call.proceed());
+    if (!reply.getShouldShutdown()) {
+      return reply;
+    }
+    if (standing == Standing.OLD_HALF) {
+      Removal.of(server).confirm();
+    } else if (standing == Standing.MEMBER && !hasWarned.getAndSet(true)) {
+      // This server has missed the change, so it cannot tell a removal from a replacement.
+      LOG.warn(
+          "The leader does not list {} as a member. It stops once it has confirmed that on the"
+              + " leader's client port",
+          server.getId());
+    }
+    return reply;
   }
 }

@@ -11,28 +11,22 @@ import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleFo
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
-import org.apache.ratis.util.LifeCycle;
 
 /**
- * One incoming vote request. A granted vote is durable before it is sent, and a candidate that this
- * server does not know yet can receive it ({@link UnknownCandidates}).
+ * One incoming vote request. A granted vote is durable before it is sent.
  *
  * @param <Q> {@link RequestVoteRequestProto}
  * @param <A> {@link RequestVoteReplyProto}
  */
-@SuppressWarnings("unchecked") // created only for the method with these message types
 public final class VoteCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   private final RaftServer.Division voter;
-  private final UnknownCandidates candidates;
 
   // Needs no lock: the callbacks that deliver the request and send the reply run sequentially.
-  private RequestVoteRequestProto request = RequestVoteRequestProto.getDefaultInstance();
-  private boolean isRenamed;
+  private boolean isPreVote;
 
-  private VoteCall(ServerCall<Q, A> call, RaftServer.Division voter, UnknownCandidates candidates) {
+  private VoteCall(ServerCall<Q, A> call, RaftServer.Division voter) {
     super(call);
     this.voter = voter;
-    this.candidates = candidates;
   }
 
   /** Starts a call of the method {@code requestVote}. */
@@ -40,43 +34,27 @@ public final class VoteCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
       ServerCall<Q, A> call,
       Metadata headers,
       ServerCallHandler<Q, A> next,
-      RaftServer.Division voter,
-      UnknownCandidates candidates) {
-    VoteCall<Q, A> vote = new VoteCall<>(call, voter, candidates);
+      RaftServer.Division voter) {
+    VoteCall<Q, A> vote = new VoteCall<>(call, voter);
     return new SimpleForwardingServerCallListener<>(next.startCall(vote, headers)) {
       @Override
       public void onMessage(Q message) {
-        super.onMessage((Q) vote.admit((RequestVoteRequestProto) message));
+        vote.isPreVote = ((RequestVoteRequestProto) message).getPreVote();
+        super.onMessage(message);
       }
     };
-  }
-
-  private RequestVoteRequestProto admit(RequestVoteRequestProto received) {
-    request = received;
-    boolean isForThisCluster =
-        received
-            .getServerRequest()
-            .getRaftGroupId()
-            .getId()
-            .equals(voter.getMemberId().getGroupId().toByteString());
-    RequestVoteRequestProto admitted =
-        isForThisCluster && voter.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
-            ? candidates.admit(received, voter)
-            : received;
-    isRenamed = !admitted.equals(received);
-    return admitted;
   }
 
   @Override
   public void sendMessage(A message) {
     RequestVoteReplyProto reply = (RequestVoteReplyProto) message;
-    if (reply.getServerReply().getSuccess() && !request.getPreVote()) {
+    if (reply.getServerReply().getSuccess() && !isPreVote) {
       try {
         VoteChecksum.persist(voter.getRaftStorage().getStorageDir().getCurrentDir().toPath());
       } catch (IOException e) {
         throw new UncheckedIOException("cannot write the vote", e);
       }
     }
-    super.sendMessage(isRenamed ? (A) UnknownCandidates.confirm(request, reply, voter) : message);
+    super.sendMessage(message);
   }
 }

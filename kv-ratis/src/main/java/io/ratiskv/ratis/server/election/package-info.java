@@ -1,6 +1,6 @@
 /**
  * Workarounds for candidates ({@link io.ratiskv.ratis.server.election.Elections}), for voters
- * ({@link io.ratiskv.ratis.server.election.VoteCall}), and for a leader that has exited ({@link
+ * ({@link io.ratiskv.ratis.server.election.Votes}), and for a leader that has exited ({@link
  * io.ratiskv.ratis.server.election.FastFailover}).
  */
 @NullMarked

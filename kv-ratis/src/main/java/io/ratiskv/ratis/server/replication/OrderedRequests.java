@@ -1,6 +1,7 @@
 package io.ratiskv.ratis.server.replication;
 
 import io.ratiskv.ratis.RatisInternals;
+import io.ratiskv.ratis.server.election.Votes;
 import io.ratiskv.ratis.server.log.PendingTruncations;
 import io.ratiskv.ratis.server.snapshot.SnapshotInstaller;
 import java.io.IOException;
@@ -198,7 +199,7 @@ public final class OrderedRequests {
    * snapshot is loaded. It holds the server's lock itself while it decides.
    */
   private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
-    RequestVoteReplyProto reply = ratis.requestVote(request);
+    RequestVoteReplyProto reply = Votes.decide(request, division(request.getServerRequest()));
     TermIndex installed = installer.lastInstalled();
     if (installed == null) {
       return reply;

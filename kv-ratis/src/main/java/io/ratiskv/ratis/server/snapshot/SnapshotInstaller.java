@@ -1,6 +1,5 @@
 package io.ratiskv.ratis.server.snapshot;
 
-import io.ratiskv.ratis.server.election.Elections;
 import io.ratiskv.ratis.server.log.ApplyingThread;
 import io.ratiskv.ratis.server.log.FailedTruncations;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
@@ -83,7 +82,6 @@ public final class SnapshotInstaller {
     }
     truncate(last.getIndex(), server);
     addMembers(request, chunk, server);
-    long committed = log.getLastCommittedIndex();
     InstallSnapshotReplyProto reply;
     try {
       reply = server.getRaftServer().installSnapshot(chunk.build());
@@ -95,7 +93,6 @@ public final class SnapshotInstaller {
     }
     if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
       lastInstalled = last;
-      Elections.forgetConfigurationsAfter(committed, server);
       // Ratis has renamed the snapshot's directory into this one.
       Path group = server.getRaftStorage().getStorageDir().getRoot().toPath();
       DurableFiles.forceDirectory(group);

@@ -3,7 +3,6 @@ package io.ratiskv.ratis.server.transport;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.election.Candidacy;
 import io.ratiskv.ratis.server.election.FastFailover;
-import io.ratiskv.ratis.server.election.UnknownCandidates;
 import io.ratiskv.ratis.server.election.VoteCall;
 import io.ratiskv.ratis.server.replication.Backpressure;
 import java.io.IOException;
@@ -36,7 +35,6 @@ final class PeerInterceptor implements ServerInterceptor {
   private final RaftServer server;
   private final PeerGate gate;
   private final FastFailover failover;
-  private final UnknownCandidates candidates = new UnknownCandidates();
   private final Backpressure backpressure = new Backpressure();
   private final AtomicLong leaderProgress;
 
@@ -69,7 +67,7 @@ final class PeerInterceptor implements ServerInterceptor {
     }
     try {
       RaftGroupId group = server.getGroupIds().iterator().next();
-      return VoteCall.start(call, headers, next, server.getDivision(group), candidates);
+      return VoteCall.start(call, headers, next, server.getDivision(group));
     } catch (IOException | NoSuchElementException e) {
       call.close(
           Status.UNAVAILABLE.withDescription("the server is starting or stopping"), new Metadata());

@@ -116,7 +116,9 @@ class PeerPortTest extends ScriptedLeader {
     append();
     assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
 
-    assertThat(votesFor("n4", 2, 0)).as("its log is not longer").isFalse();
+    send(entries(1, 1, 1));
+    assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
+    assertThat(votesFor("n4", 2, 0)).as("its log is shorter").isFalse();
     assertThat(votesFor("n4", 2, 5)).isTrue();
     assertThat(votesFor("n5", 2, 5)).as("another unknown candidate").isFalse();
     assertThat(votesFor("n2", 2, 5)).as("a known candidate").isFalse();
@@ -132,7 +134,7 @@ class PeerPortTest extends ScriptedLeader {
         .isDirectoryContaining("glob:**/vote-3-*");
   }
 
-  /** When this test fails, {@code UnknownCandidates} can be removed. */
+  /** When this test fails, {@code Votes} can leave such candidates to Ratis. */
   @Test
   void ratisItselfRejectsAnUnknownCandidate() throws Exception {
     start(false);
