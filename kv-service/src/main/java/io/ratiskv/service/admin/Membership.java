@@ -36,28 +36,37 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
   /** How long to wait for members to respond; they normally do several times per second. */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
+  /** How often a listing looks for committed members: enough for two changes in a row. */
+  private static final int ATTEMPTS = 6;
+
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
 
   /** Returns the current members. The read is linearizable. */
   CompletableFuture<MemberList> list() {
-    return withMembers(
-        (members, configured) -> CompletableFuture.completedFuture(list(members, configured)));
+    return list(ATTEMPTS);
   }
 
-  /**
-   * Runs a step with the committed members, so that no caller learns of a change that can still be
-   * rolled back. Each attempt commits an entry, so a change in progress completes after two.
-   */
-  private CompletableFuture<MemberList> withMembers(
-      BiFunction<List<Peer>, Reply.Configured, CompletableFuture<MemberList>> step) {
+  /** Waits for a change in progress. Each attempt commits an entry, so it completes after two. */
+  private CompletableFuture<MemberList> list(int attempts) {
     return parameters
         .current()
         .thenCompose(
             configured ->
-                raft.committedMembers()
-                    .map(members -> step.apply(members, configured))
-                    .orElseGet(() -> later().thenCompose(later -> withMembers(step))));
+                attempts > 1 && raft.committedMembers().isEmpty()
+                    ? later().thenCompose(later -> list(attempts - 1))
+                    : CompletableFuture.completedFuture(list(committedMembers(), configured)));
+  }
+
+  private CompletableFuture<MemberList> withMembers(
+      BiFunction<List<Peer>, Reply.Configured, CompletableFuture<MemberList>> step) {
+    return parameters.current().thenCompose(now -> step.apply(committedMembers(), now));
+  }
+
+  /** Returns the members. No caller may learn of a change that can still be rolled back. */
+  private List<Peer> committedMembers() {
+    return raft.committedMembers()
+        .orElseThrow(() -> retryable("another membership change is in progress"));
   }
 
   private static CompletableFuture<Void> later() {

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LeaderInfoProto;
@@ -110,6 +111,22 @@ class MembershipTest {
     committed = 10;
     follower = "n4";
     assertNotNow();
+  }
+
+  @Test
+  void noCallReportsAChangeBeforeItIsCommitted() throws Exception {
+    previous = new CopyOnWriteArrayList<>(PEERS.subList(0, 2));
+    CompletableFuture<MemberList> repeated = membership().add(member(3), "");
+    raft.apply(raft.next());
+    assertThat(code(repeated)).isEqualTo(Status.Code.ABORTED);
+
+    CompletableFuture<MemberList> listing = membership().list();
+    raft.apply(raft.next());
+    var secondAttempt = raft.next();
+    assertThat(listing).isNotDone();
+    previous.clear();
+    raft.apply(secondAttempt);
+    assertThat(listing.get(10, TimeUnit.SECONDS).getMembersCount()).isEqualTo(3);
   }
 
   private void assertNotNow() throws Exception {
