@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
@@ -440,7 +441,8 @@ public final class RatisRaft implements Raft {
         : Optional.of(refusal(reply == null ? failure : reply.getException(), raft));
   }
 
-  private static Refusal.Builder refusal(@Nullable Throwable cause, Raft raft) {
+  private static Refusal.Builder refusal(@Nullable Throwable failure, Raft raft) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     if (cause instanceof LeaderNotReadyException) {
       return refusal(Code.UNAVAILABLE, "the leader is not ready yet");
     }

@@ -2,9 +2,12 @@ package io.ratiskv.ratis.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.protocol.v1.Code;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
 
@@ -71,6 +74,14 @@ class RatisRaftTest {
 
     assertThat(votes("new", List.of())).isTrue();
     assertThat(votes("lost", List.of())).isFalse();
+  }
+
+  @Test
+  void anEntryAboveTheLimitOfPendingEntriesIsRefusedAsOverload() {
+    Throwable failure = new CompletionException(new ResourceUnavailableException("no permit"));
+
+    assertThat(RatisRaft.refusal(null, failure, ratis.answer("isLeader", true).raft()))
+        .hasValueSatisfying(refusal -> assertThat(refusal.getCode()).isEqualTo(Code.OVERLOADED));
   }
 
   private static boolean votes(String id, List<RaftPeer> previous) {
