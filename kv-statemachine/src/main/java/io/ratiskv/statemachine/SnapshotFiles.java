@@ -117,31 +117,10 @@ final class SnapshotFiles implements SnapshotStorage {
   @Override
   public void init(RaftStorage storage) throws IOException {
     directory = storage.getStorageDir();
-    finishInterruptedInstall();
+    InterruptedInstall.recover(snapshotDirectory());
     Files.createDirectories(snapshotDirectory());
     DurableFiles.deleteTree(temporary());
     Files.createDirectories(temporary());
-  }
-
-  /**
-   * Recovers from a crash during a snapshot installation. Ratis first renames the old directory,
-   * then moves the new one into its place. After a crash between the two steps the snapshot
-   * directory is missing, so this moves the old one back; the log still continues from it. If the
-   * snapshot directory exists, this deletes the old one.
-   */
-  private void finishInterruptedInstall() throws IOException {
-    for (Path path : list(directory().getRoot().toPath())) {
-      if (path.getFileName().toString().startsWith(snapshotDirectory().getFileName() + ".tmp")) {
-        if (Files.exists(snapshotDirectory())) {
-          DurableFiles.deleteTree(path);
-        } else {
-          LOG.warn(
-              "the server stopped while it installed a snapshot; returning to the snapshots in {}",
-              path);
-          Files.move(path, snapshotDirectory());
-        }
-      }
-    }
   }
 
   /**

@@ -6,6 +6,7 @@ import io.ratiskv.ratis.Peer;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.DatabaseDirectory;
 import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.InterruptedInstall;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
@@ -22,7 +23,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Stream;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
@@ -38,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * current/           the log, and:
  *   raft-meta        properties: term, and votedFor, which is empty if the server hasn't voted
  *   vote-TERM-CRC    see VoteChecksum
- *   raft-meta.conf   a LogEntryProto with the members; absent if they have never changed
+ *   raft-meta.conf   a LogEntryProto with the members; absent until a joining server has them
  * log-checked        empty; present once the log is known to have no uncommitted entries below a
  *                    snapshot, which releases before 0.5.0 could leave
  * sm/                the snapshots
@@ -170,6 +171,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
    * @throws DataDirectoryException if the data is corrupt, missing or from another epoch
    */
   void prepare(Peer self, List<Peer> members, boolean imports) throws IOException {
+    InterruptedInstall.recover(snapshots());
     SupersededLog superseded = supersededLog(Files.exists(checkedMarker()));
     if (!superseded.isEmpty()) {
       check(RaftLog.read(superseded.kept(), null).lastTerm());
@@ -181,6 +183,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     if (!imports || SnapshotFile.list(snapshots()).size() > 1) {
       checkNewestSnapshot(log);
     }
+    checkHasMembers();
     anchorMembers(log);
     if (log.entries() == 0 && owner.status() == Incarnation.Status.INITIAL) {
       NewCluster.updateEndpoints(this, members);
@@ -191,11 +194,24 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     addressWarning(self).ifPresent(LOG::warn);
   }
 
+  /** Checks that a founding member still has a configuration. Its settings cannot replace one. */
+  private void checkHasMembers() throws IOException {
+    if (owner.status() != Incarnation.Status.INITIAL || members().hasConfigurationEntry()) {
+      return;
+    }
+    AtomicBoolean isInLog = new AtomicBoolean();
+    readLog(entry -> isInLog.compareAndSet(false, entry.hasConfigurationEntry()));
+    if (!isInLog.get()) {
+      throw DataDirectoryException.lost(
+          membersFile(), "the members, which the log does not have", "no such file");
+    }
+  }
+
   /**
    * Moves a configuration that came with a leader's snapshot below the log, if no snapshot on this
    * disk has reached its index. An interrupted install leaves such a file, and so could any install
-   * before release 0.5.0. The next append would remove the configuration, and the server would fall
-   * back to its settings. Below the log, it holds until the log has a configuration.
+   * before release 0.5.0. The next append would remove the configuration, and the server would have
+   * none. Below the log, it holds until the log has a configuration.
    */
   private void anchorMembers(RaftLog log) throws IOException {
     LogEntryProto stored = members();
@@ -243,8 +259,9 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     if (ends.isEmpty()) {
       return none;
     }
-    long trustedFrom = isTrusted ? 0 : ends.first().getIndex() + 1;
-    SupersededLog found = SupersededLog.find(segments, ends.last(), trustedFrom);
+    long neededFrom = ends.first().getIndex() + 1;
+    SupersededLog found =
+        SupersededLog.find(segments, ends.last(), neededFrom, isTrusted ? 0 : neededFrom);
     try {
       if (!found.isEmpty() && !files.isEmpty() && files.get(0).index() == ends.last().getIndex()) {
         files.get(0).check(steps);
@@ -325,7 +342,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
         && !database().exists()
         && lastTerm < 0
         && owner.status() == Incarnation.Status.INITIAL
-        && !isInstallingSnapshot()) {
+        && InterruptedInstall.renamed(snapshots()).isEmpty()) {
       throw DataDirectoryException.lost(
           path, "a snapshot or a log, which every founding member has", "neither");
     }
@@ -334,20 +351,6 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     }
     if (database().exists()) {
       checkDatabaseEpoch();
-    }
-  }
-
-  /**
-   * Returns whether a snapshot installation was interrupted. Ratis first renames the old snapshot
-   * directory, and the state machine finds the snapshots there.
-   */
-  private boolean isInstallingSnapshot() throws IOException {
-    if (!Files.isDirectory(path)) {
-      return false;
-    }
-    String renamed = snapshots().getFileName() + ".tmp";
-    try (Stream<Path> files = Files.list(path)) {
-      return files.anyMatch(file -> String.valueOf(file.getFileName()).startsWith(renamed));
     }
   }
 

@@ -26,22 +26,25 @@ record SupersededLog(List<Segment> segments, int prefix, boolean isWhole) {
   /**
    * Compares a log with the last entry of a snapshot. Changes nothing.
    *
+   * @param neededFrom the index after the oldest snapshot; a gap below it loses nothing
    * @param trustedFrom the first index whose entry is known to be valid if the log agrees with the
    *     snapshot; segments that end before it count as superseded
    * @throws DataDirectoryException if a segment that it reads is corrupt
    */
-  static SupersededLog find(List<Segment> segments, TermIndex snapshot, long trustedFrom)
+  static SupersededLog find(
+      List<Segment> segments, TermIndex snapshot, long neededFrom, long trustedFrom)
       throws IOException {
     long index = snapshot.getIndex();
     int prefix = 0;
     int next = 0;
     for (; next < segments.size() && segments.get(next).first() <= index + 1; next++) {
       if (next > 0 && !isContinued(segments, next)) {
-        if (segments.get(next).first() <= index) {
+        long first = segments.get(next).first();
+        if (first > neededFrom && first <= index) {
           // A segment is missing, which the check of the log reports.
           return new SupersededLog(segments, 0, false);
         }
-        // An install drops a purge that is still queued, which leaves a gap up to the snapshot.
+        // Ratis forgets the segments of a purge that has failed, or that an install has dropped.
         prefix = next;
       }
     }

@@ -65,6 +65,7 @@ class SupersededLogTest {
     "a log that ends before it with an empty segment, 3:1-4 5:5-4+, ''",
     "acknowledged entries after uncommitted ones, 3:1-4 4:5-10 5:11-12 6:13-14+, 11-12 13+",
     "the rest of a dropped purge, 2:1-2 3:3-4+ 5:11-12+, 11+",
+    "that rest after a later snapshot, 2:1-2+ 5:5-12+, 5+",
   })
   void onlySegmentsThatAgreeWithTheSnapshotAreKept(String what, String log, String kept)
       throws IOException {
@@ -110,7 +111,10 @@ class SupersededLogTest {
   }
 
   @Test
-  void aSegmentThatIsMissingBelowTheSnapshotIsReported() throws IOException {
+  void aSegmentThatIsMissingAfterTheOldestSnapshotIsReported() throws IOException {
+    DurableFiles.write(
+        raft.snapshots().resolve(SnapshotFile.name(3, 3)),
+        out -> SnapshotWriter.write(KvState.empty().view(3, 3), out));
     write("3:1-2 5:5-12+");
 
     assertThatThrownBy(this::prepare).hasMessageContaining("a segment that continues");
@@ -146,6 +150,34 @@ class SupersededLogTest {
     prepare();
 
     assertThat(raft.members()).as(what).isEqualTo(stored.setIndex(expected).build());
+  }
+
+  @Test
+  void aCrashBetweenTheRenamesOfAnInstallLeavesItsConfigurationOutOfReachOfAnAppend()
+      throws IOException {
+    write("5:8-12+");
+    LogEntryProto.Builder stored = LogEntryProto.newBuilder().setIndex(90);
+    stored.getConfigurationEntryBuilder().addPeers(SELF.raftPeer().getRaftPeerProto());
+    Files.write(raft.membersFile(), stored.build().toByteArray());
+    Files.createDirectory(directory.resolve("sm.tmp1"));
+    Files.move(raft.snapshots(), directory.resolve("sm.tmp2"));
+
+    prepare();
+
+    assertThat(snapshot()).exists();
+    assertThat(raft.members()).isEqualTo(stored.setIndex(7).build());
+  }
+
+  @Test
+  void aFoundingMemberThatHasLostEveryConfigurationDoesNotStart() throws IOException {
+    Incarnation founder =
+        new Incarnation(raft.owner().server(), "", Incarnation.Status.INITIAL, Map.of(), true, 0);
+    raft = new RaftDirectory(directory, founder);
+    write("5:8-12+");
+
+    assertThatThrownBy(this::prepare)
+        .hasMessageContaining("raft-meta.conf")
+        .hasMessageContaining("rejoin");
   }
 
   private void write(String log) throws IOException {
