@@ -9,9 +9,10 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
-import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.ProtoUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -101,12 +102,13 @@ public final class RaftHealth {
 
   /** Updates the measurements. Call it twice a second, from one thread. Does not block on I/O. */
   public void check() {
-    List<RaftPeerId> followers =
-        raft.followers().stream().map(each -> RaftPeerId.valueOf(each.getId().getId())).toList();
+    List<RaftPeer> followers =
+        raft.followers().stream().map(each -> ProtoUtils.toRaftPeer(each.getId())).toList();
     ports.links.check(division, followers);
 
     List<PeerLink> voters =
         followers.stream()
+            .map(RaftPeer::getId)
             .filter(id -> division.getRaftConf().getPeer(id) != null)
             .map(ports.links::to)
             .filter(PeerLink::isUp)

@@ -18,7 +18,6 @@ import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.LongSteps;
 import java.io.Closeable;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +29,6 @@ import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -88,7 +86,9 @@ public final class RatisServer implements Closeable {
     this.server =
         RaftServer.newBuilder()
             .setServerId(RaftPeerId.valueOf(config.self().id()))
-            .setGroup(RaftGroup.valueOf(group, initialMembers(config, directory)))
+            // No members: Ratis would fall back to them, however outdated. A founding member has
+            // its configuration on disk, and a joining server gets it from the leader.
+            .setGroup(RaftGroup.valueOf(group))
             .setParameters(parameters)
             .setProperties(properties)
             .setStateMachineRegistry(
@@ -104,6 +104,9 @@ public final class RatisServer implements Closeable {
             // The default, FORMAT, fails if the directory already exists.
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
+    if (directory.incarnation().status() != Incarnation.Status.JOINED) {
+      ports.links.addresses.prefer(server, config.members().stream().map(Peer::raftPeer).toList());
+    }
   }
 
   /** Reports a failure of the state machine. */
@@ -113,16 +116,6 @@ public final class RatisServer implements Closeable {
     if (thread != null) {
       thread.stopIfCurrent();
     }
-  }
-
-  /**
-   * Returns the initial members, which Ratis uses unless the log or a snapshot has a configuration.
-   * A joining server has none, so it cannot vote or become a candidate until the leader sends them.
-   */
-  private static List<RaftPeer> initialMembers(RaftConfig config, DataDirectory directory) {
-    return directory.incarnation().status() == Incarnation.Status.JOINED
-        ? List.of()
-        : config.members().stream().map(Peer::raftPeer).toList();
   }
 
   /**

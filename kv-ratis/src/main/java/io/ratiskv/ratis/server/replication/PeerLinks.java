@@ -4,7 +4,7 @@ import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.io.IOException;
 import java.util.Collection;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,6 +30,8 @@ public final class PeerLinks {
   /** Time for Ratis to discard the old connections, before their streams are cancelled. */
   private static final long DISCARD_MILLIS = 20;
 
+  public final PeerAddresses addresses = new PeerAddresses();
+
   private final Map<RaftPeerId, PeerLink> links = new ConcurrentHashMap<>();
   private final Set<RaftPeerId> pinging = ConcurrentHashMap.newKeySet();
   private long checkedNanos = System.nanoTime();
@@ -40,24 +42,29 @@ public final class PeerLinks {
   }
 
   /**
-   * Pings each peer and replaces dead connections. Call it twice a second, from one thread.
+   * Pings each peer and replaces connections that are dead or go to an outdated address. Call it
+   * twice a second, from one thread.
    *
    * @param joining the servers that this leader replicates to, including those that are not members
    *     yet
    */
-  public void check(RaftServer.Division division, Collection<RaftPeerId> joining) {
-    Set<RaftPeerId> peers = new HashSet<>(joining);
-    division.getRaftConf().getAllPeers().stream().map(RaftPeer::getId).forEach(peers::add);
+  public void check(RaftServer.Division division, Collection<RaftPeer> joining) {
+    Map<RaftPeerId, RaftPeer> peers = new HashMap<>();
+    division.getRaftConf().getAllPeers().forEach(peer -> peers.put(peer.getId(), peer));
+    addresses.retain(peers.keySet());
+    joining.forEach(peer -> peers.putIfAbsent(peer.getId(), peer));
     peers.remove(division.getId());
     // An appender that has just started holds its link, and may not be listed yet.
     if (!division.getInfo().isLeader()) {
-      links.keySet().retainAll(peers);
+      links.keySet().retainAll(peers.keySet());
     }
     // After a pause of this process, responses may have arrived but not been read yet.
     boolean wasPaused = System.nanoTime() - checkedNanos > PAUSE_NANOS;
-    for (RaftPeerId peer : peers) {
+    for (RaftPeer each : peers.values()) {
+      RaftPeerId peer = each.getId();
       PeerLink link = to(peer);
-      if (!wasPaused && link.isDead(Timeouts.of(division).deadConnection())) {
+      boolean hasMoved = addresses.update(division.getRaftServer(), each);
+      if (hasMoved || (!wasPaused && link.isDead(Timeouts.of(division).deadConnection()))) {
         reconnect(division.getRaftServer(), peer, link);
       }
       ping(division.getRaftServer(), peer, link);
