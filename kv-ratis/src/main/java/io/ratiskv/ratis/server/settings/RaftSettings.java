@@ -77,6 +77,10 @@ public final class RaftSettings {
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         properties, time(timeouts.stepDown()));
     RaftServerConfigKeys.setStagingTimeout(properties, time(timeouts.staging()));
+    // After thirty errors the default backs off for 5 s, which delays a follower that has
+    // recovered.
+    RaftServerConfigKeys.Log.Appender.setRetryPolicy(
+        properties, "10ms,10, " + timeouts.backoff().toMillis() + "ms,1000000000");
   }
 
   /**
@@ -95,9 +99,6 @@ public final class RaftSettings {
   private static void log(RaftProperties properties, long segmentBytes) {
     // The default sleeps for a millisecond between two messages to a follower.
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
-    // After thirty errors the default backs off for 5 s, which delays a follower that has
-    // recovered.
-    RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "10ms,10, 500ms,1000000000");
     // The default writes a metadata entry for each commit: twice the entries and twice the fsyncs.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     // With the default, if entries are resent while an append with the same first index is pending,

@@ -40,6 +40,14 @@ public record Timeouts(Duration election) {
     return election.multipliedBy(2);
   }
 
+  /**
+   * Returns how long a leader sends a follower nothing, not even heartbeats, after repeated errors.
+   * Ratis adds up to a half, and the sum must stay well below the election timeout.
+   */
+  Duration backoff() {
+    return heartbeat().multipliedBy(3);
+  }
+
   /** Returns the deadline of a vote request. */
   public Duration request() {
     return atLeastSeconds(3);

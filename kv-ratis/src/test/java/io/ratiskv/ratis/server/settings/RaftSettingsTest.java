@@ -2,9 +2,11 @@ package io.ratiskv.ratis.server.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.retry.RetryPolicy;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.junit.jupiter.api.Test;
@@ -52,5 +54,16 @@ class RaftSettingsTest {
     RaftSettings.apply(settings, 1 << 20);
     assertThat(RaftServerConfigKeys.closeThreshold(settings).toLong(TimeUnit.SECONDS))
         .isEqualTo(60);
+  }
+
+  @Test
+  void theBackoffAfterErrorsEndsWithinHalfAnElectionTimeout() {
+    RaftProperties settings = new RaftProperties();
+    RaftSettings.electionTimeout(settings, Duration.ofMillis(200));
+    RetryPolicy backoff =
+        RetryPolicy.parse(RaftServerConfigKeys.Log.Appender.retryPolicy(settings), "backoff");
+
+    assertThat(backoff.handleAttemptFailure(() -> 100).getSleepTime().toLong(TimeUnit.MILLISECONDS))
+        .isBetween(20L, 100L);
   }
 }
