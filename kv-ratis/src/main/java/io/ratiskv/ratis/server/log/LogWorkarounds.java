@@ -17,13 +17,14 @@ public final class LogWorkarounds implements LogListener {
   private final ApplyBacklog backlog = new ApplyBacklog();
 
   /**
-   * Installs both workarounds in a server. Idempotent.
+   * Installs both, and {@link CacheEviction}, in a server. Idempotent.
    *
    * @throws IllegalStateException if the log is not open yet, or a field is not accessible
    */
   public static void attach(RaftServer.Division server) {
     ((PendingTruncations) server.getStateMachine().data())
         .attach(server.getRaftLog(), server.getStateMachine().event());
+    CacheEviction.attach(server.getRaftLog());
     if (server.getStateMachine() instanceof KvStateMachine machine) {
       backlog(machine).attach(server);
     }
