@@ -11,7 +11,6 @@ import io.ratiskv.ratis.server.LeadershipTransfer;
 import io.ratiskv.ratis.server.RaftHealth;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.Snapshots;
-import io.ratiskv.ratis.server.StalledCommit;
 import io.ratiskv.ratis.server.UnreachablePeers;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.service.admin.AdminHandler;
@@ -188,7 +187,6 @@ public final class KvService implements AutoCloseable {
             health::check,
             sessions::check,
             snapshots::check,
-            new StalledCommit(raft, this::submitEmpty)::check,
             new ExpiryTrigger(() -> raft.state().nextExpiryMillis(), committer)::check,
             silent::check,
             recent::measure,
@@ -274,12 +272,8 @@ public final class KvService implements AutoCloseable {
    */
   Optional<String> transferLeadership() {
     // Log the current cluster time first: the next leader may have restarted since the last entry.
-    submitEmpty();
-    return leadershipTransfer.beforeStop();
-  }
-
-  private void submitEmpty() {
     var unused = committer.submitEmpty(FeatureLevel.BASIC);
+    return leadershipTransfer.beforeStop();
   }
 
   /**

@@ -13,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -72,7 +73,11 @@ public abstract class ScriptedLeader {
 
   /** Starts n1 with our workarounds and this state machine. */
   public void start(StateMachine machine) throws IOException {
-    servers = RaftServers.start(directory, 1, true, ScriptedLeader::neverTimeOut, () -> machine);
+    start(1, () -> machine);
+  }
+
+  void start(int count, Supplier<StateMachine> machines) throws IOException {
+    servers = RaftServers.start(directory, count, true, ScriptedLeader::neverTimeOut, machines);
     connect();
   }
 

@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server.replication;
 
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RatisInternals;
 import io.ratiskv.ratis.server.election.Votes;
 import io.ratiskv.ratis.server.log.PendingTruncations;
@@ -42,16 +43,17 @@ public final class OrderedRequests {
   private static final int MAX_STEP_DOWNS = 3;
 
   private final RaftServer ratis;
-  private final SnapshotInstaller installer = new SnapshotInstaller();
+  private final SnapshotInstaller installer;
 
-  private OrderedRequests(RaftServer ratis) {
+  private OrderedRequests(RaftServer ratis, PeerGate gate) {
     this.ratis = ratis;
+    this.installer = new SnapshotInstaller(gate);
   }
 
   /** Returns the server to which the transport passes the requests of peers. */
   @SuppressWarnings("FutureReturnValueIgnored") // The proxy returns the future to the transport.
-  public static RaftServer of(RaftServer ratis) {
-    OrderedRequests ordered = new OrderedRequests(ratis);
+  public static RaftServer of(RaftServer ratis, PeerGate gate) {
+    OrderedRequests ordered = new OrderedRequests(ratis, gate);
     return RatisInternals.intercept(
         RaftServer.class,
         ratis,

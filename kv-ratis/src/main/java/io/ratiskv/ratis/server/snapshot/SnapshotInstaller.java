@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server.snapshot;
 
+import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.log.ApplyingThread;
 import io.ratiskv.ratis.server.log.FailedTruncations;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
@@ -39,7 +40,18 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotInstaller {
   private static final long CHECK_MILLIS = 2;
 
+  private record Position(String transfer, int index) {}
+
+  private final PeerGate gate;
   private volatile @Nullable TermIndex lastInstalled;
+
+  /** The chunk that continues the current transfer, if any. Guarded by the server's lock. */
+  private @Nullable Position expected;
+
+  /** Creates an installer that stops waiting for the disk when the gate is closed. */
+  public SnapshotInstaller(PeerGate gate) {
+    this.gate = gate;
+  }
 
   /** Returns the last entry of the latest snapshot installed since the start. Thread-safe. */
   public @Nullable TermIndex lastInstalled() {
@@ -49,14 +61,42 @@ public final class SnapshotInstaller {
   /**
    * Passes a chunk to Ratis. The last chunk blocks on the disk. The caller must hold the lock of
    * the server, which must be a follower unless the chunk is from an earlier term.
+   *
+   * @throws IOException if the chunk neither begins a transfer nor continues the current one
    */
   public InstallSnapshotReplyProto install(
       InstallSnapshotRequestProto request, RaftServer.Division server) throws IOException {
-    TermIndex last = TermIndex.valueOf(request.getSnapshotChunk().getTermIndex());
     // Ratis would adopt the configuration of any chunk, even of one that it rejects.
     InstallSnapshotRequestProto.Builder chunk =
         request.toBuilder().clearLastRaftConfigurationLogEntryProto();
-    if (request.getLeaderTerm() < server.getInfo().getCurrentTerm() || !isNeeded(last, server)) {
+    if (request.getLeaderTerm() < server.getInfo().getCurrentTerm()) {
+      return server.getRaftServer().installSnapshot(chunk.build());
+    }
+    Position position =
+        new Position(
+            request.getSnapshotChunk().getRequestId(),
+            request.getSnapshotChunk().getRequestIndex());
+    // A replaced connection can still deliver chunks. Ratis would suspend the election timer for
+    // such a chunk, and never resume it (SnapshotInstallationHandler.checkAndInstallSnapshot).
+    if (position.index() != 0 && !position.equals(expected)) {
+      throw new IOException(
+          "chunk " + position.index() + " is from an abandoned snapshot transfer");
+    }
+    expected = null;
+    InstallSnapshotReplyProto reply = installNext(request, chunk, server);
+    if (reply.getResult() != InstallSnapshotResult.NOT_LEADER) {
+      expected = new Position(position.transfer(), position.index() + 1);
+    }
+    return reply;
+  }
+
+  private InstallSnapshotReplyProto installNext(
+      InstallSnapshotRequestProto request,
+      InstallSnapshotRequestProto.Builder chunk,
+      RaftServer.Division server)
+      throws IOException {
+    TermIndex last = TermIndex.valueOf(request.getSnapshotChunk().getTermIndex());
+    if (!isNeeded(last, server)) {
       return server.getRaftServer().installSnapshot(chunk.build());
     }
     if (!request.getSnapshotChunk().getDone()) {
@@ -113,7 +153,7 @@ public final class SnapshotInstaller {
   }
 
   /** Removes the entries from an index on, which contradict a committed entry. */
-  private static void truncate(long index, RaftServer.Division server) throws IOException {
+  private void truncate(long index, RaftServer.Division server) throws IOException {
     // A snapshot can arrive before the server has finished starting.
     LogWorkarounds.attach(server);
     CompletableFuture<Long> truncated = server.getRaftLog().truncate(index);
@@ -154,8 +194,7 @@ public final class SnapshotInstaller {
     chunk.setLastRaftConfigurationLogEntryProto(members);
   }
 
-  private static void await(BooleanSupplier isOnDisk, RaftServer.Division server)
-      throws IOException {
+  private void await(BooleanSupplier isOnDisk, RaftServer.Division server) throws IOException {
     long endNanos = System.nanoTime() + Timeouts.of(server).hungDisk().toNanos();
     while (!isOnDisk.getAsBoolean()) {
       if (System.nanoTime() - endNanos > 0) {
@@ -165,8 +204,9 @@ public final class SnapshotInstaller {
     }
   }
 
-  private static void pause(RaftServer.Division server) throws IOException {
-    if (!server.getInfo().isAlive()) {
+  private void pause(RaftServer.Division server) throws IOException {
+    // A server closes its gate first, and then waits for the lock that this thread holds.
+    if (gate.isClosed() || !server.getInfo().isAlive()) {
       throw new IOException("the server is stopping");
     }
     try {

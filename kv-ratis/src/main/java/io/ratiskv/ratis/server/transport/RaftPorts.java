@@ -47,9 +47,10 @@ public final class RaftPorts implements GrpcServices.Customizer {
   /** The highest log index that a leader has reported as committed; -1 before its first message. */
   public final AtomicLong leaderProgress = new AtomicLong(-1);
 
+  final PeerGate gate;
+
   private final RaftConfig.Port own;
   private final RaftConfig.@Nullable Port admin;
-  private final PeerGate gate;
   private @Nullable RaftServer server;
 
   /**

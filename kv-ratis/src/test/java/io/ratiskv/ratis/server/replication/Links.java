@@ -17,4 +17,9 @@ public final class Links {
     link.acknowledged(stream);
     return link;
   }
+
+  /** Ends the streams of a link, as a broken connection does. */
+  public static void breakStreams(PeerLink link) {
+    link.reconnecting().forEach(PeerLink.Stream::cancel);
+  }
 }

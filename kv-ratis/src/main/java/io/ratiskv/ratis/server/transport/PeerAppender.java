@@ -1,0 +1,278 @@
+package io.ratiskv.ratis.server.transport;
+
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.ratis.RatisInternals;
+import io.ratiskv.ratis.server.replication.LostAcknowledgement;
+import io.ratiskv.ratis.server.replication.PeerLink;
+import io.ratiskv.ratis.server.replication.ReplicationCalls;
+import io.ratiskv.ratis.server.replication.UnreadableEntries;
+import io.ratiskv.ratis.server.settings.RaftSettings;
+import io.ratiskv.ratis.server.settings.Timeouts;
+import io.ratiskv.ratis.server.snapshot.SnapshotChunks;
+import io.ratiskv.ratis.server.snapshot.SnapshotRequests;
+import io.ratiskv.statemachine.KvStateMachine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppenderBase;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.thirdparty.io.grpc.Context;
+import org.apache.ratis.util.AwaitForSignal;
+import org.apache.ratis.util.DataQueue;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replicates a leader's log to one follower. Unlike Ratis's own appender, it sends heartbeats more
+ * often, bounds the bytes in flight, wakes up only if there is something to send, and survives its
+ * failures.
+ */
+final class PeerAppender extends GrpcLogAppender {
+  private static final Logger FAILURES = LoggerFactory.getLogger(PeerAppender.class);
+
+  private final AwaitForSignal signal = new PeerRpcType.KeptSignal(this);
+  private final SnapshotChunks chunks;
+  private final PeerLink link;
+  private final long heartbeatMillis;
+  private final LostAcknowledgement acknowledgement;
+  private final UnreadableEntries unreadable;
+
+  /** The next index that the follower's latest rejection asked for. */
+  private final AtomicLong requestedIndex = new AtomicLong(Long.MAX_VALUE);
+
+  /** The last transfer of a database. Ratis abandons it without notice if it fails. */
+  private @Nullable SnapshotRequests transfer;
+
+  PeerAppender(
+      RaftServer.Division division, LeaderState state, FollowerInfo follower, PeerLink link) {
+    super(division, state, follower);
+    this.link = link;
+    this.acknowledgement = new LostAcknowledgement(division.getRaftLog(), state, follower);
+    this.unreadable = new UnreadableEntries(division, follower);
+    this.chunks =
+        new SnapshotChunks(
+            Timeouts.of(division).election(), this::hasOtherQuorum, System::nanoTime);
+    this.heartbeatMillis = Timeouts.of(division).heartbeat().toMillis();
+  }
+
+  @Override
+  public void run() throws IOException {
+    Context linked = Context.current().withValue(ReplicationCalls.LINK, link);
+    Context previous = linked.attach();
+    try {
+      runUntilStopped();
+    } finally {
+      endTransfer();
+      linked.detach(previous);
+      link.replicationStopped();
+    }
+  }
+
+  /**
+   * Continues after a failure, with the same streams and the same record of the follower. Ratis
+   * would leak the streams and treat a member as new. It would drop a joining server's appender,
+   * find nobody lagging, and add that server ({@code LeaderStateImpl.restart}).
+   */
+  private void runUntilStopped() throws IOException {
+    for (long failures = 1; ; failures++) {
+      try {
+        super.run();
+        return;
+      } catch (IOException | RuntimeException | Error e) {
+        if (!isRunning()) {
+          throw e;
+        }
+        if (Long.bitCount(failures) == 1) {
+          FAILURES.warn(
+              "{}: replication failure {}; retrying", getFollower().getName(), failures, e);
+        }
+        discardUnsentEntries();
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(heartbeatMillis));
+      }
+    }
+  }
+
+  /** Empties the buffer of a request that Ratis has failed to build. */
+  private void discardUnsentEntries() {
+    try {
+      Object buffer = RatisInternals.read(LogAppenderBase.class, "buffer", this);
+      ((DataQueue<?>) requireNonNull(buffer)).clear();
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("cannot access the buffer of Ratis's log appender", e);
+    }
+  }
+
+  /** Ratis calls this after each round, on the appender's thread and without a lock. */
+  @Override
+  public long getWaitTimeMs() {
+    if (!super.hasPendingDataRequests() && !hasPendingDataRequests()) {
+      acknowledgement.recover();
+    }
+    return super.getWaitTimeMs();
+  }
+
+  /**
+   * Does not back off while the search for the last common entry advances. It takes one rejection
+   * per entry, and Ratis counts each as an error.
+   */
+  @Override
+  protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {
+    if (replyNextIndex == requestedIndex.getAndSet(replyNextIndex) - 1) {
+      getFollower().getErrorState().updateErrorCount(false);
+    }
+    return super.getNextIndexForInconsistency(requestFirstIndex, replyNextIndex);
+  }
+
+  @Override
+  public boolean shouldInstallSnapshot(boolean hasSnapshot) {
+    return super.shouldInstallSnapshot(hasSnapshot) || unreadable.isReplacedBySnapshot();
+  }
+
+  /**
+   * Shortens the heartbeat interval. Ratis's own is half the election timeout, which leaves no
+   * margin for a pause.
+   */
+  @Override
+  public long getHeartbeatWaitTimeMs() {
+    long sinceResponse = getFollower().getLastRpcResponseTime().elapsedTimeMs();
+    long sinceHeartbeat = getFollower().getLastHeartbeatSendTime().elapsedTimeMs();
+    return Math.min(
+        super.getHeartbeatWaitTimeMs(), heartbeatMillis - Math.min(sinceResponse, sinceHeartbeat));
+  }
+
+  /**
+   * Returns whether data is still unacknowledged. Ratis forgets a request after its timeout, even
+   * if it is still in transit on a slow link. The next heartbeat would overtake it, find the
+   * follower's log too short, and cause everything to be resent.
+   */
+  @Override
+  public boolean hasPendingDataRequests() {
+    return link.unacknowledgedBytes() > 0;
+  }
+
+  @Override
+  public boolean hasAppendEntries() {
+    return super.hasAppendEntries() && !mustEntriesWait();
+  }
+
+  @Override
+  public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long id, boolean heartbeat)
+      throws RaftLogIOException {
+    endTransfer();
+    if (!heartbeat && mustEntriesWait() && getHeartbeatWaitTimeMs() > 0) {
+      return null;
+    }
+    AppendEntriesRequestProto request;
+    try {
+      request = super.newAppendEntriesRequest(id, heartbeat);
+    } catch (RaftLogIOException e) {
+      if (!isRunning()) {
+        throw e;
+      }
+      discardUnsentEntries();
+      unreadable.failed(e);
+      return null;
+    }
+    // A probe may be rejected, so it carries one entry instead of megabytes.
+    return request != null && request.getEntriesCount() > 1 && link.isProbing()
+        ? request.toBuilder().clearEntries().addEntries(request.getEntries(0)).build()
+        : request;
+  }
+
+  @Override
+  public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(
+      String requestId, SnapshotInfo snapshot) {
+    if (getServer().getStateMachine() instanceof KvStateMachine machine) {
+      machine
+          .snapshots()
+          .retention()
+          .hold(getFollowerId().toString(), () -> neededIndex(snapshot), this::isResponsive);
+      if (snapshot.getFiles().isEmpty()) {
+        return chunks.of(() -> beginTransfer(machine, requestId, snapshot.getTermIndex()));
+      }
+    }
+    return chunks.of(super.newInstallSnapshotRequests(requestId, snapshot));
+  }
+
+  private SnapshotRequests beginTransfer(KvStateMachine machine, String id, TermIndex last) {
+    endTransfer();
+    try {
+      // A notification has the same envelope as a chunk, which replaces its body.
+      transfer =
+          new SnapshotRequests(
+              machine.snapshots().open(),
+              last,
+              id,
+              () -> newInstallSnapshotNotificationRequest(last));
+      return transfer;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void endTransfer() {
+    if (transfer != null) {
+      transfer.close();
+      transfer = null;
+    }
+  }
+
+  /**
+   * Returns the first log index to retain for this follower. That includes the follower's last
+   * entry, whose term the next request has to name.
+   */
+  private long neededIndex(SnapshotInfo sent) {
+    return isRunning() ? Math.max(sent.getIndex(), getFollower().getMatchIndex()) : Long.MAX_VALUE;
+  }
+
+  /** Returns whether the follower has responded within a minute, which allows for a restart. */
+  private boolean isResponsive() {
+    return getFollower().getLastRpcResponseTime().elapsedTimeMs() < 60_000;
+  }
+
+  /** Returns whether a quorum of the members responds to this leader without this follower. */
+  private boolean hasOtherQuorum() {
+    long timeoutMillis = Timeouts.of(getServer()).election().toMillis();
+    Set<RaftPeerId> others = new HashSet<>(Set.of(getServer().getId()));
+    getServer().getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+        .filter(each -> each.getLastRpcElapsedTimeMs() < timeoutMillis)
+        .forEach(each -> others.add(RaftPeerId.valueOf(each.getId().getId())));
+    others.remove(getFollowerId());
+    return PeerRpcType.isQuorum(others, getServer().getRaftConf());
+  }
+
+  private boolean mustEntriesWait() {
+    return link.isFull(RaftSettings.WINDOW_BYTES) || unreadable.isPaused();
+  }
+
+  @Override
+  public AwaitForSignal getEventAwaitForSignal() {
+    return signal;
+  }
+
+  /**
+   * Wakes the appender only if there is something to send. Ratis 3.3.0 wakes it for each
+   * acknowledgement and commit: four times for a single write.
+   */
+  @Override
+  public void notifyLogAppender() {
+    if (shouldSendAppendEntries()) {
+      super.notifyLogAppender();
+    }
+  }
+}
