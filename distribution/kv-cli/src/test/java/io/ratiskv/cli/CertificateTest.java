@@ -138,4 +138,16 @@ class CertificateTest {
     assertThat(issue("client", "a/b").exitCode()).isEqualTo(2);
     assertThat(issue("client", "x", "--days", "0").exitCode()).isEqualTo(2);
   }
+
+  @Test
+  void aCaWhoseKeyIsElsewhereIsNotReplaced() throws IOException {
+    issue("peer", "n1");
+    Files.move(directory.resolve("tls/ca.key"), directory.resolve("safe.key"));
+    byte[] before = Files.readAllBytes(directory.resolve("tls/ca.crt"));
+    Run run = issue("client", "billing");
+    assertThat(run.exitCode()).isEqualTo(3);
+    assertThat(run.err()).contains("ca.key");
+    assertThat(directory.resolve("tls/ca.crt")).hasBinaryContent(before);
+    assertThat(directory.resolve("tls/ca.key")).doesNotExist();
+  }
 }

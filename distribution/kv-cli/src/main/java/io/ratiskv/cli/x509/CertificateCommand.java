@@ -7,6 +7,7 @@ import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Role;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -94,6 +95,11 @@ public final class CertificateCommand implements Callable<Integer> {
       Path certificate = directory.resolve("ca.crt");
       Path key = directory.resolve("ca.key");
       if (!Files.exists(key)) {
+        if (Files.exists(certificate, LinkOption.NOFOLLOW_LINKS)) {
+          throw new IOException(
+              "the CA %s needs its key %s. Put the key back, or create a new CA in another --folder"
+                  .formatted(certificate, key));
+        }
         Authority.create("Ratis KV, for trying out").own().write(certificate, key);
         shell.say(certificate + ": created a new CA");
       }
