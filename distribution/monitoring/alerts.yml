@@ -94,6 +94,12 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} leases; over 80 % of the limit"
+      - alert: RatisKvCertificateReload
+        expr: ratiskv_certificate_reload_failed == 1
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: the new certificate files for {{ $labels.port }} are unusable"
       - alert: RatisKvCertificate
         expr: ratiskv_certificate_expires_timestamp_seconds - time() < 7 * 86400
         labels: {severity: page}

@@ -191,10 +191,20 @@ public record ServerGauges(
         watches.restarts());
     out.add(
         "ratiskv_certificate_expires_timestamp_seconds",
-        "When the certificate of a port expires, since the epoch; +Inf: plain text.",
+        "When the certificate chain of a port expires, since the epoch; +Inf: plain text.",
         Map.of(
             Labels.of("port", "clients"), expiry(security == null ? null : security.clients()),
             Labels.of("port", "servers"), expiry(security == null ? null : security.peers())));
+    out.add(
+        "ratiskv_certificate_reload_failed",
+        "1 if the certificate files of a port have changed, and are unusable.",
+        Map.of(
+            Labels.of("port", "clients"), failed(security == null ? null : security.clients()),
+            Labels.of("port", "servers"), failed(security == null ? null : security.peers())));
+  }
+
+  private static int failed(@Nullable Credentials shown) {
+    return shown != null && shown.hasReloadFailed() ? 1 : 0;
   }
 
   private static double expiry(@Nullable Credentials shown) {

@@ -2,6 +2,7 @@ package io.ratiskv.service.security;
 
 import io.ratiskv.protocol.Pem;
 import io.ratiskv.ratis.PortTls;
+import io.ratiskv.service.security.CertificateCheck.Problem;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.net.Socket;
@@ -13,7 +14,9 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -37,6 +40,10 @@ import org.slf4j.LoggerFactory;
 /**
  * The key, certificate and trusted CAs of one TLS endpoint. When the files change, the next
  * handshake uses the new contents. Existing connections stay open.
+ *
+ * <p>A new certificate replaces the previous one only if it passes its {@link CertificateCheck}.
+ * The problems that the first certificate has are only logged, because they may not matter: a
+ * single server never connects to another.
  */
 public final class Credentials implements PortTls {
   /** How long a TLS session can be resumed without verifying the certificate again. */
@@ -68,7 +75,17 @@ public final class Credentials implements PortTls {
   private final AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
   private final @Nullable AdvancedTlsX509TrustManager trust;
   private final SslContext listening;
-  private final FileWatch<X509Certificate> own;
+  private final CertificateCheck check;
+  private final FileWatch<Loaded> own;
+
+  /**
+   * The certificate in use.
+   *
+   * @param tolerated the problems that every certificate since the start has had
+   * @param isSound whether it had no other problems when it was loaded
+   */
+  private record Loaded(
+      List<X509Certificate> chain, Instant validUntil, Set<Problem> tolerated, boolean isSound) {}
 
   /**
    * Loads the certificates and the key.
@@ -78,7 +95,9 @@ public final class Credentials implements PortTls {
    * @param peersOnly whether only certificates with the role {@link Role#PEER} are accepted
    * @throws IOException if a file is unusable; the message names it
    */
-  Credentials(TlsFiles files, List<Path> alsoTrusted, boolean peersOnly) throws IOException {
+  Credentials(TlsFiles files, List<Path> alsoTrusted, boolean peersOnly, CertificateCheck check)
+      throws IOException {
+    this.check = check;
     List<Path> caFiles = new ArrayList<>(alsoTrusted);
     if (files.trusted() != null) {
       caFiles.add(0, files.trusted());
@@ -88,9 +107,10 @@ public final class Credentials implements PortTls {
     // initial CAs, and a client with a certificate from a newer CA would not present it.
     listening = listening(keys, trust);
     List<Path> all = new ArrayList<>(caFiles);
+    all.addAll(check.caFiles());
     all.add(files.certificate());
     all.add(files.key());
-    own = new FileWatch<>("certificates", all, () -> read(files, caFiles));
+    own = new FileWatch<>("certificates", all, previous -> read(files, caFiles, previous));
   }
 
   private static AdvancedTlsX509TrustManager trust(boolean peersOnly) throws IOException {
@@ -139,8 +159,10 @@ public final class Credentials implements PortTls {
   }
 
   /** Loads the files for all future handshakes, and returns this endpoint's certificate. */
-  private X509Certificate read(TlsFiles files, List<Path> caFiles) throws IOException {
+  private Loaded read(TlsFiles files, List<Path> caFiles, @Nullable Loaded previous)
+      throws IOException {
     Pem.Identity identity = identity(files);
+    Loaded loaded = validate(files.certificate(), identity.chain(), previous);
     if (trust != null) {
       List<X509Certificate> trusted = new ArrayList<>();
       for (Path file : caFiles) {
@@ -159,8 +181,31 @@ public final class Credentials implements PortTls {
         "using certificate {} of {}, valid until {}",
         files.certificate(),
         Principal.of(certificate).map(Principal::toString).orElse("no role"),
-        certificate.getNotAfter().toInstant());
-    return certificate;
+        loaded.validUntil());
+    return loaded;
+  }
+
+  /**
+   * Throws if a chain must not replace the previous one. A change of the CAs alone always passes,
+   * because removing a CA revokes access.
+   */
+  private Loaded validate(Path file, List<X509Certificate> chain, @Nullable Loaded previous)
+      throws IOException {
+    CertificateCheck.Result result = check.check(chain);
+    Set<Problem> tolerated = new HashSet<>(result.problems().keySet());
+    if (previous != null) {
+      tolerated.retainAll(previous.tolerated());
+    }
+    boolean isSound = tolerated.size() == result.problems().size();
+    if (!result.problems().isEmpty()) {
+      String problems =
+          "the certificate " + file + " " + String.join(", and ", result.problems().values());
+      if (!isSound && previous != null && !chain.equals(previous.chain())) {
+        throw new IOException(problems);
+      }
+      LOG.warn("{}: other servers or clients may reject it", problems);
+    }
+    return new Loaded(chain, result.validUntil(), tolerated, isSound);
   }
 
   /**
@@ -182,9 +227,16 @@ public final class Credentials implements PortTls {
     own.poll();
   }
 
-  /** Returns when this endpoint's certificate expires. */
+  /** Returns when this endpoint's certificate, or the first of its issuers, expires. */
   public Instant validUntil() {
-    return own.content().getNotAfter().toInstant();
+    return own.content().validUntil();
+  }
+
+  /**
+   * Returns whether the last change of the files was rejected, or made the certificate unusable.
+   */
+  public boolean hasReloadFailed() {
+    return own.hasFailed() || !own.content().isSound();
   }
 
   @Override

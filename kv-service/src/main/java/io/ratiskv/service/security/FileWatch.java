@@ -23,14 +23,18 @@ final class FileWatch<T> {
   private final Reader<T> reader;
   private volatile T content;
 
-  /** This field and the next are confined to the polling thread. */
+  private volatile boolean failed;
+
+  /** Confined to the polling thread. */
   private List<State> states;
 
-  private boolean failed;
-
   interface Reader<T> {
-    /** Reads the files. An exception's message names the unusable file. */
-    T read() throws IOException;
+    /**
+     * Reads the files. An exception's message names the unusable file.
+     *
+     * @param previous the value in use; null for the first read
+     */
+    T read(@Nullable T previous) throws IOException;
   }
 
   private record State(long modifiedMillis, long bytes, @Nullable Object inode) {}
@@ -42,12 +46,17 @@ final class FileWatch<T> {
     this.reader = reader;
     // Record the attributes before reading, so that a concurrent change is not missed.
     this.states = states();
-    this.content = reader.read();
+    this.content = reader.read(null);
   }
 
   /** Returns the latest value that loaded successfully. Thread-safe. */
   T content() {
     return content;
+  }
+
+  /** Returns whether the last reload failed. Thread-safe. */
+  boolean hasFailed() {
+    return failed;
   }
 
   /** Reloads the value if a file has changed or the last reload failed. Not thread-safe. */
@@ -57,7 +66,7 @@ final class FileWatch<T> {
     boolean changed = !states.equals(before);
     if (changed || failed) {
       try {
-        content = reader.read();
+        content = reader.read(content);
         failed = false;
         LOG.info("reloaded {}", name);
       } catch (IOException | RuntimeException e) {

@@ -28,29 +28,64 @@ public final class Security implements AutoCloseable {
   private final ScheduledExecutorService watch =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-certificates"));
 
-  private Security(SecurityConfig config) throws IOException {
+  private Security(SecurityConfig config, List<String> clientHosts, List<String> peerHosts)
+      throws IOException {
     this.config = config;
     TlsFiles ofClients = config.clients();
     TlsFiles ofPeers = config.peers();
+    // A certificate that serves both ports must suit both, so that they keep or replace it
+    // together.
+    boolean isShared =
+        ofClients != null
+            && ofPeers != null
+            && ofClients.certificate().equals(ofPeers.certificate());
+    CertificateCheck peerCheck =
+        new CertificateCheck(
+            caFiles(ofPeers), isShared ? union(clientHosts, peerHosts) : peerHosts, true);
+    CertificateCheck clientCheck =
+        isShared
+            ? peerCheck
+            : new CertificateCheck(
+                union(caFiles(ofClients), caFiles(ofPeers)),
+                clientHosts,
+                ofPeers == null && config.knowsClients());
     // Servers also connect to the client port, with their peer certificates, so trust the peer CA.
     clients =
         ofClients == null
             ? null
             : new Credentials(
-                ofClients, config.knowsClients() ? caFiles(ofPeers) : List.of(), false);
-    peers = ofPeers == null ? null : new Credentials(ofPeers, List.of(), true);
-    asking = ofClients == null ? null : asking(ofClients, ofPeers);
+                ofClients,
+                config.knowsClients() ? caFiles(ofPeers) : List.of(),
+                false,
+                clientCheck);
+    peers = ofPeers == null ? null : new Credentials(ofPeers, List.of(), true, peerCheck);
+    asking =
+        ofClients == null
+            ? null
+            : asking(ofClients, ofPeers, ofPeers == null ? clientCheck : peerCheck);
     Path file = config.rules();
     rules =
         new FileWatch<>(
             "access rules",
             file == null ? List.of() : List.of(file),
-            () -> file == null ? AccessRules.OPEN : AccessRules.read(file));
+            previous -> file == null ? AccessRules.OPEN : AccessRules.read(file));
   }
 
   /** Loads all files and starts watching them. An exception names the unusable file and why. */
   public static Security open(SecurityConfig config) throws IOException {
-    Security security = new Security(config);
+    return watched(new Security(config, List.of(), List.of()));
+  }
+
+  /**
+   * Like {@link #open(SecurityConfig)}, and checks that the certificates cover the server's hosts.
+   */
+  public static Security open(SecurityConfig config, String clientHost, String peerHost)
+      throws IOException {
+    return watched(new Security(config, List.of(clientHost), List.of(peerHost)));
+  }
+
+  private static Security watched(Security security) {
+    SecurityConfig config = security.config;
     if (config.clients() != null && !config.knowsClients()) {
       LOG.warn(
           "clients need no certificate: anyone who can connect can read and modify all data. To"
@@ -63,8 +98,8 @@ public final class Security implements AutoCloseable {
   }
 
   /** Loads the credentials for connecting to the client ports of other servers. */
-  private static Credentials asking(TlsFiles ofClients, @Nullable TlsFiles ofPeers)
-      throws IOException {
+  private static Credentials asking(
+      TlsFiles ofClients, @Nullable TlsFiles ofPeers, CertificateCheck check) throws IOException {
     List<Path> caFiles = new ArrayList<>(caFiles(ofClients));
     caFiles.addAll(caFiles(ofPeers));
     if (caFiles.isEmpty()) {
@@ -72,7 +107,11 @@ public final class Security implements AutoCloseable {
       caFiles.add(ofClients.certificate());
     }
     TlsFiles own = ofPeers == null ? ofClients : ofPeers;
-    return new Credentials(new TlsFiles(own.certificate(), own.key(), null), caFiles, false);
+    return new Credentials(new TlsFiles(own.certificate(), own.key(), null), caFiles, false, check);
+  }
+
+  private static <T> List<T> union(List<T> first, List<T> second) {
+    return Stream.concat(first.stream(), second.stream()).distinct().toList();
   }
 
   private static List<Path> caFiles(@Nullable TlsFiles files) {

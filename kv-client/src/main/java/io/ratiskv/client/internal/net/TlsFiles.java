@@ -1,5 +1,7 @@
 package io.ratiskv.client.internal.net;
 
+import io.ratiskv.internal.ClientLog;
+import io.ratiskv.protocol.Certificates;
 import io.ratiskv.protocol.Pem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -7,6 +9,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
@@ -14,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The client's TLS files. The context built from them is cached until one changes. Thread-safe. */
 public final class TlsFiles {
+  private static final ClientLog LOG = ClientLog.of(TlsFiles.class);
+
   private final List<Path> authorities;
   private final @Nullable Path certificate;
   private final @Nullable Path key;
@@ -23,6 +28,14 @@ public final class TlsFiles {
   private @Nullable SslContext context;
 
   private List<String> texts = List.of();
+
+  /** The certificate and key in {@link #context}. */
+  private Pem.@Nullable Identity identity;
+
+  /**
+   * Whether the files have an unusable certificate. It may become valid, so they are read again.
+   */
+  private boolean isRejected;
 
   /**
    * Creates the configuration without reading the files.
@@ -52,7 +65,7 @@ public final class TlsFiles {
       for (Path file : all) {
         now.add(Pem.text(file));
       }
-      if (context == null || !now.equals(texts)) {
+      if (context == null || isRejected || !now.equals(texts)) {
         context = read();
         texts = now;
       }
@@ -73,9 +86,30 @@ public final class TlsFiles {
       builder.trustManager(trusted);
     }
     if (certificate != null && key != null) {
-      Pem.Identity own = Pem.identity(certificate, key);
+      Pem.Identity own = choose(Pem.identity(certificate, key));
       builder.keyManager(own.key(), own.chain());
     }
     return builder.build();
+  }
+
+  /** Returns the identity to present: the new one, unless only the previous one is usable. */
+  private Pem.Identity choose(Pem.Identity next) {
+    Optional<String> problem = problem(next);
+    if (problem.isEmpty() || identity == null || problem(identity).isPresent()) {
+      identity = next;
+      isRejected = false;
+      return next;
+    }
+    if (!isRejected) {
+      LOG.warn("the certificate {} {}; keeping the previous one", certificate, problem.get());
+    }
+    isRejected = true;
+    return identity;
+  }
+
+  private static Optional<String> problem(Pem.Identity identity) {
+    X509Certificate own = identity.chain().get(0);
+    return Certificates.dateProblem(own)
+        .or(() -> Certificates.usageProblem(own, Certificates.Side.CLIENT));
   }
 }

@@ -1,0 +1,161 @@
+package io.ratiskv.service.security;
+
+import io.ratiskv.protocol.Certificates;
+import io.ratiskv.protocol.Certificates.Side;
+import io.ratiskv.protocol.Pem;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.io.netty.util.NetUtil;
+
+/**
+ * What other servers and clients require of one certificate of this server.
+ *
+ * @param caFiles the CAs that other servers verify it with; empty if there are none
+ * @param hosts the host names and addresses that it must cover
+ * @param isClient whether this server also presents it when it connects to another
+ */
+record CertificateCheck(List<Path> caFiles, List<String> hosts, boolean isClient) {
+  // The types of subject alternative names.
+  private static final Integer DNS_NAME = 2;
+  private static final Integer IP_ADDRESS = 7;
+
+  /** A reason for which handshakes fail. */
+  enum Problem {
+    DATES,
+    ISSUER_DATES,
+    UNTRUSTED,
+    SERVER_USAGE,
+    CLIENT_USAGE,
+    ROLE,
+    HOST
+  }
+
+  /**
+   * The result of a check.
+   *
+   * @param validUntil when the certificate or the first of its issuers expires
+   * @param problems each with a description that continues "the certificate …"
+   */
+  record Result(Instant validUntil, Map<Problem, String> problems) {}
+
+  /** Checks a chain, which starts with this server's certificate. Reads the CA files. */
+  Result check(List<X509Certificate> chain) throws IOException {
+    List<X509Certificate> trusted = new ArrayList<>();
+    for (Path file : caFiles) {
+      trusted.addAll(Pem.certificates(file));
+    }
+    X509Certificate own = chain.get(0);
+    List<X509Certificate> path = path(chain, trusted);
+    Map<Problem, String> problems = new EnumMap<>(Problem.class);
+    Certificates.dateProblem(own).ifPresent(why -> problems.put(Problem.DATES, why));
+    for (X509Certificate issuer : path.subList(1, path.size())) {
+      Certificates.dateProblem(issuer)
+          .ifPresent(why -> problems.put(Problem.ISSUER_DATES, "has an issuer that " + why));
+    }
+    if (!trusted.isEmpty() && path.stream().noneMatch(trusted::contains)) {
+      problems.put(Problem.UNTRUSTED, "has no chain to a CA in " + caFiles);
+    }
+    Certificates.usageProblem(own, Side.SERVER)
+        .ifPresent(why -> problems.put(Problem.SERVER_USAGE, why));
+    if (isClient) {
+      Certificates.usageProblem(own, Side.CLIENT)
+          .ifPresent(why -> problems.put(Problem.CLIENT_USAGE, why));
+      if (Principal.of(own).filter(found -> found.role() == Role.PEER).isEmpty()) {
+        problems.put(Problem.ROLE, "lacks the URI ratiskv:peer/NAME");
+      }
+    }
+    for (String host : hosts) {
+      if (!covers(own, host)) {
+        problems.put(Problem.HOST, "does not list the host " + host);
+      }
+    }
+    return new Result(
+        path.stream().map(CertificateCheck::end).min(Comparator.naturalOrder()).orElseThrow(),
+        problems);
+  }
+
+  /**
+   * Returns a certificate and its issuers, as far as they are known. Of several certificates of one
+   * issuer, prefers a trusted one, and then the one that expires last.
+   */
+  private static List<X509Certificate> path(
+      List<X509Certificate> chain, List<X509Certificate> trusted) {
+    List<X509Certificate> path = new ArrayList<>();
+    Optional<X509Certificate> next = Optional.of(chain.get(0));
+    while (next.isPresent() && !path.contains(next.get())) {
+      X509Certificate last = next.get();
+      path.add(last);
+      next = issuer(last, trusted).or(() -> issuer(last, chain));
+    }
+    return path;
+  }
+
+  private static Optional<X509Certificate> issuer(X509Certificate of, List<X509Certificate> among) {
+    return among.stream()
+        .filter(each -> hasIssued(each, of))
+        .max(Comparator.comparing(CertificateCheck::end));
+  }
+
+  private static boolean hasIssued(X509Certificate issuer, X509Certificate certificate) {
+    if (!issuer.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())) {
+      return false;
+    }
+    try {
+      certificate.verify(issuer.getPublicKey());
+      return true;
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
+  }
+
+  private static Instant end(X509Certificate certificate) {
+    return certificate.getNotAfter().toInstant();
+  }
+
+  /** Matches a host as Java's TLS does: the common name counts only if there is no DNS name. */
+  private static boolean covers(X509Certificate certificate, String host) {
+    byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
+    if (address != null) {
+      return names(certificate, IP_ADDRESS).stream()
+          .anyMatch(
+              name -> Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(name)));
+    }
+    List<String> names = names(certificate, DNS_NAME);
+    Stream<String> patterns =
+        names.isEmpty()
+            ? Stream.of(certificate.getSubjectX500Principal().getName().split(",", -1))
+                .filter(part -> part.startsWith("CN="))
+                .map(part -> part.substring("CN=".length()))
+            : names.stream();
+    return patterns.anyMatch(
+        name -> host.matches("(?i)" + Pattern.quote(name).replace("*", "\\E[^.]*\\Q") + "\\.?"));
+  }
+
+  private static List<String> names(X509Certificate certificate, Integer type) {
+    try {
+      Collection<List<?>> all = certificate.getSubjectAlternativeNames();
+      return all == null
+          ? List.of()
+          : all.stream()
+              .filter(name -> type.equals(name.get(0)))
+              .map(name -> String.valueOf(name.get(1)))
+              .toList();
+    } catch (CertificateParsingException e) {
+      return List.of();
+    }
+  }
+}

@@ -1,0 +1,154 @@
+package io.ratiskv.service.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.testing.Slow;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.opentest4j.TestAbortedException;
+
+/** Tests which renewals replace a certificate, with certificates that OpenSSL issues. */
+@Slow
+class CredentialsTest {
+  private static final String CA = "basicConstraints=critical,CA:TRUE";
+  private static final String NAMES = "subjectAltName=IP:::1,DNS:*.example.com,URI:ratiskv:peer/n1";
+
+  @TempDir Path folder;
+
+  @BeforeEach
+  void issueFirst() throws Exception {
+    issue("ca", "ca", 365, CA);
+    issue("other", "other", 365, CA);
+    issue("n1", "ca", 90, NAMES);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "ca | 0 | " + NAMES,
+        "other | 90 | " + NAMES,
+        "ca | 90 | extendedKeyUsage=serverAuth " + NAMES,
+        "ca | 90 | extendedKeyUsage=clientAuth " + NAMES,
+        "ca | 90 | keyUsage=keyAgreement " + NAMES,
+        "ca | 90 | subjectAltName=IP:::1,DNS:*.example.com,URI:ratiskv:client/n1",
+        "ca | 90 | subjectAltName=IP:::2,DNS:*.example.com,URI:ratiskv:peer/n1",
+        "ca | 90 | subjectAltName=IP:::1,DNS:n2.example.com,URI:ratiskv:peer/n1"
+      })
+  void anUnusableRenewalIsReportedAndThePreviousCertificateStays(
+      String issuer, int days, String extensions) throws Exception {
+    Credentials credentials = load();
+    X509Certificate first = shown(credentials);
+    issue("n1", issuer, days, extensions);
+    credentials.reload();
+    assertThat(shown(credentials)).isEqualTo(first);
+    assertThat(credentials.hasReloadFailed()).isTrue();
+
+    issue("n1", "ca", 90, NAMES);
+    credentials.reload();
+    assertThat(shown(credentials)).isNotEqualTo(first);
+    assertThat(credentials.hasReloadFailed()).isFalse();
+  }
+
+  @Test
+  void aProblemThatTheFirstCertificateHadPreventsNoRenewal() throws Exception {
+    issue("n1", "ca", 90, "extendedKeyUsage=serverAuth " + NAMES);
+    Credentials credentials = load();
+    X509Certificate first = shown(credentials);
+    issue("n1", "ca", 90, "extendedKeyUsage=serverAuth " + NAMES);
+    credentials.reload();
+    assertThat(shown(credentials)).isNotEqualTo(first);
+    assertThat(credentials.hasReloadFailed()).isFalse();
+  }
+
+  @Test
+  void theRemovalOfTheServersOwnCaIsReportedUntilItsCertificateIsRenewed() throws Exception {
+    Credentials credentials = load();
+    issue("ca", "ca", 365, CA);
+    credentials.reload();
+    assertThat(credentials.hasReloadFailed()).isTrue();
+    issue("n1", "ca", 90, NAMES);
+    credentials.reload();
+    assertThat(credentials.hasReloadFailed()).isFalse();
+  }
+
+  @Test
+  void aCertificateIsValidOnlyAsLongAsAllItsIssuers() throws Exception {
+    issueThroughIntermediate(1);
+    Credentials credentials = load();
+    assertThat(credentials.validUntil()).isBefore(Instant.now().plus(Duration.ofDays(2)));
+    issueThroughIntermediate(0);
+    credentials.reload();
+    assertThat(credentials.hasReloadFailed()).isTrue();
+
+    issue("ca", "ca", 1, CA);
+    issueThroughIntermediate(90);
+    assertThat(load().validUntil()).isBefore(Instant.now().plus(Duration.ofDays(2)));
+  }
+
+  private void issueThroughIntermediate(int days) throws Exception {
+    issue("middle", "ca", days, CA);
+    issue("n1", "middle", 90, NAMES);
+    Files.write(
+        folder.resolve("n1.crt"),
+        Files.readAllBytes(folder.resolve("middle.crt")),
+        StandardOpenOption.APPEND);
+  }
+
+  private Credentials load() throws IOException {
+    Path ca = folder.resolve("ca.crt");
+    return new Credentials(
+        new TlsFiles(folder.resolve("n1.crt"), folder.resolve("n1.key"), ca),
+        List.of(),
+        true,
+        new CertificateCheck(List.of(ca), List.of("[::1]", "n1.example.com"), true));
+  }
+
+  private static X509Certificate shown(Credentials credentials) {
+    return credentials.keys()
+        .getCertificateChain(credentials.keys().chooseEngineServerAlias("EC", null, null))[0];
+  }
+
+  /** Writes a new key and its certificate. Spaces separate the extensions. */
+  private void issue(String name, String issuer, int days, String extensions) throws Exception {
+    Files.writeString(folder.resolve("extensions"), extensions.replace(' ', '\n'));
+    openssl(
+        "req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -out request -keyout %s.key -subj /CN=%s"
+            .formatted(name, name));
+    String signer =
+        name.equals(issuer)
+            ? "-signkey " + name + ".key"
+            : "-CAcreateserial -CA %s.crt -CAkey %s.key".formatted(issuer, issuer);
+    openssl(
+        "x509 -req -in request -extfile extensions -days %d -out %s.crt %s"
+            .formatted(days, name, signer));
+  }
+
+  private void openssl(String arguments) throws Exception {
+    File output = folder.resolve("output").toFile();
+    Process openssl;
+    try {
+      openssl =
+          new ProcessBuilder(("openssl " + arguments).split(" ", -1))
+              .directory(folder.toFile())
+              .redirectErrorStream(true)
+              .redirectOutput(output)
+              .start();
+    } catch (IOException e) {
+      throw new TestAbortedException("no openssl here", e);
+    }
+    assertThat(openssl.waitFor()).as(Files.readString(output.toPath())).isZero();
+  }
+}
