@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import javax.net.ssl.SSLException;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
@@ -214,7 +215,7 @@ public final class KvAdmin implements AutoCloseable {
    * Transfers leadership to another member, and waits until that member is the leader. Idempotent.
    *
    * @param endpoint {@code host:port} of any server
-   * @param id the ID of the new leader
+   * @param id the name or ID of the new leader
    * @throws RefusedException if there is no such member
    * @throws UnavailableException if the server cannot reach a leader, or the transfer fails
    */
@@ -350,6 +351,11 @@ public final class KvAdmin implements AutoCloseable {
   }
 
   private Failure failure(StatusRuntimeException e) {
+    SSLException rejection = TlsFailures.rejection(e.getStatus());
+    if (rejection != null) {
+      return new Failure(Kind.UNTRUSTED, String.valueOf(rejection.getMessage()), rejection)
+          .asUnknown();
+    }
     String mismatch = TlsFailures.mismatch(e.getStatus(), channels.hasTls());
     if (mismatch != null) {
       return new Failure(Kind.UNTRUSTED, mismatch, new IOException(mismatch)).asUnknown();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ratiskv.cli.connection.LeaderCalls;
 import io.ratiskv.cli.x509.Authority;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
@@ -70,6 +71,35 @@ class TlsIT {
     assertNotConnected(files.expired("client", "old"));
     assertNotConnected(Tls.trusting(files.path("peers-ca.crt")));
     assertThat(servers.leadership()).isEqualTo(leadership);
+  }
+
+  @Test
+  void aClientKeepsItsCertificateIfTheRenewalHasExpired() throws IOException {
+    ServerProcess leader = servers.leader();
+    try (KvAdmin ops =
+        KvAdmin.withTimeout(Eventually.TIMEOUT, files.client(files.clients, "admin", "renewed"))) {
+      assertThat(answers(ops, leader)).isTrue();
+      files.expired("admin", "renewed");
+      assertThat(answers(ops, leader)).isTrue();
+    }
+  }
+
+  @Test
+  void anAdminCommandReportsATlsFailureWithoutWaitingForItsTimeout() throws IOException {
+    List<String> endpoints = List.of(servers.leader().endpoint());
+    Duration forEver = Duration.ofDays(1);
+    try (LeaderCalls expired = new LeaderCalls(endpoints, forEver, files.expired("admin", "job"));
+        LeaderCalls distrusting =
+            new LeaderCalls(endpoints, forEver, Tls.trusting(files.path("clients-ca.crt")));
+        LeaderCalls missing = new LeaderCalls(endpoints, forEver, files.tls("absent"));
+        LeaderCalls plain = new LeaderCalls(endpoints, forEver, null)) {
+      assertThatThrownBy(() -> expired.call(KvAdmin::members))
+          .hasMessageContaining("rejected this client's certificate");
+      assertThatThrownBy(() -> distrusting.call(KvAdmin::members))
+          .hasMessageContaining("certificate was rejected");
+      assertThatThrownBy(() -> missing.call(KvAdmin::members)).hasMessageContaining("absent.crt");
+      assertThatThrownBy(() -> plain.call(KvAdmin::members)).hasMessageContaining("requires TLS");
+    }
   }
 
   @Test

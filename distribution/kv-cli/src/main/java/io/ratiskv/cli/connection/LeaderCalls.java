@@ -33,6 +33,7 @@ public final class LeaderCalls implements AutoCloseable {
   private final Duration timeout;
   private final KvAdmin admin;
   private final KvAdmin quick;
+  private final EndpointFailures failures;
 
   /** The cluster of the first endpoint that knew a leader. {@code clusterAt} is that endpoint. */
   private ClusterIdentity cluster = ClusterIdentity.ANY;
@@ -43,6 +44,7 @@ public final class LeaderCalls implements AutoCloseable {
   public LeaderCalls(Collection<String> endpoints, Duration timeout, @Nullable Tls tls) {
     this.endpoints = endpoints;
     this.timeout = timeout;
+    this.failures = new EndpointFailures(tls != null);
     this.admin = KvAdmin.withTimeout(timeout, tls);
     this.quick = KvAdmin.withTimeout(STATUS_TIMEOUT, tls);
   }
@@ -117,10 +119,7 @@ public final class LeaderCalls implements AutoCloseable {
         start = System.nanoTime();
       }
       if (System.nanoTime() - start >= timeout.toNanos()) {
-        throw last != null
-            ? failure(unknown, last)
-            : new CommandException(
-                ExitCode.NOT_APPLIED, "no leader found; tried " + endpoints + " (not applied)");
+        throw last != null ? failure(unknown, last) : failures.noLeader(endpoints);
       }
       pause();
     }
@@ -160,7 +159,7 @@ public final class LeaderCalls implements AutoCloseable {
     String leader = null;
     Map<String, ServerStatus> followers = new LinkedHashMap<>();
     for (String endpoint : endpoints) {
-      ServerStatus status = status(quick, endpoint);
+      ServerStatus status = configuredStatus(endpoint);
       if (status != null && isLeader(status)) {
         checkCluster(endpoint, status, isUnknown);
         leader = leader == null ? endpoint : leader;
@@ -169,7 +168,20 @@ public final class LeaderCalls implements AutoCloseable {
         followers.put(endpoint, status);
       }
     }
+    failures.checkCredentials();
     return leader != null ? leader : through(followers);
+  }
+
+  /** Returns the status of one of the endpoints, or records why there is none and returns null. */
+  private @Nullable ServerStatus configuredStatus(String endpoint) {
+    try {
+      ServerStatus status = quick.status(endpoint);
+      failures.responded(endpoint);
+      return status;
+    } catch (KvException e) {
+      failures.failed(endpoint, e);
+      return null;
+    }
   }
 
   /** Returns the leader named by a follower, or else a follower that can relay, or else null. */

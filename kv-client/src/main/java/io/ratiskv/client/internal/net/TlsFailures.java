@@ -3,6 +3,7 @@ package io.ratiskv.client.internal.net;
 import java.security.cert.CertificateException;
 import java.util.Locale;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.NotSslRecordException;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +11,21 @@ import org.jspecify.annotations.Nullable;
 /** Classifies and describes connection failures that are caused by TLS. */
 public final class TlsFailures {
   private TlsFailures() {}
+
+  /**
+   * Returns an exception that explains why TLS failed, if a retry would fail too; else null. It is
+   * an {@link SSLHandshakeException} unless the server uses plaintext.
+   */
+  public static @Nullable SSLException rejection(Status status) {
+    if (!isFinal(status.getCause())) {
+      return null;
+    }
+    String mismatch = mismatch(status, true);
+    return mismatch != null
+        ? new SSLException(mismatch)
+        : new SSLHandshakeException(
+            withReasons("a TLS certificate was rejected", status.getCause()));
+  }
 
   /** Returns whether a retry would fail in the same way. */
   static boolean isFinal(@Nullable Throwable failure) {
