@@ -24,9 +24,14 @@ public record Peer(String id, String client, String raft) {
         .build();
   }
 
+  /** Returns the client and the peer address, as {@code HOST:PORT/HOST:PORT}. */
+  public String addresses() {
+    return client + "/" + raft;
+  }
+
   /** Returns this server in the format of the {@code servers} setting. */
   @Override
   public String toString() {
-    return id + "=" + client + "/" + raft;
+    return id + "=" + addresses();
   }
 }

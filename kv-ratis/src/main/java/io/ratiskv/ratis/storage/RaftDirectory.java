@@ -28,8 +28,6 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The directory in which Ratis stores a server's Raft group. The directory and each of its files
@@ -53,8 +51,6 @@ import org.slf4j.LoggerFactory;
  */
 public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
   static final String VOTE = "raft-meta";
-
-  private static final Logger LOG = LoggerFactory.getLogger(RaftDirectory.class);
 
   /**
    * A server's latest term, and its vote in it.
@@ -191,7 +187,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     if (Files.isDirectory(log()) && !Files.exists(checkedMarker())) {
       DurableFiles.write(checkedMarker(), out -> {});
     }
-    addressWarning(self).ifPresent(LOG::warn);
+    SoleMember.move(this, self);
   }
 
   /** Checks that a founding member still has a configuration. Its settings cannot replace one. */
@@ -402,26 +398,5 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
           "an intact snapshot, since the log ends before it",
           String.valueOf(e.getMessage()));
     }
-  }
-
-  /**
-   * Returns a warning if this server's configured ports differ from those in the Raft
-   * configuration, which makes it unreachable. Hosts are not compared, because a host can have
-   * several names.
-   */
-  Optional<String> addressWarning(Peer self) throws IOException {
-    String found = addresses(members()).get(self.id());
-    String ports = ".*:" + port(self.client()) + "/.*:" + port(self.raft());
-    return found == null || found.matches(ports)
-        ? Optional.empty()
-        : Optional.of(
-            String.format(
-                "%s is configured with the addresses %s/%s, but the cluster knows it as %s."
-                    + " Configure those ports, or change its address with 'kv rejoin'",
-                self.id(), self.client(), self.raft(), found));
-  }
-
-  private static String port(String address) {
-    return address.substring(address.lastIndexOf(':') + 1);
   }
 }

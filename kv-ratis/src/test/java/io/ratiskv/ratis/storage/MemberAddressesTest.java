@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,21 +64,44 @@ class MemberAddressesTest {
   }
 
   @Test
-  void matchingPortsCauseNoWarningEvenIfTheHostDiffers() throws IOException {
-    assertThat(raft.addressWarning(peer("n1=h:1/a:1"))).isEmpty();
-    assertThat(raft.addressWarning(peer("n1=10.0.0.1:1/10.0.0.1:1"))).isEmpty();
+  void aServerWithPeersDoesNotMoveByItself() throws IOException {
+    SoleMember.move(raft, peer("n1=g:1/g:2"));
+    assertThat(addresses()).containsExactly("a:1", "b:1");
   }
 
   @Test
-  void aChangedPortCausesAWarningThatNamesBothAddresses() throws IOException {
-    assertThat(raft.addressWarning(peer("n1=h:8001/a:1")).orElseThrow())
-        .contains("n1", "h:8001", "h:1", "kv rejoin");
-    assertThat(raft.addressWarning(peer("n1=h:1/a:8101")).orElseThrow()).contains("a:8101", "a:1");
+  void theOnlyMemberMovesAfterItsLastConfigurationHoweverOftenItIsInterrupted() throws IOException {
+    log(configuration("n1=h:1/a:1"));
+    for (String host : List.of("c", "d", "a")) {
+      SoleMember.move(raft, peer("n1=h:1/" + host + ":1"));
+      assertThat(addresses()).containsExactly(host + ":1");
+      assertThat(raft.members().getIndex()).isEqualTo(2);
+    }
   }
 
   @Test
-  void aJoiningServerGetsNoAddressWarning() throws IOException {
-    assertThat(raft.addressWarning(peer("n3=h:3/a:3"))).isEmpty();
+  void aServerDoesNotMoveDuringAMembershipChange() throws IOException {
+    RaftConfigurationProto both = raft.members().getConfigurationEntry();
+    RaftConfigurationProto.Builder alone = configuration("n1=h:1/a:1");
+    Files.write(
+        raft.membersFile(),
+        raft.members().toBuilder().setConfigurationEntry(alone).build().toByteArray());
+    for (var change : List.of(both.toBuilder(), alone.addAllOldPeers(both.getPeersList()))) {
+      log(change);
+      SoleMember.move(raft, peer("n1=g:1/g:2"));
+      assertThat(addresses()).containsExactly("a:1");
+    }
+  }
+
+  private static RaftConfigurationProto.Builder configuration(String member) {
+    return RaftConfigurationProto.newBuilder().addPeers(peer(member).raftPeer().getRaftPeerProto());
+  }
+
+  /** Makes a configuration the log's only entry. */
+  private void log(RaftConfigurationProto.Builder members) throws IOException {
+    LogEntryProto entry =
+        LogEntryProto.newBuilder().setTerm(1).setIndex(1).setConfigurationEntry(members).build();
+    Files.write(raft.log().resolve("log_inprogress_1"), RatisSegment.of(List.of(entry)).exact());
   }
 
   private List<String> addresses() throws IOException {
