@@ -4,7 +4,6 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.RatisVersion;
-import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.server.RatisServer;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.DataDirectoryException;
@@ -12,6 +11,7 @@ import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.bootstrap.FirstStart;
 import io.ratiskv.service.bootstrap.MembershipWatch;
 import io.ratiskv.service.bootstrap.Rejoin;
+import io.ratiskv.service.bootstrap.ServersSetting;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.PlainText;
 import io.ratiskv.service.config.RatisMapping;
@@ -179,7 +179,9 @@ public final class KvServer implements AutoCloseable {
     static ServerContext open(
         ServerConfig config, Fatal fatal, TestHooks hooks, Consumer<String> status)
         throws IOException {
-      Security security = Security.open(config.security());
+      Member self = config.self();
+      Security security =
+          Security.open(config.security(), self.client().host(), self.raft().host());
       try {
         Member.Endpoint port = config.http();
         if (port == null) {
@@ -210,16 +212,15 @@ public final class KvServer implements AutoCloseable {
       ServerConfig configured, ServerContext context, Rejoin rejoin, LongSteps steps)
       throws IOException {
     DataDirectory directory =
-        DataDirectory.open(
-            configured.data(), new ServerIdentity(configured.cluster(), configured.id()));
+        DataDirectory.open(configured.data(), ServersSetting.identity(configured));
     RatisServer raft = null;
     try {
       if (!context.hooks().skipsFormerClusterCheck()) {
         MembershipWatch.checkFirstStart(
             configured, directory, context.security(), context.status());
       }
-      FirstStart.run(configured, directory, context.security(), context.status());
       ServerConfig config = configured.as(directory.incarnation().server().server());
+      FirstStart.run(config, directory, context.security(), context.status());
       context.status().accept("reading data");
       RaftConfig ratis = RatisMapping.config(config, context.security());
       directory.prepareRaft(ratis.self(), ratis.members(), ratis.storage(), steps);

@@ -115,7 +115,7 @@ record JoiningStarter(ServerConfig config, ServerConfig joining, Membership memb
   private void add(Consumer<String> status) {
     status.accept("joining the cluster: receiving its data");
     try {
-      if (membership.add(config.self())) {
+      if (membership.add(config.as(config.id()).self())) {
         LOG.info("Member {} has joined the cluster", config.id());
       }
     } catch (KvException e) {

@@ -335,7 +335,9 @@ public final class KvMember implements AutoCloseable {
       KvServer.check(config);
       // The member's own address comes first, because it cannot belong to another cluster.
       List<Member> ownFirst =
-          members.stream().sorted(Comparator.comparing(member -> !member.id().equals(id))).toList();
+          members.stream()
+              .sorted(Comparator.comparing(member -> !member.equals(config.self())))
+              .toList();
       client.endpoints(endpoints(ownFirst)).cluster(cluster);
       if (tls != null) {
         client.tls(tls);

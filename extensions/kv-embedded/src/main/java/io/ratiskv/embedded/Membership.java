@@ -10,6 +10,7 @@ import io.ratiskv.client.ServerStatus;
 import io.ratiskv.client.Tls;
 import io.ratiskv.client.UnavailableException;
 import io.ratiskv.client.WrongClusterException;
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.config.Member;
@@ -78,10 +79,10 @@ final class Membership {
   }
 
   private static Standing standingOf(String id, ClusterMembers list) {
-    if (ids(list).anyMatch(member -> Incarnation.isOf(member, id))) {
+    if (ids(list).anyMatch(member -> MemberNames.isOf(member, id))) {
       return Standing.MEMBER;
     }
-    return list.retired().stream().anyMatch(retired -> Incarnation.isOf(id, retired))
+    return list.retired().stream().anyMatch(retired -> MemberNames.isOf(id, retired))
         ? Standing.REMOVED
         : Standing.NEW;
   }
@@ -103,7 +104,7 @@ final class Membership {
     List<String> missing =
         configured.stream()
             .map(Member::id)
-            .filter(id -> actual.stream().noneMatch(member -> Incarnation.isOf(member.id(), id)))
+            .filter(id -> actual.stream().noneMatch(member -> MemberNames.isOf(member.id(), id)))
             .toList();
     return missing.isEmpty() || actual.isEmpty()
         ? Optional.empty()
@@ -120,8 +121,9 @@ final class Membership {
   ClusterMembers remove(String id) throws InterruptedException {
     return retry(
         (admin, leader) -> {
+          // A leader before release 0.6.0 does not resolve names.
           Optional<String> current =
-              ids(admin.members(leader)).filter(known -> Incarnation.isOf(known, id)).findAny();
+              MemberNames.findCertain(id, ids(admin.members(leader)).toList());
           return admin.removeMember(leader, current.orElse(id));
         });
   }

@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server;
 
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.PortTls;
 import io.ratiskv.ratis.RaftConfig;
@@ -68,7 +69,7 @@ public record FormerCluster(String sender, List<Peer> members, UUID group) {
     boolean isForMember =
         request instanceof RequestVoteRequestProto
             || (request instanceof AppendEntriesRequestProto entries && !entries.getInitializing());
-    if (!isForMember || !Incarnation.isOf(parties.getReplyId().toStringUtf8(), self)) {
+    if (!isForMember || !MemberNames.isOf(parties.getReplyId().toStringUtf8(), self)) {
       return Optional.empty();
     }
     List<CommitInfoProto> listed =
@@ -204,6 +205,6 @@ public record FormerCluster(String sender, List<Peer> members, UUID group) {
   private boolean lists(Peer self) {
     return members.stream()
         .anyMatch(
-            each -> Incarnation.isOf(each.id(), self.id()) && each.raft().equals(self.raft()));
+            each -> MemberNames.isOf(each.id(), self.id()) && each.raft().equals(self.raft()));
   }
 }

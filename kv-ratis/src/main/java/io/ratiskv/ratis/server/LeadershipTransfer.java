@@ -3,6 +3,8 @@ package io.ratiskv.ratis.server;
 import static io.ratiskv.ratis.server.AdminFailures.refused;
 import static io.ratiskv.ratis.server.AdminFailures.retryable;
 
+import io.ratiskv.ratis.MemberNames;
+import io.ratiskv.ratis.Peer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -54,10 +56,11 @@ public final class LeadershipTransfer {
    *
    * <p>Clients have to wait during a failed transfer too, so callers shouldn't retry automatically.
    */
-  public CompletableFuture<Void> to(String id) {
+  public CompletableFuture<Void> to(String name) {
     if (!raft.isLeader()) {
       throw retryable("this server is not the leader");
     }
+    String id = MemberNames.find(name, raft.members().stream().map(Peer::id).toList()).orElse(name);
     RaftPeerId next = RaftPeerId.valueOf(id);
     if (division.getRaftConf().getPeer(next) == null) {
       throw refused("there is no member " + id);

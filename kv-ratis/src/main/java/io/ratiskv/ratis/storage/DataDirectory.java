@@ -2,6 +2,7 @@ package io.ratiskv.ratis.storage;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.DurableFiles;
@@ -75,7 +76,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /**
    * Opens a server's data directory, and creates it if {@code root} is absent or empty. If the
-   * server has rejoined, the directory holds its new id: see {@link Incarnation#rejoinId}.
+   * server has rejoined, the directory holds its new id: see {@link MemberNames}.
    *
    * @throws DataDirectoryException if the directory is in use, belongs to another server or is not
    *     a data directory

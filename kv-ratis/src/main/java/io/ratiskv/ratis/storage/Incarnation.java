@@ -3,6 +3,7 @@ package io.ratiskv.ratis.storage;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.DurableFiles;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.util.Collections;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Matcher;
@@ -76,9 +78,6 @@ public record Incarnation(
   /** The most bytes that are read, which is enough for hundreds of initial members. */
   private static final int MAX_FILE_BYTES = 1 << 20;
 
-  /** The suffix that {@link #rejoinId} appends. */
-  private static final Pattern LATER = Pattern.compile("-[0-9a-f]{8}");
-
   public Incarnation {
     initialMembers = Collections.unmodifiableMap(new TreeMap<>(initialMembers));
   }
@@ -99,26 +98,9 @@ public record Incarnation(
     return new Incarnation(server, newNumber(), Status.NEW, Map.of(), false, 0);
   }
 
-  /**
-   * Returns a new id for a server that lost its data. The id is random, so two processes with the
-   * same settings never pick the same one, and none is reused.
-   *
-   * @param id the configured id
-   */
-  public static String rejoinId(String id) {
-    return id + "-" + newNumber().substring(0, 8);
-  }
-
-  /** Returns whether {@code id} is the configured id, or derived from it by {@link #rejoinId}. */
-  public static boolean isOf(String id, String configured) {
-    return id.equals(configured)
-        || (id.startsWith(configured)
-            && LATER.matcher(id.substring(configured.length())).matches());
-  }
-
   boolean isOf(ServerIdentity configured) {
     return server.cluster().equals(configured.cluster())
-        && isOf(server.server(), configured.server());
+        && MemberNames.isOf(server.server(), configured.server());
   }
 
   private static String newNumber() {
@@ -216,11 +198,31 @@ public record Incarnation(
 
   /** Returns the epoch of a data directory, which may be in use; 0 if none can be read. */
   public static long epochOf(Path directory) {
+    return of(directory).map(Incarnation::epoch).orElse(0L);
+  }
+
+  /**
+   * Returns the incarnation of a data directory, which may be in use; empty if it is unreadable.
+   */
+  public static Optional<Incarnation> of(Path directory) {
     try {
-      Incarnation found = read(directory);
-      return found == null ? 0 : found.epoch;
+      return Optional.ofNullable(read(directory));
     } catch (IOException e) {
-      return 0;
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Returns whether this incarnation has begun to join a cluster, and its data directory does not
+   * list it as a member yet. False if the members cannot be read.
+   */
+  public boolean isJoining(Path directory) {
+    try {
+      return status == Status.JOINED
+          && !RaftDirectory.addresses(RaftDirectory.in(directory, this).members())
+              .containsKey(server.server());
+    } catch (IOException e) {
+      return false;
     }
   }
 

@@ -7,10 +7,10 @@ import static io.ratiskv.ratis.server.AdminFailures.unknown;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.protocol.v1.SetParameters;
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.AdminFailures;
 import io.ratiskv.ratis.server.RatisRaft;
-import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.statemachine.core.Reply;
@@ -98,7 +98,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
     Peer added = checked(member);
     return withMembers(
         (members, configured) -> {
-          if (members.contains(added)) {
+          if (members.contains(added) || (replaced.isEmpty() && hasRejoined(added, members))) {
             return CompletableFuture.completedFuture(list(members, configured));
           }
           List<Peer> changed = without(replaced, members);
@@ -113,6 +113,17 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
           return awaitSilence(replaced)
               .thenCompose(gone -> retire(replaced, members, changed, configured));
         });
+  }
+
+  /** Returns whether a server is a member at the same addresses, under the id of a rejoin. */
+  private static boolean hasRejoined(Peer server, List<Peer> members) {
+    return MemberNames.find(server.id(), ids(members))
+        .filter(id -> members.contains(new Peer(id, server.client(), server.raft())))
+        .isPresent();
+  }
+
+  private static List<String> ids(List<Peer> members) {
+    return members.stream().map(Peer::id).toList();
   }
 
   private static Peer checked(ClusterMember member) {
@@ -140,19 +151,26 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
   }
 
   /** Removes a member; completes when the configuration without it has taken effect. */
-  CompletableFuture<MemberList> remove(String id) {
+  CompletableFuture<MemberList> remove(String name) {
     return withMembers(
         (members, configured) -> {
-          List<Peer> rest = without(id, members);
-          if (rest.size() < members.size()) {
-            return awaitQuorum(id, rest, System.nanoTime())
-                .thenCompose(there -> retire(id, members, rest, configured));
-          }
-          if (retired(id, configured).isPresent()) {
+          String id = toRemove(name, members, configured).orElse(null);
+          if (id == null) {
             return CompletableFuture.completedFuture(list(members, configured));
           }
-          throw refused("there is no member " + id + ". 'kv member list' shows the members");
+          List<Peer> rest = without(id, members);
+          return awaitQuorum(id, rest, System.nanoTime())
+              .thenCompose(there -> retire(id, members, rest, configured));
         });
+  }
+
+  private static Optional<String> toRemove(
+      String name, List<Peer> members, Reply.Configured configured) {
+    try {
+      return MemberNames.toRemove(name, ids(members), configured.parameters().retiredServers());
+    } catch (IllegalArgumentException e) {
+      throw refused(String.valueOf(e.getMessage()));
+    }
   }
 
   private static List<Peer> without(String id, List<Peer> members) {
@@ -194,7 +212,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
    */
   private static Optional<String> retired(String id, Reply.Configured configured) {
     return configured.parameters().retiredServers().stream()
-        .filter(retired -> Incarnation.isOf(id, retired))
+        .filter(retired -> MemberNames.isOf(id, retired))
         .findAny();
   }
 

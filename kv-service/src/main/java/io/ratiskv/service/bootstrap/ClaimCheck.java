@@ -2,10 +2,10 @@ package io.ratiskv.service.bootstrap;
 
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.ratis.ConnectionFailures;
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.FormerCluster;
 import io.ratiskv.ratis.server.FormerCluster.Verdict;
-import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
@@ -58,7 +58,7 @@ final class ClaimCheck {
         return warn(Verdict.UNKNOWN, sender, "another cluster responds at its client address");
       }
       return list.getMembersList().stream()
-              .anyMatch(member -> Incarnation.isOf(member.getServer(), config.id()))
+              .anyMatch(member -> MemberNames.isOf(member.getServer(), config.id()))
           ? Verdict.CONFIRMED
           : warn(Verdict.REFUTED, sender, "its cluster does not list this server");
     } catch (StatusRuntimeException e) {

@@ -1,7 +1,7 @@
 package io.ratiskv.service.bootstrap;
 
 import io.ratiskv.protocol.v1.MemberList;
-import io.ratiskv.ratis.storage.Incarnation;
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.service.storage.DataFolderException;
 
 /**
@@ -19,7 +19,7 @@ public final class MemberDataLostException extends DataFolderException {
   /** Throws if the member with this configured id was removed, rather than replaced by a rejoin. */
   static void throwIfRemoved(String id, MemberList list) throws MemberDataLostException {
     if (list.getRetiredList().contains(id)
-        && list.getMembersList().stream().noneMatch(m -> Incarnation.isOf(m.getServer(), id))) {
+        && list.getMembersList().stream().noneMatch(m -> MemberNames.mayBeOf(m.getServer(), id))) {
       throw retired(id);
     }
   }

@@ -3,6 +3,7 @@ package io.ratiskv.service.bootstrap;
 import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.FormerCluster;
 import io.ratiskv.ratis.server.RatisRaft;
@@ -158,6 +159,7 @@ public final class MembershipWatch implements Closeable {
       return;
     }
     lastMembers = members;
+    ServersSetting.addressWarnings(config, members).forEach(LOG::warn);
     if (!members.stream().allMatch(this::isConfigured)) {
       LOG.warn(
           "The servers setting of {} does not list all members. Update it to {}: if this server"
@@ -171,7 +173,7 @@ public final class MembershipWatch implements Closeable {
     return config.members().stream()
         .anyMatch(
             each ->
-                Incarnation.isOf(member.id(), each.id())
+                MemberNames.isOf(member.id(), each.id())
                     || member.client().equals(each.client().toString()));
   }
 
@@ -204,7 +206,7 @@ public final class MembershipWatch implements Closeable {
       // A server that rejoins is not listed yet when the id that it replaces is retired.
       boolean isRetired =
           list.getRetiredList().stream()
-              .anyMatch(id -> wasAdded ? Incarnation.isOf(raft.id(), id) : raft.id().equals(id));
+              .anyMatch(id -> wasAdded ? MemberNames.isOf(raft.id(), id) : raft.id().equals(id));
       if (ids.contains(raft.id()) || !isRetired) {
         return;
       }
@@ -223,7 +225,7 @@ public final class MembershipWatch implements Closeable {
 
   /** Halts this server, whose cluster has these members instead. */
   private void leave(List<String> ids) {
-    if (ids.stream().anyMatch(id -> Incarnation.isOf(id, config.id()))) {
+    if (ids.stream().anyMatch(id -> MemberNames.isOf(id, config.id()))) {
       halt(DataDirectory.Block.REPLACED, Rejoin.staleData(raft.id(), ids));
     } else {
       halt(Fatal.Reason.REMOVED, "it is no longer a member of its cluster");

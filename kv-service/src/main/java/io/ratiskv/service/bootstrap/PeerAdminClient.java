@@ -208,7 +208,7 @@ public final class PeerAdminClient {
     // a peer reports may belong to a different cluster when it is resolved on this host.
     Map<String, Long> endpoints = new LinkedHashMap<>();
     config.members().stream()
-        .filter(member -> !member.id().equals(config.id()))
+        .filter(member -> !member.equals(config.self()))
         .forEach(member -> endpoints.put(member.client().toString(), cluster.epoch()));
     known.stream()
         .filter(each -> !each.isEmpty())

@@ -5,18 +5,21 @@ import io.ratiskv.protocol.v1.AddMemberRequest;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.bootstrap.PeerAdminClient.Leader;
 import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -66,6 +69,9 @@ public final class Rejoin {
   private final Consumer<String> status;
   private final PeerAdminClient peers;
 
+  /** The id in the data directory before this rejoin. */
+  private final String formerId;
+
   /** The epoch that the data directory is bound to; 0 while that is unknown. */
   private long epoch;
 
@@ -79,6 +85,7 @@ public final class Rejoin {
     this.automatic = automatic;
     this.timeout = timeout;
     this.status = status;
+    this.formerId = ServersSetting.identity(config).server();
     this.peers = new PeerAdminClient(security.asking());
   }
 
@@ -135,7 +142,7 @@ public final class Rejoin {
         }
         LOG.warn("{} cannot use its data and will try to rejoin: {}", config.id(), e.getMessage());
         if (peers.awaitLeader(config, ROUND, status).isPresent()) {
-          var unused = makeRoom(Incarnation.rejoinId(config.id()));
+          var unused = makeRoom(MemberNames.randomId(config.id()));
         }
       }
     }
@@ -161,7 +168,7 @@ public final class Rejoin {
       return;
     }
     List<String> members = ids(leader.members());
-    if (members.stream().anyMatch(this::isOwn)) {
+    if (leader.members().getMembersList().stream().anyMatch(this::isOwn)) {
       throw new MemberDataLostException(staleData(self, members));
     }
     if (leader.members().getRetiredList().contains(self)) {
@@ -180,12 +187,60 @@ public final class Rejoin {
         + members;
   }
 
-  private boolean isOwn(String member) {
-    return Incarnation.isOf(member, config.id());
+  /** A numbered id is this server's only if its settings, data or addresses confirm that. */
+  private boolean isOwn(ClusterMember member) {
+    String id = member.getServer();
+    return MemberNames.isOf(id, config.id())
+        || (ServersSetting.mayBeOwn(config, id)
+            && (id.equals(config.self().id()) || id.equals(formerId) || hasOwnAddresses(member)));
+  }
+
+  private boolean hasOwnAddresses(ClusterMember member) {
+    return text(member).endsWith("=" + RatisMapping.peer(config.self()).addresses());
   }
 
   private static List<String> ids(MemberList members) {
     return members.getMembersList().stream().map(ClusterMember::getServer).toList();
+  }
+
+  /**
+   * Returns the default id of a manual rejoin: that of an interrupted attempt, or else a new one.
+   *
+   * @throws MemberDataLostException if the cluster has no member that this server can replace
+   */
+  public String nextId() throws IOException {
+    MemberList members = awaitMembers();
+    if (!formerId.equals(config.id())
+        && !members.getRetiredList().contains(formerId)
+        && stored(formerId, members).filter(own -> own.isJoining(config.data())).isPresent()) {
+      return formerId;
+    }
+    for (ClusterMember member : members.getMembersList()) {
+      // An earlier attempt has renamed this server, as from n1-2 to n1-3.
+      if (!isOwn(member)
+          && hasOwnAddresses(member)
+          && stored(member.getServer(), members).isPresent()) {
+        return member.getServer();
+      }
+    }
+    String current = replaced(members, "");
+    List<String> others = new ArrayList<>(ids(members));
+    others.remove(current);
+    others.addAll(ServersSetting.others(config));
+    return MemberNames.nextId(config.id(), current, others, members.getRetiredList());
+  }
+
+  /** Returns the data directory's incarnation, if it has this id in this cluster. */
+  private Optional<Incarnation> stored(String id, MemberList members) {
+    return Incarnation.of(config.data())
+        .filter(own -> own.server().server().equals(id) && own.epoch() == members.getEpoch());
+  }
+
+  private MemberList awaitMembers() throws IOException {
+    return peers
+        .awaitLeader(config, timeout, status)
+        .orElseThrow(() -> cannot("for " + timeout.toSeconds() + " s there was no leader"))
+        .members();
   }
 
   /**
@@ -198,21 +253,22 @@ public final class Rejoin {
    * @throws IllegalArgumentException if the id was used before
    */
   public Optional<Path> makeRoom(String id) throws IOException {
-    MemberList members =
-        peers
-            .awaitLeader(config, timeout, status)
-            .orElseThrow(() -> cannot("for " + timeout.toSeconds() + " s there was no leader"))
-            .members();
+    MemberList members = awaitMembers();
     epoch = members.getEpoch();
     if (members.getRetiredList().contains(id)) {
       throw new IllegalArgumentException(
           "the id " + id + " belonged to a removed member and cannot be reused");
     }
+    if (ids(members).contains(id) && stored(id, members).isEmpty()) {
+      throw new IllegalArgumentException("the id " + id + " belongs to a member");
+    }
     String replaced = replaced(members, id);
+    String owner = ServersSetting.identity(config).server();
     Optional<Path> aside =
         DataDirectory.setAside(
             config.data(),
-            new ServerIdentity(config.cluster(), config.id()),
+            new ServerIdentity(
+                config.cluster(), MemberNames.isOf(owner, config.id()) ? config.id() : owner),
             new ServerIdentity(config.cluster(), id),
             members.getEpoch(),
             automatic);
@@ -299,15 +355,17 @@ public final class Rejoin {
 
   /** Returns the id of the member to replace; empty if an operator has already removed it. */
   private String replaced(MemberList members, String self) throws MemberDataLostException {
-    String addresses = config.self().client() + "/" + config.self().raft();
     for (ClusterMember member : members.getMembersList()) {
-      if (isOwn(member.getServer())
+      if (isOwn(member)
           && !member.getServer().equals(self)
-          && (!automatic || text(member).endsWith("=" + addresses))) {
+          && (!automatic || hasOwnAddresses(member))) {
         return member.getServer();
       }
     }
-    if (!automatic && members.getRetiredList().contains(config.id())) {
+    boolean mayHaveMember =
+        ids(members).stream()
+            .anyMatch(id -> !id.equals(self) && ServersSetting.mayBeOwn(config, id));
+    if (!automatic && !mayHaveMember && members.getRetiredList().contains(config.id())) {
       return "";
     }
     MemberDataLostException.throwIfRemoved(config.id(), members);

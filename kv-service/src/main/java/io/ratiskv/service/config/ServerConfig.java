@@ -1,6 +1,7 @@
 package io.ratiskv.service.config;
 
 import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.statemachine.SnapshotPolicy;
@@ -16,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * The configuration of one server.
  *
  * @param cluster the cluster's name; servers and data directories of other clusters are rejected
- * @param id this server's id among the members
+ * @param id this server's name. The members list it under that name, or under the id that a rejoin
+ *     gave it
  * @param members all servers of the cluster, including this one
  * @param joins whether the server joins an existing cluster; only used if the data directory is
  *     empty
@@ -97,7 +99,7 @@ public record ServerConfig(
           "the Ratis admin port %s has the same number as the peer port of %s: choose another"
               .formatted(ratisAdmin, member));
     }
-    check(ids.contains(id), "server ID " + id + " is not one of " + ids);
+    check(MemberNames.find(id, ids).isPresent(), "server ID " + id + " is not one of " + ids);
   }
 
   /** The constructor without a storage engine, which selects memory. Prefer {@link #builder}. */
@@ -222,7 +224,8 @@ public record ServerConfig(
 
   /** Returns the member that represents this server. */
   public Member self() {
-    return members.stream().filter(member -> member.id().equals(id)).findAny().orElseThrow();
+    List<String> ids = members.stream().map(Member::id).toList();
+    return members.get(ids.indexOf(MemberNames.find(id, ids).orElseThrow()));
   }
 
   /** Returns the address that the client port binds to. */

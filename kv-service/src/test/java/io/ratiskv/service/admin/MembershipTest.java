@@ -175,6 +175,21 @@ class MembershipTest {
     assertThat(list.getRetiredList()).containsExactly("n3");
   }
 
+  @Test
+  void aServerThatHasRejoinedIsAddedAndRemovedByItsName() throws Exception {
+    third = "n3-31456757";
+    CompletableFuture<MemberList> addition = membership().add(member(3), "");
+    raft.apply(raft.next());
+    assertThat(code(addition)).isEqualTo(Status.Code.OK);
+
+    CompletableFuture<MemberList> removal = membership().remove("n3");
+    raft.apply(raft.next());
+    raft.apply(raft.next());
+    // The stubbed Ratis fails the configuration change.
+    assertThat(code(removal)).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(raft.state().parameters().retiredServers()).containsExactly(third);
+  }
+
   private static Status.Code code(CompletableFuture<MemberList> answer) throws Exception {
     try {
       return answer.thenApply(done -> Status.Code.OK).get(10, TimeUnit.SECONDS);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ratiskv.ratis.storage.Incarnation;
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.service.security.TlsFiles;
@@ -43,7 +43,7 @@ class ServerConfigTest {
   @Test
   void autoRejoinRequiresAnIdShortEnoughForASuffix() {
     String longest = "n".repeat(55);
-    String later = Incarnation.rejoinId(longest);
+    String later = MemberNames.randomId(longest);
     assertThat(rejoining(longest).as(later).self().id()).isEqualTo(later);
     assertThatThrownBy(() -> rejoining(longest + "n"))
         .hasMessageContaining("an ID of at most 55 characters");

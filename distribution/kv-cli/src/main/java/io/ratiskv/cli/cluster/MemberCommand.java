@@ -9,10 +9,12 @@ import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.server.Members;
 import io.ratiskv.client.ClusterMembers;
 import io.ratiskv.client.KvAdmin;
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.monitor.Json;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -103,14 +105,29 @@ public final class MemberCommand {
       })
   int remove(
       @Mixin Options options,
-      @Parameters(paramLabel = "ID", description = "The server's id.") String id) {
+      @Parameters(paramLabel = "ID", description = "The server's name or id.") String name) {
     return show(
         options,
         calls -> {
-          ClusterMembers remaining = calls.call((admin, leader) -> admin.removeMember(leader, id));
-          shell.note("removed " + id + "; the remaining members are:");
+          // A leader before release 0.6.0 does not resolve names, and none reports what it removed.
+          Optional<String> id = toRemove(name, calls.call(KvAdmin::members));
+          ClusterMembers remaining =
+              calls.call((admin, leader) -> admin.removeMember(leader, id.orElse(name)));
+          shell.note(
+              id.isPresent()
+                  ? "removed " + id.get() + "; the remaining members are:"
+                  : name + " was removed or replaced before; the members are:");
           return remaining;
         });
+  }
+
+  private static Optional<String> toRemove(String name, ClusterMembers cluster) {
+    List<String> ids = cluster.members().stream().map(ClusterMembers.Member::id).toList();
+    try {
+      return MemberNames.toRemove(name, ids, cluster.retired());
+    } catch (IllegalArgumentException e) {
+      throw new CommandException(ExitCode.NOT_APPLIED, e.getMessage() + " (not applied)", e);
+    }
   }
 
   @Command(
@@ -123,7 +140,7 @@ public final class MemberCommand {
       })
   int transfer(
       @Mixin Options options,
-      @Parameters(paramLabel = "ID", description = "The id of the new leader.") String id) {
+      @Parameters(paramLabel = "ID", description = "The name or id of the new leader.") String id) {
     try (LeaderCalls leader = options.leader()) {
       return leader.callOnce(
           (admin, endpoint) -> {

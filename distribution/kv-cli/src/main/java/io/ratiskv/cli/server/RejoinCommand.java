@@ -5,6 +5,7 @@ import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.ShellWords;
+import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.service.bootstrap.MemberDataLostException;
 import io.ratiskv.service.bootstrap.Rejoin;
@@ -13,8 +14,6 @@ import io.ratiskv.service.security.Security;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,8 +31,8 @@ import picocli.CommandLine.Option;
           + " the subdirectory damaged-ID, starts the server under a new id with the addresses in"
           + " --servers, and waits until it has caught up and replaced the old member. It then"
           + " continues like 'kv server'.",
-      "With --auto-rejoin, a server that has lost its data does this automatically, and its"
-          + " settings stay the same.",
+      "Without --as, --id can remain the name that the server first had. With --auto-rejoin, a server"
+          + " that has lost its data rejoins automatically.",
       "If it is interrupted, run it again: it continues where it stopped."
     },
     footer = {
@@ -43,8 +42,6 @@ import picocli.CommandLine.Option;
       "    --servers n1=h1:7001/h1:7101,n2=h2:7001/h2:7101,n3=h3:7001/h3:7101"
     })
 public final class RejoinCommand implements Callable<Integer> {
-  private static final Pattern NUMBERED = Pattern.compile("(.*)-(\\d{1,9})");
-
   private final Shell shell;
 
   @Mixin private ServerOptions options = new ServerOptions();
@@ -54,7 +51,7 @@ public final class RejoinCommand implements Callable<Integer> {
       paramLabel = "ID",
       description =
           "The new id, which must never have been used in the cluster. Default: n1-2 for"
-              + " n1, n1-3 for n1-2, and so on.")
+              + " n1, then n1-3, and so on; a random suffix for a name such as kv-1.")
   private @Nullable String newId;
 
   @Option(
@@ -72,31 +69,31 @@ public final class RejoinCommand implements Callable<Integer> {
   public Integer call() {
     options.configureLog();
     ServerConfig old = options.config(true);
-    ServerConfig config = renamed(old);
-    LocalServers server = rejoin(old, config);
-    shell.say(
-        config.id()
-            + " is a member and has caught up. From now on start it with:\n  "
-            + ShellWords.join(options.allWords(shell.kv(), "server", config)));
-    return Foreground.run(shell, server);
+    return Foreground.run(shell, rejoin(old, newId == null ? null : renamed(old, newId)));
   }
 
-  private ServerConfig renamed(ServerConfig old) {
+  private static ServerConfig renamed(ServerConfig old, String id) {
     try {
-      return old.as(newId == null ? next(old.id()) : newId);
+      return old.as(id);
     } catch (IllegalArgumentException e) {
       throw new CommandException(ExitCode.USAGE, "--as: " + e.getMessage(), e);
     }
   }
 
-  private LocalServers rejoin(ServerConfig old, ServerConfig config) {
+  private LocalServers rejoin(ServerConfig old, @Nullable ServerConfig renamed) {
     LocalServers server = null;
-    try (Security security = Security.open(config.security())) {
+    try (Security security = Security.open(old.security())) {
       Rejoin rejoin = Rejoin.asked(old, security, timeout);
+      ServerConfig config = renamed == null ? old.as(rejoin.nextId()) : renamed;
       rejoin.makeRoom(config.id()).ifPresent(aside -> shell.say("its data was moved to " + aside));
       server = ServerCommand.start(shell, options, config);
       rejoin.join(
           config.self(), server.first().status()::now, () -> false, server.first()::hasJoined);
+      ServerConfig next = MemberNames.mayBeOf(config.id(), old.id()) ? old : config;
+      shell.say(
+          config.id()
+              + " is a member and has caught up. From now on start it with:\n  "
+              + ShellWords.join(options.allWords(shell.kv(), "server", next)));
       return server;
     } catch (IllegalArgumentException e) {
       throw new CommandException(
@@ -118,13 +115,5 @@ public final class RejoinCommand implements Callable<Integer> {
     return failure instanceof DataDirectoryException
         ? ExitCode.DATA_UNUSABLE
         : ExitCode.NOT_STARTED;
-  }
-
-  /** Returns the next id in the sequence n1, n1-2, n1-3, and so on. */
-  static String next(String id) {
-    Matcher numbered = NUMBERED.matcher(id);
-    return numbered.matches()
-        ? numbered.group(1) + "-" + (Integer.parseInt(numbered.group(2)) + 1)
-        : id + "-2";
   }
 }

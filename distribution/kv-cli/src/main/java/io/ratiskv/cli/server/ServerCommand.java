@@ -91,7 +91,7 @@ public final class ServerCommand implements Callable<Integer> {
     shell.say(
         String.format(
             "server %s of cluster %s listens: clients %s, servers %s%s; pid %s, data in %s",
-            self.id(),
+            config.id(),
             config.cluster(),
             self.client(),
             self.raft(),

@@ -1,0 +1,50 @@
+package io.ratiskv.service.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.ratis.storage.DataDirectory;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ServersSettingTest {
+  @TempDir Path data;
+
+  @Test
+  void aChangedHostOrPortOfAnyMemberCausesAWarningWithBothAddresses() {
+    List<Peer> members =
+        List.of(new Peer("n1", "a:1", "a:2"), new Peer("n2-0123abcd", "b:1", "b:2"));
+    assertThat(
+            ServersSetting.addressWarnings(config("n1=a:1/a:2", "n2=b:1/b:2", "n3=c:1"), members))
+        .isEmpty();
+    assertThat(ServersSetting.addressWarnings(config("n1=x:1/x:2", "n2=b:1/b:9"), members))
+        .satisfiesExactly(
+            own -> assertThat(own).contains("x:1/x:2", "a:1/a:2"),
+            other -> assertThat(other).contains("b:1/b:9", "b:1/b:2"));
+  }
+
+  @Test
+  void aServerOfANewClusterTakesTheIdUnderWhichItIsListed() {
+    assertThat(ServersSetting.identity(config("n1-0123abcd=a:1", "n2=b:1")).server())
+        .isEqualTo("n1-0123abcd");
+  }
+
+  @Test
+  void theDirectoryOfANumberedIdIsAcceptedUnlessAnotherServerHasThatName() throws IOException {
+    DataDirectory.open(data, new ServerIdentity("c", "n1-2")).close();
+    assertThat(ServersSetting.identity(config("n1=a:1", "n2=b:1")).server()).isEqualTo("n1-2");
+    assertThat(ServersSetting.identity(config("n1=a:1", "n1-2=b:1")).server()).isEqualTo("n1");
+  }
+
+  private ServerConfig config(String... members) {
+    return ServerConfig.builder("c", "n1", Stream.of(members).map(Member::parse).toList(), data)
+        .build();
+  }
+}
