@@ -2,8 +2,15 @@ package io.ratiskv.spring;
 
 import io.ratiskv.testkit.TestCluster;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
+import org.springframework.boot.context.properties.bind.AbstractBindHandler;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
@@ -45,5 +52,23 @@ final class TestClusterRegistrar implements ImportBeanDefinitionRegistrar {
             "ratiskv.member.enabled",
             "false");
     environment.getPropertySources().addFirst(new MapPropertySource(BEAN, properties));
+    ConfigurationPropertiesBindHandlerAdvisor withoutTls = WithoutTls::new;
+    beans.registerSingleton(BEAN + "WithoutTls", withoutTls);
+  }
+
+  /** Ignores the TLS settings. A property source can override a setting, but not remove it. */
+  private static final class WithoutTls extends AbstractBindHandler {
+    private static final ConfigurationPropertyName TLS =
+        ConfigurationPropertyName.of("ratiskv.tls");
+
+    WithoutTls(BindHandler parent) {
+      super(parent);
+    }
+
+    @Override
+    public <T> @Nullable Bindable<T> onStart(
+        ConfigurationPropertyName name, Bindable<T> target, BindContext context) {
+      return name.equals(TLS) ? null : super.onStart(name, target, context);
+    }
   }
 }

@@ -20,7 +20,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests a complete application against a cluster, as the manual shows it. */
-@SpringBootTest
+@SpringBootTest(properties = "ratiskv.tls.authorities=only-in-production.pem")
 @AutoConfigureKvCluster
 @ExtendWith(OutputCaptureExtension.class)
 class ApplicationTest {

@@ -10,7 +10,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 
 /** Shares the context and cluster of {@link ApplicationTest} if both run in the same JVM. */
 @Slow
-@SpringBootTest
+@SpringBootTest(properties = "ratiskv.tls.authorities=only-in-production.pem")
 @AutoConfigureKvCluster
 class SecondApplicationTest {
   @Test
