@@ -119,6 +119,10 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     return server;
   }
 
+  boolean isOpen() {
+    return channel.isActive();
+  }
+
   long id() {
     return id;
   }
@@ -342,6 +346,10 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
       Reply reply = requireNonNull(replies.remove().reply);
       finishedBytes -= reply.size();
       out = out == null ? channel.alloc().buffer() : out;
+      if (reply.size() > WINDOW_BYTES) {
+        // A buffer that grows in steps is copied each time, and needs twice its size meanwhile.
+        out.ensureWritable((int) Math.min(reply.size(), out.maxWritableBytes()));
+      }
       reply.write(out, session);
     }
     if (out == null) {

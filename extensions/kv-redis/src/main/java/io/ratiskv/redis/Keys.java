@@ -36,6 +36,11 @@ interface Keys {
     throw new UnreadException();
   }
 
+  /** Returns the value as a reply that holds no copy of it, for commands that return many. */
+  default Reply reply(byte[] key) {
+    throw new UnreadException();
+  }
+
   /** Returns the key's expiry time, on the same clock as {@link #now}. */
   default long expiresAt(byte[] key) {
     throw new UnreadException();

@@ -2,13 +2,10 @@ package io.ratiskv.redis;
 
 import static io.ratiskv.redis.CommandError.require;
 
-import io.ratiskv.client.Entry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.Scan;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Flow;
 
 /** The commands on the whole keyspace, such as SCAN and FLUSHDB. */
 final class KeyspaceCommands {
@@ -55,7 +52,7 @@ final class KeyspaceCommands {
   private static CompletableFuture<Reply> keys(Connection connection, Call call) {
     Glob glob = new Glob(call.word(1));
     return list(connection, Scan.of(glob.range()), glob, Long.MAX_VALUE)
-        .thenApply(page -> Reply.strings(page.keys));
+        .thenApply(page -> Reply.strings(page.keys()));
   }
 
   private static CompletableFuture<Reply> scan(Connection connection, Call call) {
@@ -89,8 +86,8 @@ final class KeyspaceCommands {
     return list(connection, Scan.of(glob.range()).after(after).limit(limit), glob, PAGE_BYTES)
         .thenApply(
             page -> {
-              boolean hasMore = page.listed == limit || page.bytes > PAGE_BYTES;
-              return page(hasMore ? CURSORS.add(page.last) : END, page.keys);
+              boolean hasMore = page.listed() == limit || page.bytes() > PAGE_BYTES;
+              return page(hasMore ? CURSORS.add(page.last()) : END, page.keys());
             });
   }
 
@@ -98,74 +95,8 @@ final class KeyspaceCommands {
     return Reply.array(List.of(Reply.text(cursor), Reply.strings(keys)));
   }
 
-  private static CompletableFuture<Page> list(
+  private static CompletableFuture<Listings.Page> list(
       Connection connection, Scan scan, Glob glob, long pageBytes) {
-    Page page = new Page(glob, pageBytes, connection.server().budget().share());
-    connection.server().client().scan(scan.keysOnly()).subscribe(page);
-    return page.end;
-  }
-
-  /** Collects the keys of a scan that match a pattern. */
-  private static final class Page implements Flow.Subscriber<Entry> {
-    private static final long MAX_BYTES = 64L << 20;
-
-    private final Glob glob;
-    private final long pageBytes;
-    private final ReplyBudget.Share share;
-    private final List<byte[]> keys = new ArrayList<>();
-    private final CompletableFuture<Page> end = new CompletableFuture<>();
-    private byte[] last = new byte[0];
-    private long listed;
-    private long bytes;
-
-    Page(Glob glob, long pageBytes, ReplyBudget.Share share) {
-      this.glob = glob;
-      this.pageBytes = pageBytes;
-      this.share = share;
-    }
-
-    @Override
-    public void onSubscribe(Flow.Subscription scan) {
-      // Cancel the scan if the page ends early at a size limit.
-      var unused = end.whenComplete((result, failure) -> scan.cancel());
-      scan.request(Long.MAX_VALUE);
-    }
-
-    @Override
-    public void onNext(Entry entry) {
-      if (end.isDone()) {
-        return;
-      }
-      last = entry.key();
-      listed++;
-      if (!glob.matches(last)) {
-        return;
-      }
-      keys.add(last);
-      bytes += last.length;
-      try {
-        share.add(Reply.STRING_OVERHEAD_BYTES + last.length);
-      } catch (CommandError e) {
-        onError(e);
-        return;
-      }
-      if (bytes > MAX_BYTES) {
-        onError(new CommandError("ERR the matching keys exceed " + MAX_BYTES + " bytes; use SCAN"));
-      } else if (bytes > pageBytes) {
-        onComplete();
-      }
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      share.release();
-      end.completeExceptionally(failure);
-    }
-
-    @Override
-    public void onComplete() {
-      share.release();
-      end.complete(this);
-    }
+    return connection.server().listings().list(scan, glob, pageBytes, connection::isOpen);
   }
 }

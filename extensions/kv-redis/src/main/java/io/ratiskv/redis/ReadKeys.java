@@ -6,11 +6,11 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.If;
-import io.ratiskv.client.OverloadedException;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.redis.Executor.Work;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,21 +26,20 @@ final class ReadKeys implements Keys {
   /** Bounds the memory of buffered writes. The servers enforce a much lower limit at commit. */
   private static final long MAX_WRITTEN_BYTES = 8L * CommandReader.MAX_BYTES;
 
-  /**
-   * Replaces a value that was read, or was too large to receive. No command can write this
-   * instance.
-   */
-  private static final byte[] DROPPED = new byte[0];
+  /** Stands for the value in {@link #results}. No command can write this instance. */
+  private static final byte[] AS_READ = new byte[0];
 
   private final Map<ByteBuffer, State> states = new LinkedHashMap<>();
   private final long now;
 
-  /** Why the values were not received; null if they were. Most commands do not need them. */
-  private @Nullable OverloadedException tooLarge;
+  /** The values are copied only on demand, because a second copy of all may exceed the heap. */
+  private final Map<ByteBuffer, GetResult> results = new HashMap<>();
+
+  private final Map<ByteBuffer, Reply> replies = new HashMap<>();
 
   private static final class State {
     private final long version;
-    private byte @Nullable [] value;
+    private final byte @Nullable [] value;
     private final long expiresAt;
 
     private final boolean isLeased;
@@ -81,13 +80,6 @@ final class ReadKeys implements Keys {
       return read != null && value != read.value;
     }
 
-    void dropReadValue() {
-      if (original().value != null) {
-        value = isWritten() ? value : DROPPED;
-        original().value = DROPPED;
-      }
-    }
-
     long writtenBytes() {
       return isWritten() && value != null ? value.length : 0;
     }
@@ -103,16 +95,8 @@ final class ReadKeys implements Keys {
     this.now = now;
     for (int i = 0; i < names.size(); i++) {
       GetResult key = results.get(i);
-      states.put(names.get(i), new State(key, key.found() ? valueOf(key) : null, now));
-    }
-  }
-
-  private byte[] valueOf(GetResult key) {
-    try {
-      return tooLarge == null ? key.value() : DROPPED;
-    } catch (OverloadedException e) {
-      tooLarge = e;
-      return DROPPED;
+      states.put(names.get(i), new State(key, key.found() ? AS_READ : null, now));
+      this.results.put(names.get(i), key);
     }
   }
 
@@ -163,11 +147,26 @@ final class ReadKeys implements Keys {
   @Override
   public byte @Nullable [] get(byte[] key) {
     byte[] value = state(key).value;
-    if (value == DROPPED) {
-      // Not a CommandError: the other commands of a transaction or script must not take effect.
-      throw requireNonNull(tooLarge);
+    // If the values were too large to receive, this throws an OverloadedException. Unlike a
+    // CommandError, that keeps the other commands of a transaction or script from taking effect.
+    return value == AS_READ ? result(key).value() : value;
+  }
+
+  private GetResult result(byte[] key) {
+    return requireNonNull(results.get(ByteBuffer.wrap(key)));
+  }
+
+  @Override
+  public Reply reply(byte[] key) {
+    if (state(key).value != AS_READ) {
+      return Reply.bytes(get(key));
     }
-    return value;
+    GetResult read = result(key);
+    return replies.computeIfAbsent(
+        ByteBuffer.wrap(key),
+        name ->
+            new Reply.Sized(
+                read.value().length, (out, to) -> Reply.bytes(read.value()).write(out, to)));
   }
 
   @Override
@@ -256,7 +255,8 @@ final class ReadKeys implements Keys {
    * {@link #transaction} may be called.
    */
   void dropReadValues() {
-    states.values().forEach(State::dropReadValue);
+    results.clear();
+    replies.clear();
   }
 
   boolean areChanged() {

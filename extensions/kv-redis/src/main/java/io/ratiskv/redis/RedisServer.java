@@ -60,7 +60,7 @@ public final class RedisServer implements AutoCloseable {
   private long heldBytes;
 
   private final AsyncKvClient kv;
-  private final ReplyBudget budget;
+  private final Listings listings;
   private final Executor executor;
   private final BooleanSupplier admits;
   private final Runnable onClose;
@@ -70,8 +70,8 @@ public final class RedisServer implements AutoCloseable {
   /**
    * Opens the port like {@link #start}, with an explicit memory limit.
    *
-   * @param maxHeldBytes the limit for waiting commands and unsent replies; separately for replies
-   *     that are being built or wait for their commit; and for values that are being received
+   * @param maxHeldBytes the limit for waiting commands and unsent replies, and separately for
+   *     replies that wait for their commit. One read or listing may take twice as much
    */
   RedisServer(KvClientBuilder client, InetSocketAddress address, long maxHeldBytes)
       throws IOException {
@@ -88,10 +88,11 @@ public final class RedisServer implements AutoCloseable {
     this.maxHeldBytes = maxHeldBytes;
     this.admits = admits;
     this.onClose = onClose;
-    client.maxBufferedReadBytes(Math.max(CommandReader.MAX_BYTES, maxHeldBytes));
+    long maxReplyBytes = Math.max(CommandReader.MAX_BYTES, 2 * maxHeldBytes);
+    client.maxBufferedReadBytes(maxReplyBytes);
     kv = client.callbackExecutor(loop).buildAsync();
-    budget = new ReplyBudget(maxHeldBytes);
-    executor = new Executor(kv, loop, budget);
+    listings = new Listings(kv, loop, maxHeldBytes / 4, maxReplyBytes);
+    executor = new Executor(kv, loop, new ReplyBudget(maxHeldBytes, maxReplyBytes));
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loop)
@@ -200,8 +201,8 @@ public final class RedisServer implements AutoCloseable {
     return maxHeldBytes;
   }
 
-  ReplyBudget budget() {
-    return budget;
+  Listings listings() {
+    return listings;
   }
 
   /** Returns whether the connections hold half of their memory, and should buffer few replies. */

@@ -1,17 +1,19 @@
 package io.ratiskv.redis;
 
 /**
- * Bounds the replies of scripts and transactions that wait for their commit, and the listings in
- * progress, for all clients of a port together. Confined to the event loop.
+ * Bounds the replies of scripts and transactions that wait for their commit, for all clients of a
+ * port together. Confined to the event loop.
  */
 final class ReplyBudget {
   /** A reply up to this size is never rejected, so other clients cannot make a command fail. */
   private static final long SMALL_BYTES = 16 << 10;
 
   private final long maxBytes;
+  private final long maxReplyBytes;
   private long heldBytes;
 
-  ReplyBudget(long maxBytes) {
+  ReplyBudget(long maxBytes, long maxReplyBytes) {
+    this.maxReplyBytes = maxReplyBytes;
     this.maxBytes = maxBytes;
   }
 
@@ -29,13 +31,8 @@ final class ReplyBudget {
      * @throws CommandError if the budget is exceeded
      */
     void add(Reply reply) {
-      add(reply.size());
-    }
-
-    /** Counts a part of a reply, like {@link #add(Reply)}. */
-    void add(long more) {
-      bytes += more;
-      heldBytes += more;
+      bytes += reply.size();
+      heldBytes += reply.size();
       if (heldBytes > maxBytes && bytes > SMALL_BYTES) {
         String error =
             "ERR pending replies take %d bytes, limit %d for all clients; return less data or retry [NOT_APPLIED]"
@@ -45,13 +42,13 @@ final class ReplyBudget {
       }
     }
 
-    /** Returns the reply, or an error if it alone exceeds the budget. Counts nothing. */
+    /** Returns the reply, or an error if it exceeds the limit for one reply. Counts nothing. */
     Reply limit(Reply reply) {
-      return reply.size() <= Math.max(maxBytes, CommandReader.MAX_BYTES)
+      return reply.size() <= maxReplyBytes
           ? reply
           : Reply.error(
               "ERR the reply takes %d bytes, limit %d; read fewer keys at a time"
-                  .formatted(reply.size(), maxBytes));
+                  .formatted(reply.size(), maxReplyBytes));
     }
 
     void release() {

@@ -44,8 +44,7 @@ final class ValueCommands {
   }
 
   private static Reply mget(Keys keys, Call call) {
-    return Reply.array(
-        call.words().stream().skip(1).map(key -> Reply.bytes(keys.get(key))).toList());
+    return Reply.array(call.words().stream().skip(1).map(keys::reply).toList());
   }
 
   private static Reply getrange(Keys keys, Call call) {

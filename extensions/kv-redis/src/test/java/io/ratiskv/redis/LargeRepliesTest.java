@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.client.AsyncKvClient;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
@@ -12,7 +15,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -111,18 +118,28 @@ class LargeRepliesTest extends RedisPort {
     List.of(keys).forEach(key -> kv.put(key, value(1)));
     try (RedisServer small = new RedisServer(client(), ANY_PORT, 2 << 20);
         Jedis redis = jedis(small)) {
-      assertThatThrownBy(() -> redis.mget(keys)).hasMessageContaining("limit 2097152");
-      assertThatThrownBy(() -> redis.mget(keys[0], keys[0], keys[0], keys[0], keys[0]))
-          .hasMessageContaining("limit 2097152");
+      assertThatThrownBy(() -> redis.mget(keys)).hasMessageContaining("limit 4194304");
+      assertThatThrownBy(() -> redis.mget(Collections.nCopies(9, keys[0]).toArray(String[]::new)))
+          .hasMessageContaining("limit 4194304");
 
       assertThat(redis.mget(keys[0], keys[1], keys[2])).hasSize(3);
     }
   }
 
   @Test
+  void oneReadMayTakeMoreThanTheMemoryForBufferedReplies() throws IOException {
+    String[] keys = IntStream.range(0, 30).mapToObj(i -> "large" + i).toArray(String[]::new);
+    List.of(keys).forEach(key -> kv.put(key, value(1)));
+    try (RedisServer small = new RedisServer(client(), ANY_PORT, 9 << 20);
+        Jedis redis = jedis(small)) {
+      assertThat(redis.mget(keys)).hasSize(30).containsOnly(value(1));
+    }
+  }
+
+  @Test
   void commandsThatNeedNoValuesWorkOnKeysWhoseValuesExceedTheMemory() throws IOException {
     String[] keys = IntStream.range(0, 10).mapToObj(i -> "large" + i).toArray(String[]::new);
-    List.of(keys).subList(1, 10).forEach(key -> kv.put(key, value(1)));
+    List.of(keys).subList(1, 10).forEach(key -> kv.put(key, value(1).repeat(2)));
     try (RedisServer small = new RedisServer(client(), ANY_PORT, 2 << 20);
         Jedis redis = jedis(small)) {
       assertThat(redis.exists(keys)).isEqualTo(9);
@@ -132,18 +149,18 @@ class LargeRepliesTest extends RedisPort {
       multi.expire(keys[1], 1000);
       multi.del(keys[2]);
       assertThat(multi.exec()).containsExactly(9L, 1L, 1L);
-      assertThat(redis.get(keys[1])).isEqualTo(value(1));
+      assertThat(redis.get(keys[1])).isEqualTo(value(1).repeat(2));
 
       String script = "redis.call('del', KEYS[2]) return redis.pcall('get', KEYS[4])";
       assertThatThrownBy(() -> redis.eval(script, keys.length, keys))
-          .hasMessageContaining("limit 2097152");
+          .hasMessageContaining("limit 4194304");
       assertThat(redis.exists(keys)).isEqualTo(8);
     }
   }
 
   @Test
   void keysThatExceedTheMemoryAreRejectedByKeysAndListedByScan() throws IOException {
-    List<String> keys = IntStream.range(1000, 1600).mapToObj(i -> i + "k".repeat(4000)).toList();
+    List<String> keys = IntStream.range(1000, 2200).mapToObj(i -> i + "k".repeat(4000)).toList();
     for (int from = 0; from < keys.size(); from += 200) {
       Transaction puts = new Transaction();
       keys.subList(from, from + 200).forEach(key -> puts.put(key, ""));
@@ -151,7 +168,7 @@ class LargeRepliesTest extends RedisPort {
     }
     try (RedisServer small = new RedisServer(client(), ANY_PORT, 2 << 20);
         Jedis redis = jedis(small)) {
-      assertThatThrownBy(() -> redis.keys("*")).hasMessageContaining("limit 2097152");
+      assertThatThrownBy(() -> redis.keys("*")).hasMessageContaining("limit 4194304");
 
       List<String> listed = new ArrayList<>();
       String cursor = ScanParams.SCAN_POINTER_START;
@@ -162,6 +179,32 @@ class LargeRepliesTest extends RedisPort {
       } while (!cursor.equals(ScanParams.SCAN_POINTER_START));
       assertThat(listed).isEqualTo(keys);
       assertThat(redis.keys("1[0-3]*")).hasSize(400);
+    }
+  }
+
+  @Test
+  void listingsThatTogetherExceedTheMemoryTakeTurns() throws Exception {
+    for (int from = 1000; from < 3000; from += 200) {
+      Transaction puts = new Transaction();
+      IntStream.range(from, from + 200).forEach(i -> puts.put(i + "k".repeat(1000), ""));
+      assertThat(kv.commit(puts).applied()).isTrue();
+    }
+    ExecutorService loop = Executors.newSingleThreadExecutor();
+    try (AsyncKvClient own = client().callbackExecutor(loop).buildAsync()) {
+      Listings listings = new Listings(own, loop, 1 << 20, 3 << 20);
+      Scan all = Scan.of(KeyRange.all());
+      List<CompletableFuture<Listings.Page>> pages =
+          loop.submit(
+                  () ->
+                      IntStream.range(0, 6)
+                          .mapToObj(i -> listings.list(all, Glob.ALL, Long.MAX_VALUE, () -> i > 0))
+                          .toList())
+              .get();
+
+      assertThatThrownBy(pages.get(0)::join).hasMessageContaining("the connection is closed");
+      assertThat(pages.subList(1, 6)).map(page -> page.join().keys().size()).containsOnly(2000);
+    } finally {
+      loop.shutdown();
     }
   }
 

@@ -136,7 +136,7 @@ public final class Completions {
     return delivering.get() != null;
   }
 
-  /** Sets the limit on undelivered values, and separately on those of incomplete reads. */
+  /** Sets the limit on the values of incomplete reads. Undelivered ones get half as much. */
   void limitReads(long limit) {
     maxReadBytes = limit;
   }
@@ -218,7 +218,7 @@ public final class Completions {
     }
     long size = valueBytes(indirect);
     boolean isFull =
-        undeliveredBytes.addAndGet(size) > Math.min(maxBytes, maxReadBytes) && size > 0;
+        undeliveredBytes.addAndGet(size) > Math.min(maxBytes, maxReadBytes / 2) && size > 0;
     if (!isFull) {
       consumed.run();
     }

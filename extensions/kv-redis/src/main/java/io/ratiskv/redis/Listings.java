@@ -1,0 +1,164 @@
+package io.ratiskv.redis;
+
+import io.ratiskv.client.AsyncKvClient;
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.Scan;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Flow;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Collects the keys for KEYS and SCAN within bounded memory. The size of a listing is unknown until
+ * it ends, so all start at once and share a little memory. One that outgrows it starts again, in
+ * turn with the other large ones. Confined to the event loop.
+ */
+final class Listings {
+  /** A listing up to this size never waits for others. */
+  private static final long SMALL_BYTES = 16 << 10;
+
+  private static final long MAX_KEY_BYTES = 64L << 20;
+
+  private final AsyncKvClient kv;
+  private final Executor loop;
+  private final long maxSharedBytes;
+  private final long maxReplyBytes;
+  private long sharedBytes;
+
+  /** Completes when the last large listing has ended. A connection has at most one. */
+  private CompletableFuture<?> lastTurn = CompletableFuture.completedFuture(true);
+
+  /**
+   * The result of a listing.
+   *
+   * @param keys the keys that match
+   * @param bytes their total length
+   * @param listed the number of keys that were examined
+   * @param last the last of those
+   */
+  @SuppressWarnings("ArrayRecordComponent") // Pages are never compared.
+  record Page(List<byte[]> keys, long bytes, long listed, byte[] last) {}
+
+  /** Ends a listing for which the shared memory is too small. */
+  private static final class OutgrownException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    OutgrownException() {
+      super("the listing must wait for its turn", null, false, false);
+    }
+  }
+
+  Listings(AsyncKvClient kv, Executor loop, long maxSharedBytes, long maxReplyBytes) {
+    this.kv = kv;
+    this.loop = loop;
+    this.maxSharedBytes = maxSharedBytes;
+    this.maxReplyBytes = maxReplyBytes;
+  }
+
+  /**
+   * Lists the keys of a scan that match a pattern. Fails with a {@link CommandError} if they alone
+   * exceed the limit for a reply.
+   *
+   * @param pageBytes the listing ends with the key that exceeds this size
+   * @param isWanted whether the client is still connected
+   */
+  CompletableFuture<Page> list(Scan scan, Glob glob, long pageBytes, BooleanSupplier isWanted) {
+    Supplier<CompletableFuture<Page>> alone =
+        () ->
+            isWanted.getAsBoolean()
+                ? new Collector(glob, pageBytes, false).run(scan)
+                : CompletableFuture.failedFuture(new CommandError("ERR the connection is closed"));
+    return new Collector(glob, pageBytes, true)
+        .run(scan)
+        .exceptionallyCompose(
+            failure ->
+                failure instanceof OutgrownException
+                    ? inTurn(alone)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private CompletableFuture<Page> inTurn(Supplier<CompletableFuture<Page>> listing) {
+    CompletableFuture<Page> page = lastTurn.thenComposeAsync(ended -> listing.get(), loop);
+    lastTurn = page.handle((result, failure) -> true);
+    return page;
+  }
+
+  /** One attempt at a listing. */
+  private final class Collector implements Flow.Subscriber<Entry> {
+    private final Glob glob;
+    private final long pageBytes;
+    private final boolean isShared;
+    private final List<byte[]> keys = new ArrayList<>();
+    private final CompletableFuture<Page> end = new CompletableFuture<>();
+    private byte[] last = new byte[0];
+    private long listed;
+    private long bytes;
+    private long heldBytes;
+
+    Collector(Glob glob, long pageBytes, boolean isShared) {
+      this.glob = glob;
+      this.pageBytes = pageBytes;
+      this.isShared = isShared;
+    }
+
+    CompletableFuture<Page> run(Scan scan) {
+      kv.scan(scan.keysOnly()).subscribe(this);
+      return end;
+    }
+
+    @Override
+    public void onSubscribe(Flow.Subscription scan) {
+      // Cancel the scan if the page ends early at a size limit.
+      var unused = end.whenComplete((result, failure) -> scan.cancel());
+      scan.request(Long.MAX_VALUE);
+    }
+
+    @Override
+    public void onNext(Entry entry) {
+      if (end.isDone()) {
+        return;
+      }
+      last = entry.key();
+      listed++;
+      if (!glob.matches(last)) {
+        return;
+      }
+      keys.add(last);
+      bytes += last.length;
+      hold(Reply.STRING_OVERHEAD_BYTES + last.length);
+      if (bytes > MAX_KEY_BYTES) {
+        onError(
+            new CommandError("ERR the matching keys exceed " + MAX_KEY_BYTES + " bytes; use SCAN"));
+      } else if (heldBytes > maxReplyBytes) {
+        onError(
+            new CommandError(
+                "ERR the reply takes at least %d bytes, limit %d; use SCAN"
+                    .formatted(heldBytes, maxReplyBytes)));
+      } else if (bytes > pageBytes) {
+        onComplete();
+      } else if (isShared && sharedBytes > maxSharedBytes && heldBytes > SMALL_BYTES) {
+        onError(new OutgrownException());
+      }
+    }
+
+    private void hold(long more) {
+      heldBytes += more;
+      sharedBytes += isShared ? more : 0;
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      hold(-heldBytes);
+      end.completeExceptionally(failure);
+    }
+
+    @Override
+    public void onComplete() {
+      hold(-heldBytes);
+      end.complete(new Page(keys, bytes, listed, last));
+    }
+  }
+}
