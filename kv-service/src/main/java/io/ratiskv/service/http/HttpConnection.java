@@ -1,6 +1,5 @@
 package io.ratiskv.service.http;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.apache.ratis.thirdparty.io.netty.handler.timeout.IdleState.ALL_IDLE;
 
@@ -44,7 +43,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   /** Delays the close after an error: a client that is still sending would lose the response. */
   private static final int LINGER_SECONDS = 2;
 
-  /** A body up to this size never depends on the memory that other clients use. */
+  /** A response up to this size never depends on the memory that other clients use. */
   private static final int SMALL_BYTES = 64 << 10;
 
   private enum State {
@@ -67,9 +66,6 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   /** The memory for the request's body, if that is large; released with the permit. */
   private UploadMemory.@Nullable Reservation upload;
-
-  /** Cancelled with the permit, because it would keep the body of a closed connection. */
-  private @Nullable Future<?> uploadDeadline;
 
   HttpConnection(HttpServer server, Channel channel) {
     this.server = server;
@@ -172,32 +168,15 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (hasPermit) {
       body.writeBytes(ByteBufUtil.getBytes(part));
     }
-    if (body.size() > SMALL_BYTES && upload == null && request != null) {
+    if (body.size() > server.uploads.unreservedBytes && upload == null && request != null) {
       long length = HttpUtil.getContentLength(request, (long) Limits.MAX_VALUE_BYTES);
       upload = server.uploads.reserve(length, this::resume);
       if (!upload.isGranted()) {
-        awaitMemory(upload);
+        // The timeout of the request limits the wait.
+        channel.config().setAutoRead(false);
       }
     }
     return null;
-  }
-
-  /** Stops reading. The wait is limited, because a disconnect is not noticed meanwhile. */
-  private void awaitMemory(UploadMemory.Reservation reservation) {
-    channel.config().setAutoRead(false);
-    Runnable giveUp =
-        () -> {
-          if (state == State.READING && reservation.equals(upload) && waitsForMemory()) {
-            refuse(
-                Answer.text(
-                    503,
-                    "not applied: the uploads in progress take a sixteenth of the heap, which is"
-                        + " the limit; retry later"));
-            channel.config().setAutoRead(true);
-          }
-        };
-    uploadDeadline =
-        channel.eventLoop().schedule(giveUp, server.uploads.maxWait.toNanos(), NANOSECONDS);
   }
 
   /** Continues with a body that has waited for memory. The wait does not count as idle time. */
@@ -226,6 +205,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       channel.close();
     } else {
       refuse(Answer.text(408, "the request timed out before it was complete; nothing was changed"));
+      // Discard the rest of a body that was waiting for memory.
+      channel.config().setAutoRead(true);
     }
   }
 
@@ -272,9 +253,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (hasPermit) {
       hasPermit = false;
       server.permits.release();
-      if (uploadDeadline != null) {
-        uploadDeadline.cancel(false);
-      }
+
       if (upload != null) {
         upload.release();
         upload = null;

@@ -90,7 +90,7 @@ public final class HttpServer implements AutoCloseable {
   final Semaphore permits = new Semaphore(MAX_CALLS);
 
   /** Limits the large request bodies in progress. A write copies its value several times. */
-  final UploadMemory uploads = new UploadMemory(Runtime.getRuntime().maxMemory() / 16);
+  final UploadMemory uploads = new UploadMemory(Runtime.getRuntime().maxMemory() / 16, MAX_CALLS);
 
   /** The bytes of large responses that may still wait for their clients. */
   final AtomicLong unsentAllowance = new AtomicLong(Runtime.getRuntime().maxMemory() / 4);

@@ -1,6 +1,5 @@
 package io.ratiskv.service.http;
 
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicLong;
@@ -13,13 +12,18 @@ final class UploadMemory {
   /** The bytes that are not reserved; negative once the last upload has exceeded the limit. */
   final AtomicLong free;
 
-  /** How long an upload may wait. */
-  volatile Duration maxWait = Duration.ofSeconds(10);
+  /**
+   * How much of a body is read without a reservation. A chunked body must reserve the largest
+   * value's size, so this keeps the shorter ones from waiting for memory that none of them uses.
+   */
+  volatile long unreservedBytes;
 
   /** Each has a permit of the server, which bounds their number. */
   private final Deque<Reservation> waiting = new ArrayDeque<>();
 
-  UploadMemory(long maxBytes) {
+  /** Allows {@code maxBytes} for the reservations, and as much for the starts of all uploads. */
+  UploadMemory(long maxBytes, int maxUploads) {
+    unreservedBytes = Math.max(64 << 10, maxBytes / maxUploads);
     free = new AtomicLong(maxBytes);
   }
 

@@ -104,6 +104,7 @@ class HttpServerTest {
   @Test
   void aLargeUploadWaitsWhileOtherUploadsTakeAllTheirMemory() throws IOException {
     server.uploads.free.set(1);
+    server.uploads.unreservedBytes = 64 << 10;
     String put = "PUT /kv/a HTTP/1.1\r\nHost: here\r\nContent-Length: 100000\r\n\r\n";
     try (Socket other = connect()) {
       try (Socket slow = connect()) {
@@ -128,18 +129,14 @@ class HttpServerTest {
   }
 
   @Test
-  void anUploadThatWaitsTooLongForMemoryIsRejectedAndFreesItsPermit() throws IOException {
-    int permits = server.permits.availablePermits();
+  void aShortChunkedUploadDoesNotWaitForTheMemoryOfTheLargestValue() throws IOException {
     server.uploads.free.set(0);
-    server.uploads.maxWait = Duration.ofMillis(100);
-    assertThat(
-            send(
-                "PUT /kv/a HTTP/1.1\r\nHost: here\r\nContent-Length: 100000\r\n\r\n"
-                    + "x".repeat(100_000)))
-        .startsWith("HTTP/1.1 503 ")
-        .contains("not applied");
-    await().until(() -> server.permits.availablePermits() == permits);
-    assertThat(server.uploads.free).hasValue(0);
+    server.uploads.unreservedBytes = new UploadMemory((256 << 20) / 16, 64).unreservedBytes;
+    try (Socket socket = connect()) {
+      write(socket, "PUT /kv/a HTTP/1.1\r\nHost: here\r\nTransfer-Encoding: chunked\r\n\r\n");
+      write(socket, ("1000\r\n" + "x".repeat(4096) + "\r\n").repeat(50) + "0\r\n\r\n");
+      assertThat(read(socket)).startsWith("HTTP/1.1 200 ").contains("204800 bytes");
+    }
   }
 
   @Test
