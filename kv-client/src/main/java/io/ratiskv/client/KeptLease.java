@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import io.ratiskv.client.internal.engine.PendingWrite;
+import io.ratiskv.internal.Releasable;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Operation;
 import java.security.SecureRandom;
@@ -12,7 +13,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A lease that the client keeps alive with periodic renewals once it is open. */
-final class KeptLease implements Lease {
+final class KeptLease implements Lease, Releasable<Transaction> {
   private enum State {
     UNOPENED,
     HELD,
@@ -212,6 +213,16 @@ final class KeptLease implements Lease {
   @Override
   public void close(Duration maxWait) {
     closeSoon().ifPresent(call -> call.awaitUninterruptibly(maxWait));
+  }
+
+  @Override
+  public void releaseBy(Transaction transaction) {
+    calls.commit(transaction).awaitRelease(Duration.ofNanos(Long.MAX_VALUE));
+  }
+
+  @Override
+  public void release(Duration maxWait) {
+    closeSoon().ifPresent(call -> call.awaitRelease(maxWait));
   }
 
   /** Closes the lease without waiting. Returns the call, or empty if no request is needed. */

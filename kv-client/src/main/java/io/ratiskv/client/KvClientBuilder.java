@@ -87,7 +87,10 @@ public final class KvClientBuilder {
     return this;
   }
 
-  /** Sets how long {@code close} waits for pending calls. Default: 5 s. */
+  /**
+   * Sets how long {@code close} waits for pending calls. Without a leader, it waits at most 4 s for
+   * those that only renew or close leases. Default: 5 s.
+   */
   public KvClientBuilder closeTimeout(Duration timeout) {
     closeTimeoutNanos = positiveNanos(timeout, "closeTimeout");
     return this;
@@ -122,8 +125,8 @@ public final class KvClientBuilder {
    * Sets the maximum size of the values that the client buffers for incomplete {@code getAll}
    * calls. Beyond it, the client drops all values of the largest call. Its results still tell
    * whether each key exists, its version and its TTL, but {@link GetResult#value} throws an {@link
-   * OverloadedException}. The client also stops receiving while results of this size wait for the
-   * callback executor. Default: no limit.
+   * OverloadedException}. The client also stops receiving while results of half this size wait for
+   * the callback executor. Default: no limit.
    *
    * @param bytes at least 1 MiB
    */

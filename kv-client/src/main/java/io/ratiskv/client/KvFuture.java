@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * pending.
  */
 public final class KvFuture<T> extends CompletableFuture<T> {
+  /** How often the wait for a release checks for an outage. */
+  private static final long OUTAGE_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
   private final Engine engine;
 
   /** Null if the call was rejected before it was submitted. */
@@ -118,6 +121,23 @@ public final class KvFuture<T> extends CompletableFuture<T> {
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
+    }
+    if (isDone()) {
+      awaitUninterruptibly();
+    }
+  }
+
+  /** Waits like {@link #awaitUninterruptibly(Duration)}, but not throughout an outage. */
+  void awaitRelease(Duration maxWait) {
+    if (call instanceof PendingWrite write) {
+      write.markAsRelease();
+    }
+    long nanos = TimeUnit.NANOSECONDS.convert(maxWait);
+    long start = System.nanoTime();
+    for (long left = nanos;
+        left > 0 && !isDone() && engine.mayAwaitRelease();
+        left = nanos - (System.nanoTime() - start)) {
+      awaitUninterruptibly(Duration.ofNanos(Math.min(left, OUTAGE_CHECK_NANOS)));
     }
     if (isDone()) {
       awaitUninterruptibly();

@@ -179,6 +179,21 @@ class FindingTheLeaderTest {
   }
 
   @Test
+  void anIdleClientThatOnlyReadsReconnectsUntilItIsDenied() {
+    ScriptedTransport other = new ScriptedTransport();
+    try (AsyncKvClient reader = Harness.scripted(other).buildAsync()) {
+      CompletableFuture<GetResult> get = reader.get("k");
+      ScriptedTransport.Session first = other.welcome(7);
+      answer(first, get);
+
+      first.disconnect();
+      other.welcome(7).disconnect(new Failure(Failure.Kind.DENIED, "denied by the test"));
+
+      await().during(Duration.ofMillis(100)).until(other::isIdle);
+    }
+  }
+
+  @Test
   void aServerOfAnotherClusterIsRejected() {
     ScriptedTransport other = new ScriptedTransport();
     try (AsyncKvClient choosy = Harness.scripted(other).cluster("mine").buildAsync()) {

@@ -278,7 +278,7 @@ public final class KvWorkQueue {
         Recipes.close(claim.lease());
       } else {
         Transaction retry = queue.retries.requeue(queue.keys, claim.payload(), attempt());
-        Recipes.commitAndClose(queue.kv, claim.remove(retry), claim.lease());
+        Recipes.commitAndClose(claim.remove(retry), claim.lease());
       }
     }
   }

@@ -15,6 +15,7 @@ import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
 import io.ratiskv.client.UnavailableException;
 import io.ratiskv.internal.ClientLog;
+import io.ratiskv.internal.Releasable;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
@@ -129,11 +130,10 @@ final class Recipes {
    * lease in case the transaction did not. Works on an interrupted thread, and throws no {@link
    * KvException}.
    */
-  static void commitAndClose(KvClient kv, Transaction last, Lease lease) {
-    boolean interrupted = Thread.interrupted();
+  static void commitAndClose(Transaction last, Lease lease) {
     try {
       if (lease.isHeld()) {
-        var unused = kv.commit(last);
+        releasable(lease).releaseBy(last);
       }
     } catch (DeadlineExceededException e) {
       // Do not wait for an unavailable cluster a second time.
@@ -142,9 +142,6 @@ final class Recipes {
       LOG.debug("Release failed; closing the lease instead", e);
     } finally {
       close(lease);
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
     }
   }
 
@@ -165,7 +162,7 @@ final class Recipes {
     }
   }
 
-  /** Closes a lease, and waits up to the client's timeout. */
+  /** Closes a lease, and waits up to the client's timeout, but not throughout an outage. */
   static void close(Lease lease) {
     close(lease, Duration.ofNanos(Long.MAX_VALUE));
   }
@@ -173,9 +170,14 @@ final class Recipes {
   /** Closes a lease. If that fails, the lease is no longer renewed, and expires. */
   static void close(Lease lease, Duration maxWait) {
     try {
-      lease.close(maxWait);
+      releasable(lease).release(maxWait);
     } catch (KvException e) {
       LOG.debug("Closing a lease failed; it expires after its TTL", e);
     }
+  }
+
+  @SuppressWarnings("unchecked") // Every lease of a recipe comes from the client.
+  private static Releasable<Transaction> releasable(Lease lease) {
+    return (Releasable<Transaction>) lease;
   }
 }

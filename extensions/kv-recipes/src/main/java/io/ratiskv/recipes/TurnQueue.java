@@ -245,6 +245,6 @@ final class TurnQueue {
             .select(
                 places.selector().oldestFirst().skip(permits - 1),
                 new Transaction().put(SIGNAL, "").delete(SIGNAL));
-    Recipes.commitAndClose(kv, release, lease);
+    Recipes.commitAndClose(release, lease);
   }
 }

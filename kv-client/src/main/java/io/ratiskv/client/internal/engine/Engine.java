@@ -185,6 +185,16 @@ public final class Engine implements Connection.Owner {
     }
   }
 
+  /** See {@link LeaderConnection#mayAwaitRelease}. */
+  public boolean mayAwaitRelease() {
+    lock.lock();
+    try {
+      return leader.mayAwaitRelease(System.nanoTime());
+    } finally {
+      lock.unlock();
+    }
+  }
+
   public void abandon(PendingCall<?> call, Failure why) {
     step(now -> calls.fail(each -> each == call ? why : null, leader.connection()));
   }
@@ -308,7 +318,7 @@ public final class Engine implements Connection.Owner {
   }
 
   private boolean needsConnection() {
-    return calls.needConnection() || !streams.isEmpty();
+    return calls.needConnection() || !streams.isEmpty() || leader.followsCluster();
   }
 
   /**
@@ -354,7 +364,7 @@ public final class Engine implements Connection.Owner {
         });
     closeTasks.forEach(Runnable::run);
     CloseDeadline deadline = new CloseDeadline(end);
-    if (await(() -> completions.unsettled() == 0, deadline)) {
+    if (await(this::isDrained, deadline)) {
       step(now -> calls.closeSession(leader.connection()));
       deadline.shorten();
       await(calls::isSessionClosed, deadline);
@@ -374,6 +384,11 @@ public final class Engine implements Connection.Owner {
     if (deadline.wasInterrupted) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Returns whether a close has nothing left to wait for. Leases also end by their TTL. */
+  private boolean isDrained() {
+    return completions.unsettled() == 0 || (!mayAwaitRelease() && calls.areOnlyForLeases());
   }
 
   /** The deadline of a close. An interrupt only shortens it, so that leases are still released. */

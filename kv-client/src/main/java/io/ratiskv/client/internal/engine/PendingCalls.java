@@ -85,6 +85,13 @@ final class PendingCalls {
     return completions.unsettled() > 0 || writes.hasSession();
   }
 
+  /** Returns whether each unsettled call only renews or releases a lease. */
+  boolean areOnlyForLeases() {
+    return calls.stream()
+        .allMatch(
+            call -> call.isSettled() || (call instanceof PendingWrite write && write.isForLease()));
+  }
+
   /** Returns when the next backoff or pacing delay ends, or {@code moment} if that is earlier. */
   long backoffEndOr(long moment, long now) {
     long paced = reads.queue.dueOr(writes.queue.dueOr(moment, now), now);

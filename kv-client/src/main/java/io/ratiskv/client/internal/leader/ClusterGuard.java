@@ -129,6 +129,11 @@ final class ClusterGuard {
             .toList();
   }
 
+  /** Returns whether any server of a cluster has been admitted. */
+  boolean hasCluster() {
+    return epoch != 0;
+  }
+
   /** Returns whether a route still leads to the cluster in use. */
   boolean isCurrent(Route route) {
     return route.epoch() == epoch;

@@ -66,6 +66,12 @@ public final class LeaderConnection {
   /** Whether the next connection attempt waits for the guard's survey. */
   private boolean isUndecided;
 
+  /** Whether a fatal failure has occurred since the leader was last reached. */
+  private boolean hasGivenUp;
+
+  /** When a release first waited during the current outage; null if none has. */
+  private @Nullable Long releaseWaitNanos;
+
   /** The most recent reason why calls have no response, for error messages. */
   private volatile Failure lastFailure =
       new Failure(Kind.UNAVAILABLE, "no server has responded yet");
@@ -131,6 +137,25 @@ public final class LeaderConnection {
   public Failure lastFailureSince(long nanos) {
     Failure refused = TimedFailure.since(nanos, refusal);
     return refused == null ? lastFailure : refused;
+  }
+
+  /** Returns whether even an idle client reconnects, so that it keeps learning the members. */
+  public boolean followsCluster() {
+    return guard.hasCluster() && !hasGivenUp;
+  }
+
+  /**
+   * Returns whether the release of a lease is still worth waiting for. During an outage, all
+   * releases together wait as long as a failover can take, from the first call of this method.
+   */
+  public boolean mayAwaitRelease(long now) {
+    if (route != null) {
+      return true;
+    }
+    if (releaseWaitNanos == null) {
+      releaseWaitNanos = now;
+    }
+    return now - releaseWaitNanos < 2 * tuning.silenceNanos();
   }
 
   /** Returns the time of the next connection attempt, or {@code moment} if that is earlier. */
@@ -237,6 +262,8 @@ public final class LeaderConnection {
 
   private void reachedLeader(Connection by, Welcome welcome, Route admitted) {
     by.setReady(welcome);
+    hasGivenUp = false;
+    releaseWaitNanos = null;
     refusal = null;
     needsLeaderCheck = false;
     search.stop();
@@ -345,6 +372,7 @@ public final class LeaderConnection {
 
   private void giveUp(Failure failure, long now) {
     fatalFailure = new TimedFailure(failure, now);
+    hasGivenUp = true;
     lost(failure, now);
   }
 

@@ -1,0 +1,18 @@
+package io.ratiskv.internal;
+
+import java.time.Duration;
+
+/**
+ * How the recipes release a lease; not part of the API. Both methods wait even on an interrupted
+ * thread, and throw the client's exception if their request fails meanwhile. Without a leader, all
+ * such waits of a client share a few seconds, after which the requests continue in the background.
+ *
+ * @param <T> the client's transaction type
+ */
+public interface Releasable<T> {
+  /** Commits a transaction that closes the lease. */
+  void releaseBy(T transaction);
+
+  /** Closes the lease, unless it is closed or lost. */
+  void release(Duration maxWait);
+}
