@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -40,9 +41,10 @@ final class DiskSnapshots implements SnapshotStorage {
   /** Handles {@code sm/}; it never writes a snapshot. */
   private final SnapshotFiles files = new SnapshotFiles();
 
-  /** One thread checks the disk space, while the other may be compacting. */
   private final ScheduledExecutorService reclaiming =
-      Executors.newScheduledThreadPool(2, DaemonThreads.named("kv-reclaim"));
+      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-reclaim"));
+  private final ExecutorService compacting =
+      Executors.newSingleThreadExecutor(DaemonThreads.named("kv-reclaim"));
 
   private final RetainedLog log;
   private final CurrentDatabase database;
@@ -70,7 +72,7 @@ final class DiskSnapshots implements SnapshotStorage {
 
   private SpaceReclaimer newReclaimer(Opened opened, Lock applying) {
     return new SpaceReclaimer(
-        opened, applying, this::measureSpace, reclaiming, SealWriter.MAX_TREE_BYTES);
+        opened, applying, this::measureSpace, compacting, SealWriter.MAX_TREE_BYTES);
   }
 
   @Override
@@ -98,7 +100,20 @@ final class DiskSnapshots implements SnapshotStorage {
   private DiskSpace measureSpace() {
     File group = files.groupDirectory().toFile();
     return new DiskSpace(
-        group.getUsableSpace(), group.getTotalSpace(), database.directory().bytes());
+        group.getUsableSpace(),
+        group.getTotalSpace(),
+        database.directory().bytes(),
+        temporaryBytes());
+  }
+
+  private long temporaryBytes() {
+    Opened now = database.opened();
+    try {
+      return now == null ? 0 : now.database().temporaryBytes();
+    } catch (StorageException e) {
+      LOG.debug("the database was closed meanwhile", e);
+      return 0;
+    }
   }
 
   @Override
@@ -196,7 +211,8 @@ final class DiskSnapshots implements SnapshotStorage {
       LOG.debug("the database was closed meanwhile", e);
     }
     long bytes = now == null ? 0 : database.directory().bytes();
-    return new EngineStatus(StorageConfig.Engine.ROCKSDB, bytes, counters, seals.waitNanos());
+    return new EngineStatus(
+        StorageConfig.Engine.ROCKSDB, bytes, counters, seals.waitNanos(), temporaryBytes());
   }
 
   /**
@@ -242,6 +258,7 @@ final class DiskSnapshots implements SnapshotStorage {
   public void close() {
     seals.close();
     reclaiming.shutdownNow();
+    compacting.shutdownNow();
     files.close();
     database.close();
   }

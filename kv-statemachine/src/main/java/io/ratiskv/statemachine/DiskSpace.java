@@ -5,8 +5,10 @@ package io.ratiskv.statemachine;
  *
  * @param capacity the size of the disk; 0 if it is unknown
  * @param database the size of the database's files
+ * @param temporary the part of {@code database} that running compactions have written. They free at
+ *     least about as much when they end
  */
-public record DiskSpace(long free, long capacity, long database) {
+public record DiskSpace(long free, long capacity, long database, long temporary) {
   /** This much free space is enough for seals and compactions on a disk of any size. */
   private static final long MAX_RESERVE_BYTES = 4L << 30;
 
@@ -19,14 +21,42 @@ public record DiskSpace(long free, long capacity, long database) {
   /** What readers may keep beyond one copy of the data. */
   private static final long EXTRA_PINNED_BYTES = 256L << 20;
 
+  /** What the largest seal and the log before it take. */
+  private static final long SEAL_AND_LOG_BYTES = 128L << 20;
+
+  /** Describes a database that is not being compacted. */
+  public DiskSpace(long free, long capacity, long database) {
+    this(free, capacity, database, 0);
+  }
+
+  /** Returns the space as it will be once the running compactions have ended. */
+  DiskSpace settled() {
+    return new DiskSpace(free + temporary, capacity, database - temporary);
+  }
+
   /**
    * Returns whether the data must not grow. The reserve is 5 % of the disk, up to 4 GiB, but at
    * least the size of the database, up to 1 GiB: deleted data is freed by rewriting the rest.
    */
   public boolean isLow() {
-    long forCompaction = Math.min(database, 2 * COMPACTION_BYTES);
+    long forCompaction = Math.min(settled().database, 2 * COMPACTION_BYTES);
     return capacity > 0
-        && free < Math.max(Math.min(capacity / 20, MAX_RESERVE_BYTES), forCompaction);
+        && settled().free < Math.max(Math.min(capacity / 20, MAX_RESERVE_BYTES), forCompaction);
+  }
+
+  /** Returns whether even overwrites could fill the disk. Implies {@link #isLow}. */
+  public boolean isExhausted() {
+    return settled().free < Math.min(capacity / 20, SEAL_AND_LOG_BYTES);
+  }
+
+  /** Returns the rate of writes that leaves compactions and the next measurement enough time. */
+  public long maxWriteBytesPerSecond() {
+    return isLow() ? Math.max(4 << 20, free / 16) : Long.MAX_VALUE;
+  }
+
+  /** Returns how much a partial compaction may write. The rest is for concurrent writes. */
+  long maxPartialCompactionBytes() {
+    return (free - MARGIN_BYTES) * 2 / 3;
   }
 
   /** Returns whether a compaction that keeps at most this many bytes cannot fill the disk. */

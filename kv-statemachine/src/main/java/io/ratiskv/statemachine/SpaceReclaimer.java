@@ -13,7 +13,8 @@ import org.slf4j.LoggerFactory;
  * Frees the disk space of data that a database no longer needs. RocksDB compacts only as it is
  * written to, so data that has shrunk needs three more steps: a seal, the release of the previous
  * base, and a compaction. This class also bounds what readers keep, and starts no compaction that
- * could fill the disk. Thread-safe.
+ * could fill the disk: while those of the database might, it runs partial ones that fit.
+ * Thread-safe.
  */
 final class SpaceReclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceReclaimer.class);
@@ -41,6 +42,7 @@ final class SpaceReclaimer {
   private int busyChecks;
 
   private boolean isCompacting;
+  private boolean isCompactingParts;
   private boolean isAutomatic;
   private boolean wasLow;
   private boolean hasSealed;
@@ -110,12 +112,13 @@ final class SpaceReclaimer {
   }
 
   private synchronized void step(DiskSpace now) {
-    if (isAutomatic != now.canCompact(now.database() + sealBytes)) {
+    DiskSpace settled = now.settled();
+    if (isAutomatic != settled.canCompact(settled.database() + sealBytes)) {
       isAutomatic = !isAutomatic;
       database.setAutomaticCompaction(isAutomatic);
     }
     if (now.isLow() && !wasLow) {
-      peakBytes = Math.max(peakBytes, now.database());
+      peakBytes = Math.max(peakBytes, settled.database());
     }
     wasLow = now.isLow();
     busyChecks = isCompacting ? busyChecks + 1 : Math.max(0, busyChecks - 1);
@@ -126,7 +129,7 @@ final class SpaceReclaimer {
         now.isLow() ? Math.max(1 << 20, peakBytes / 100) : Math.max(8 << 20, peakBytes / 10);
     long needed = Math.max(Math.min(live, kept.latestBytes()), kept.largestOldBytes());
     // Without automatic compactions, overwritten data needs this one too.
-    boolean isOverdue = !isAutomatic && hasSealed;
+    boolean isOverdue = !isAutomatic && hasSealed && now.canCompact(keptBytes(now, kept));
     dueChecks = isOverdue || peakBytes - needed >= worthwhile ? dueChecks + 1 : 0;
     isSealWanted = dueChecks >= CHECKS_PER_STEP && kept.latestBytes() - live >= worthwhile / 2;
 
@@ -137,6 +140,33 @@ final class SpaceReclaimer {
         compactIfItFits(now, kept);
       }
     }
+    if (needsPartialCompactions() && !isCompactingParts) {
+      isCompactingParts = true;
+      compactions.execute(this::compactParts);
+    }
+  }
+
+  private synchronized boolean needsPartialCompactions() {
+    return !isAutomatic && !isCompacting;
+  }
+
+  private void compactParts() {
+    try {
+      boolean hasProgressed = true;
+      while (hasProgressed && needsPartialCompactions()) {
+        hasProgressed = database.compactPart(measure.get().maxPartialCompactionBytes());
+      }
+    } catch (StorageException e) {
+      LOG.debug("a partial compaction ended early; the next check retries", e);
+    } finally {
+      synchronized (this) {
+        isCompactingParts = false;
+      }
+    }
+  }
+
+  private static long keptBytes(DiskSpace now, DiskState.Kept kept) {
+    return Math.min(now.database(), kept.latestBytes() + kept.pinnedBytes());
   }
 
   private void releasePrevious() {
@@ -149,7 +179,7 @@ final class SpaceReclaimer {
   }
 
   private void compactIfItFits(DiskSpace now, DiskState.Kept kept) {
-    long keptBytes = Math.min(now.database(), kept.latestBytes() + kept.pinnedBytes());
+    long keptBytes = keptBytes(now, kept);
     if (now.canCompact(keptBytes)) {
       long oldPeak = peakBytes;
       peakBytes = kept.largestBytes();

@@ -30,4 +30,21 @@ class DiskSpaceTest {
     assertThat(new DiskSpace(9 * GIB, 100 * GIB, GIB).maxLogBytes(GIB)).isEqualTo(5 * GIB);
     assertThat(new DiskSpace(4 * GIB, 100 * GIB, GIB).maxLogBytes(6 * GIB)).isEqualTo(5 * GIB);
   }
+
+  @Test
+  void theOutputOfARunningCompactionDoesNotMakeADiskLow() {
+    assertThat(new DiskSpace(650 * MIB, 2 * GIB, 1200 * MIB, 500 * MIB).isLow()).isFalse();
+    assertThat(new DiskSpace(650 * MIB, 2 * GIB, 1200 * MIB, 0).isLow()).isTrue();
+  }
+
+  @Test
+  void writesSlowDownOnALowDiskAndOverwritesEndOnlyOnAnExhaustedOne() {
+    assertThat(new DiskSpace(2 * GIB, 10 * GIB, GIB).maxWriteBytesPerSecond())
+        .isEqualTo(Long.MAX_VALUE);
+    assertThat(new DiskSpace(400 * MIB, 10 * GIB, GIB).maxWriteBytesPerSecond())
+        .isEqualTo(25 * MIB);
+    assertThat(new DiskSpace(128 * MIB, 10 * GIB, GIB).isExhausted()).isFalse();
+    assertThat(new DiskSpace(127 * MIB, 10 * GIB, GIB).isExhausted()).isTrue();
+    assertThat(new DiskSpace(0, 0, GIB).isExhausted()).as("a disk of unknown size").isFalse();
+  }
 }

@@ -6,9 +6,12 @@ import io.ratiskv.statemachine.DatabaseProvider.Mode;
 import io.ratiskv.statemachine.core.database.Base;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.core.database.StorageException;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.rocksdb.FlushOptions;
@@ -124,10 +127,31 @@ final class RocksDatabase implements Database {
 
   @Override
   public void compact() {
+    runCompaction(
+        () -> db.compactRange(db.getDefaultColumnFamily(), null, null, settings.compaction));
+  }
+
+  @Override
+  public boolean compactPart(long maxBytes) {
+    Optional<PartialCompaction> best =
+        PartialCompaction.pick(guard.call(db::getColumnFamilyMetaData).levels(), maxBytes);
+    best.ifPresent(
+        part -> runCompaction(() -> part.run(db, settings.options.compressionType(), maxBytes)));
+    return best.isPresent();
+  }
+
+  @Override
+  public long temporaryBytes() {
+    File[] tables = directory.toFile().listFiles((in, name) -> name.endsWith(".sst"));
+    long all = tables == null ? 0 : Arrays.stream(tables).mapToLong(File::length).sum();
+    return Math.max(0, all - guard.call(() -> db.getLongProperty("rocksdb.total-sst-files-size")));
+  }
+
+  private void runCompaction(NativeGuard.Action compaction) {
     guard.run(
         () -> {
           try {
-            db.compactRange(db.getDefaultColumnFamily(), null, null, settings.compaction);
+            compaction.run();
           } catch (RocksDBException e) {
             // After a cancellation or on a full disk, all data is still readable: do not report it.
             StorageException converted = guard.convert(e);

@@ -128,7 +128,8 @@ class SpaceReclaimerTest {
     free = 10 * MIB;
     delete(5);
     idle();
-    assertThat(compactions).isZero();
+
+    assertThat(megabytes()).isEqualTo(10);
 
     delete(9);
     idle();
@@ -161,6 +162,29 @@ class SpaceReclaimerTest {
 
       assertThat(scan.isRevoked()).isTrue();
       assertThat(megabytes()).isZero();
+    }
+  }
+
+  @Test
+  void overwrittenDataIsFreedInPartsIfTheWholeDatabaseDoesNotFitOnTheDisk() throws IOException {
+    free = 26 * MIB;
+    for (int i = 0; i < 12; i++) {
+      client.put("more" + i, MIB);
+      seal();
+    }
+
+    for (int i = 0; i < 36; i++) {
+      client.put("more" + i * 5 % 12, MIB - i);
+      seal();
+      reclaimer.check();
+    }
+
+    assertThat(megabytes()).isBetween(22L, 25L);
+    assertThat(opened.database().temporaryBytes()).isLessThan(MIB);
+    opened.close();
+    open();
+    for (int i = 24; i < 36; i++) {
+      assertThat(state.get(Bytes.utf8("more" + i * 5 % 12)).length()).isEqualTo(MIB - i);
     }
   }
 }

@@ -37,8 +37,14 @@ public final class DiskUsage implements AutoCloseable {
   public record Sizes(long log, long free, long capacity, EngineStatus engine) {
     /** Returns whether the rocksdb engine has used up its disk, apart from the reserve. */
     public boolean isLow() {
-      return engine.engine() == StorageConfig.Engine.ROCKSDB
-          && new DiskSpace(free, capacity, engine.diskBytes()).isLow();
+      return space().isLow();
+    }
+
+    /** Returns the space of the rocksdb engine. That of the memory engine counts as unknown. */
+    public DiskSpace space() {
+      boolean isOnDisk = engine.engine() == StorageConfig.Engine.ROCKSDB;
+      return new DiskSpace(
+          free, isOnDisk ? capacity : 0, engine.diskBytes(), engine.temporaryBytes());
     }
 
     private static Sizes of(RatisRaft raft) {

@@ -25,6 +25,22 @@ public interface Database extends AutoCloseable {
    */
   default void compact() {}
 
+  /**
+   * Merges some files with the older ones whose rows they replace, and blocks until that is done.
+   * For use while automatic compactions are off. Thread-safe.
+   *
+   * @param maxBytes the most that the merged files may have together
+   * @return false if no such files exist, or another compaction is running
+   */
+  default boolean compactPart(long maxBytes) {
+    return false;
+  }
+
+  /** Returns the size of the files that are being written or about to be deleted. Thread-safe. */
+  default long temporaryBytes() {
+    return 0;
+  }
+
   /** Sets whether writes start compactions; initially only in a new database. Thread-safe. */
   default void setAutomaticCompaction(boolean isEnabled) {}
 
