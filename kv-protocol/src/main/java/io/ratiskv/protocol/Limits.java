@@ -47,8 +47,8 @@ public final class Limits {
   public static final int MAX_BATCH_WORK = 4_000_000;
 
   /**
-   * After this much work, a log entry rejects further batches that have {@link WorkSteps}, and
-   * their clients resend them. Part of feature level 5.
+   * After this much work, a log entry rejects further batches that have {@link WorkSteps}, and the
+   * leader puts them into a later entry. Part of feature level 5.
    */
   public static final int MAX_ENTRY_WORK = 2 * MAX_BATCH_WORK;
 

@@ -33,10 +33,7 @@ final class CommitQueue {
   static final int MAX_ENTRY_REQUESTS = 4096;
 
   /** The space for commands in an entry; the rest is reserved for its other fields. */
-  private static final int MAX_COMMAND_BYTES = Limits.MAX_ENTRY_BYTES - 4096;
-
-  /** The maximum encoding overhead of one command in an entry. */
-  private static final int COMMAND_OVERHEAD_BYTES = 8;
+  static final int MAX_COMMAND_BYTES = Limits.MAX_ENTRY_BYTES - 4096;
 
   /**
    * With this many entries in flight, a full entry no longer bypasses pacing, and held requests
@@ -87,6 +84,9 @@ final class CommitQueue {
   private boolean submitting;
 
   private long lastEntryNanos;
+  private int lastEntryBytes;
+  private long lastTicket;
+  private long maxBytesPerSecond = Long.MAX_VALUE;
 
   private boolean closed;
 
@@ -157,6 +157,25 @@ final class CommitQueue {
     return null;
   }
 
+  /**
+   * Takes back a batch that apply has postponed, unless the queue is closed. The end of its entry
+   * wakes the committer's thread.
+   */
+  synchronized boolean postpone(long ticket, Request.Write batch) {
+    if (closed) {
+      return false;
+    }
+    scheduler.postpone(ticket, batch);
+    waitingWrites++;
+    waitingWriteBytes += batch.bytes();
+    return true;
+  }
+
+  /** Spaces the entries so that their writes stay within a positive rate. */
+  synchronized void limitRate(long bytesPerSecond) {
+    maxBytesPerSecond = bytesPerSecond;
+  }
+
   /** Waits for the next step; null once the queue is closed and empty. Called by one thread. */
   @Nullable Step next() throws InterruptedException {
     while (!Thread.interrupted()) {
@@ -204,7 +223,8 @@ final class CommitQueue {
     boolean isFull =
         !isSaturated
             && (waitingWriteBytes >= MAX_COMMAND_BYTES || waiting.size() >= MAX_ENTRY_REQUESTS);
-    long gap = isFull ? 0 : raft.minEntryGapNanos();
+    long gapForDisk = TimeUnit.SECONDS.toNanos(lastEntryBytes) / maxBytesPerSecond;
+    long gap = Math.max(gapForDisk, isFull ? 0 : raft.minEntryGapNanos());
     long wait = pacedWaitNanos(isFull, now);
     return gap == 0 ? wait : Math.max(wait, gap - (now - lastEntryNanos));
   }
@@ -272,18 +292,13 @@ final class CommitQueue {
       aheadOfNextShare = waiting.size();
     }
     PendingEntry entry = new PendingEntry(this, raft.state().digest(), now);
-    int space = MAX_COMMAND_BYTES;
-    while (!waiting.isEmpty() && entry.size() < MAX_ENTRY_REQUESTS) {
-      if (waiting.element() instanceof Request.Write write) {
-        space -= write.bytes() + COMMAND_OVERHEAD_BYTES;
-        if (space < 0) {
-          break;
-        }
-        waitingWrites--;
-        waitingWriteBytes -= write.bytes();
-      }
-      entry.add(remove());
+    scheduler.resume(entry);
+    while (!waiting.isEmpty() && entry.hasRoomFor(waiting.element())) {
+      entry.add(remove(), ++lastTicket);
     }
+    waitingWrites -= entry.writes();
+    waitingWriteBytes -= entry.writeBytes();
+    lastEntryBytes = entry.writeBytes();
     entries.add(entry);
     lastEntryNanos = now;
     writesInFlight += entry.writes();

@@ -1,5 +1,6 @@
 package io.ratiskv.service.commit;
 
+import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.DigestCheck;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.Refusal;
@@ -23,12 +24,23 @@ import java.util.List;
  * holder must therefore not call {@link Raft#readAt}, which takes the state machine's lock.
  */
 final class PendingEntry implements EntryListener, CommitQueue.Step {
+  /** The maximum encoding overhead of one command in an entry. */
+  private static final int COMMAND_OVERHEAD_BYTES = 8;
+
   private final CommitQueue queue;
   private final long createdNanos;
   private final LogEntry.Builder logEntry = LogEntry.newBuilder();
   private final List<Request> requests = new ArrayList<>();
 
-  /** How many leading elements of {@link #requests} have a response. Guarded by this. */
+  /** For each request, its position among all requests that have entered an entry. */
+  private final List<Long> tickets = new ArrayList<>();
+
+  private int writeBytes;
+
+  /**
+   * How many leading elements of {@link #requests} have a response or are postponed. Guarded by
+   * this.
+   */
   private int completed;
 
   /**
@@ -43,10 +55,19 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
     }
   }
 
-  void add(Request request) {
+  boolean hasRoomFor(Request request) {
+    int overhead = (writes() + 1) * COMMAND_OVERHEAD_BYTES;
+    return size() < CommitQueue.MAX_ENTRY_REQUESTS
+        && (request instanceof Request.ReadOnly
+            || writeBytes + request.bytes() + overhead <= CommitQueue.MAX_COMMAND_BYTES);
+  }
+
+  void add(Request request, long ticket) {
     requests.add(request);
+    tickets.add(ticket);
     if (request instanceof Request.Write write) {
       logEntry.addCommands(write.command());
+      writeBytes += write.bytes();
     }
   }
 
@@ -56,6 +77,10 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
 
   int writes() {
     return logEntry.getCommandsCount();
+  }
+
+  int writeBytes() {
+    return writeBytes;
   }
 
   long createdNanos() {
@@ -74,8 +99,14 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
 
   @Override
   public synchronized void replied(KvState state, int position, Reply reply) {
-    if (completed < requests.size() && next() instanceof Request.Write write) {
-      write.replied(reply);
+    if (completed < requests.size() && requests.get(completed) instanceof Request.Write write) {
+      boolean isPostponed = reply instanceof Reply.Refused why && why.code() == Code.OVERLOADED;
+      if (isPostponed && queue.postpone(tickets.get(completed), write)) {
+        advance();
+      } else {
+        next();
+        write.replied(reply);
+      }
       serveReads(state);
     }
   }
@@ -99,11 +130,15 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
   /** Marks the next request as completed and returns it. The caller must send its response. */
   private Request next() {
     Request request = requests.get(completed);
-    completed++;
     queue.release(request);
+    advance();
+    return request;
+  }
+
+  private void advance() {
+    completed++;
     if (completed == requests.size()) {
       queue.finished(this);
     }
-    return request;
   }
 }

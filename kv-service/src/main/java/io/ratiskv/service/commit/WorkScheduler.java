@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Queue;
+import java.util.TreeMap;
 
 /**
  * Limits the {@link WorkSteps} in a log entry, and shares them fairly between the clients.
@@ -15,6 +17,10 @@ import java.util.Queue;
  * that is held back, and so are all later requests of its client. Each entry takes a second share
  * from those clients, round-robin. So a client without steps never waits for more than the entries
  * in flight, and any other client for at most one batch of each competitor.
+ *
+ * <p>Steps are only an upper bound, so an entry can spend its work budget before its last batch.
+ * Apply then postpones the remaining batches with steps. They keep their place: each entry starts
+ * with a share of the oldest, and its first batch is never postponed.
  *
  * <p>Not thread-safe: guarded by the lock of {@link CommitQueue}.
  */
@@ -26,6 +32,9 @@ final class WorkScheduler {
   private final Map<Object, Queue<Request>> held = new LinkedHashMap<>();
 
   private int heldRequests;
+
+  /** The batches that apply has postponed, by the ticket that they got in their first entry. */
+  private final NavigableMap<Long, Request.Write> postponed = new TreeMap<>();
 
   /** The total work steps of the requests in the commit queue. */
   private long queuedSteps;
@@ -65,18 +74,38 @@ final class WorkScheduler {
     queuedSteps += steps;
   }
 
+  void postpone(long ticket, Request.Write batch) {
+    postponed.put(ticket, batch);
+  }
+
+  /** Moves one share of the postponed batches to an empty entry, as far as they fit. */
+  void resume(PendingEntry entry) {
+    long steps = 0;
+    while (!postponed.isEmpty()) {
+      Map.Entry<Long, Request.Write> oldest = postponed.firstEntry();
+      steps += oldest.getValue().steps();
+      if ((entry.size() > 0 && steps > SHARE) || !entry.hasRoomFor(oldest.getValue())) {
+        return;
+      }
+      entry.add(oldest.getValue(), oldest.getKey());
+      postponed.remove(oldest.getKey());
+    }
+  }
+
   /** Records that a request has left the commit queue. */
   void removed(Request request) {
     queuedSteps -= request.steps();
   }
 
+  /** Returns the number of requests that are held back or postponed. */
   int heldRequests() {
-    return heldRequests;
+    return heldRequests + postponed.size();
   }
 
   /** Removes and returns all held requests. Call it when the commit queue is emptied. */
   List<Request> drain() {
-    List<Request> rest = new ArrayList<>();
+    List<Request> rest = new ArrayList<>(postponed.values());
+    postponed.clear();
     held.values().forEach(rest::addAll);
     held.clear();
     heldRequests = 0;

@@ -59,4 +59,15 @@ class WindowTest {
 
     assertThat(queue.load().entries()).isLessThanOrEqualTo(4);
   }
+
+  @Test
+  void writesWaitWhileTheyExceedTheRateThatTheDiskAllows() {
+    queue.limitRate(Limits.MAX_VALUE_BYTES);
+    for (int i = 0; i < 4; i++) {
+      addAfter(0, new Write(Limits.MAX_VALUE_BYTES, 0, i));
+    }
+
+    assertThat(queue.poll(MILLISECONDS.toNanos(999))).isNull();
+    assertThat(queue.poll(MILLISECONDS.toNanos(1000))).isNotNull();
+  }
 }

@@ -3,6 +3,7 @@ package io.ratiskv.service.commit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.CloseSession;
+import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.Refusal;
@@ -79,6 +80,31 @@ class WorkSchedulerTest {
     assertThat(inFlight.entry())
         .extracting(LogEntry::getMaxDataBytes)
         .isEqualTo(ServiceLimits.DEFAULT.dataBytes());
+  }
+
+  @Test
+  void batchesThatApplyPostponesKeepTheirPlaceBeforeLaterOnes() throws Exception {
+    List.of("a1", "b1", "c1").forEach(name -> write(name, 1));
+    assertThat(next()).containsExactly("a1", "b1", "c1");
+
+    write("d1", 1);
+    postponeAllButTheFirst();
+    write("a2", 1);
+    postponeAllButTheFirst();
+    postponeAllButTheFirst();
+    raft.apply(inFlight);
+
+    assertThat(ended).containsExactly("z0", "a1", "b1", "c1", "d1", "a2");
+    assertThat(committer.load()).isEqualTo(new Committer.Load(0, 0, 0, 0));
+  }
+
+  /** Replies to the entry in flight as apply does if its first batch spends the work budget. */
+  private void postponeAllButTheFirst() throws InterruptedException {
+    for (int i = 0; i < inFlight.entry().getCommandsCount(); i++) {
+      Reply reply = i == 0 ? new Reply.Closed(1) : new Reply.Refused(Code.OVERLOADED, 2, 1);
+      inFlight.message().listener().replied(raft.state(), i, reply);
+    }
+    inFlight = raft.next();
   }
 
   /** Applies the entry in flight, and returns the names of the writes in the next one. */
