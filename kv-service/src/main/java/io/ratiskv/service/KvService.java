@@ -158,6 +158,7 @@ public final class KvService implements AutoCloseable {
         new DefaultDataLimit(
             limits,
             raft.logDirectory().resolveSibling("data-limit"),
+            raft.state().isRestored(),
             disk::sizes,
             () -> DataDirectory.setAsideBytes(raft.logDirectory()),
             () ->
@@ -190,7 +191,7 @@ public final class KvService implements AutoCloseable {
             new ExpiryTrigger(() -> raft.state().nextExpiryMillis(), committer)::check,
             silent::check,
             recent::measure,
-            () -> committer.dataLimit().update(disk.sizes().isLow()),
+            () -> committer.adaptTo(disk.sizes().space()),
             featureLevel::check,
             check);
     Relay relay = new Relay(raft, outgoing, gate, metrics);
@@ -219,7 +220,7 @@ public final class KvService implements AutoCloseable {
       closeParts();
       throw e;
     }
-    committer.dataLimit().update(disk.sizes().isLow());
+    committer.adaptTo(disk.sizes().space());
     committer.start(fatal);
     defaultLimit.start();
     var unused =

@@ -64,6 +64,8 @@ public final class DefaultDataLimit implements AutoCloseable {
   /**
    * Reads the file, and reports the limit in it.
    *
+   * @param isRestored whether the cluster comes from a restore or a fork. Some of its members may
+   *     never start, so the limit begins at this server's own, and falls as others respond
    * @param setAsideBytes measures the data from before a rejoin. Its space counts as available, or
    *     a rejoin would lower the limit below the data that the cluster already has
    * @param others asks the other members, with an empty element for each that does not respond; may
@@ -73,6 +75,7 @@ public final class DefaultDataLimit implements AutoCloseable {
   public DefaultDataLimit(
       ServiceLimits limits,
       Path file,
+      boolean isRestored,
       Supplier<DiskUsage.Sizes> disk,
       LongSupplier setAsideBytes,
       Supplier<List<Optional<BootstrapState>>> others,
@@ -88,6 +91,9 @@ public final class DefaultDataLimit implements AutoCloseable {
     if (isDerived) {
       load();
       measure();
+      if (isRestored && clusterBytes == UNKNOWN) {
+        clusterBytes = ownBytes;
+      }
       listener.accept(Math.max(0, clusterBytes));
     } else {
       ownBytes = isOnDisk ? limits.dataBytes() : 0;

@@ -11,6 +11,7 @@ import io.ratiskv.ratis.Lifecycle;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.metrics.Metrics;
+import io.ratiskv.statemachine.DiskSpace;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.core.EntryListener;
@@ -208,6 +209,13 @@ public final class Committer {
 
   public Load load() {
     return queue.load();
+  }
+
+  /** Adapts the limits on writes to the disk's space. Call it periodically, from one thread. */
+  public void adaptTo(DiskSpace space) {
+    dataLimit.update(space.isLow());
+    dataLimit.setDiskExhausted(space.isExhausted());
+    queue.limitRate(space.maxWriteBytesPerSecond());
   }
 
   public DataLimit dataLimit() {

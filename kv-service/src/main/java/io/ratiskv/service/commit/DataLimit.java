@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * write counts as a new key until it is applied.
  *
  * <p>While the disk of the rocksdb engine is nearly full, the limit is lowered to the size of the
- * data, so that it can only shrink. Thread-safe.
+ * data, so that it can only shrink. Once the disk is exhausted, the upper bound applies at every
+ * feature level, because an overwrite takes as much of it as a new key. Thread-safe.
  */
 public final class DataLimit {
   /** The length of the longest result of an increment. */
@@ -43,6 +44,8 @@ public final class DataLimit {
 
   /** The limit while the disk is nearly full; otherwise {@link Long#MAX_VALUE}. */
   private volatile long diskLimit = Long.MAX_VALUE;
+
+  private volatile boolean isDiskExhausted;
 
   /** The estimated growth, in bytes, of the admitted requests that have no response yet. */
   private final AtomicLong reserved = new AtomicLong();
@@ -70,7 +73,11 @@ public final class DataLimit {
 
   /** Returns whether the limit is lowered because the disk is nearly full. */
   public boolean isDiskFull() {
-    return diskLimit < configured;
+    return diskLimit < configured || isDiskExhausted;
+  }
+
+  void setDiskExhausted(boolean isExhausted) {
+    isDiskExhausted = isExhausted;
   }
 
   /** Stops or allows the growth of the data. Call it periodically, from one thread. */
@@ -136,7 +143,7 @@ public final class DataLimit {
 
   /** Returns the request to commit instead of the given one, or null if it needs no estimate. */
   @Nullable Estimated estimate(Request request) {
-    if (raft.state().featureLevel() >= FeatureLevel.ENFORCED_LIMITS
+    if ((raft.state().featureLevel() >= FeatureLevel.ENFORCED_LIMITS && !isDiskExhausted)
         || !(request instanceof Request.Write write && write.command().hasBatch())) {
       return null;
     }

@@ -35,6 +35,7 @@ class DefaultDataLimitTest {
     Engine engine = Engine.ROCKSDB;
     ServiceLimits limits = ServiceLimits.DEFAULT;
     boolean isOldRelease;
+    boolean isRestored;
     DefaultDataLimit running;
     long derived;
 
@@ -51,6 +52,7 @@ class DefaultDataLimitTest {
           new DefaultDataLimit(
               limits,
               directory.resolve(id),
+              isRestored,
               () -> new DiskUsage.Sizes(0, free, capacity, status),
               () -> setAside,
               () -> servers.stream().filter(each -> !each.id.equals(id)).map(Server::ask).toList(),
@@ -174,5 +176,24 @@ class DefaultDataLimitTest {
 
     assertThat(n3.derived).isZero();
     assertThat(update(n1, n2)).containsOnly(5L);
+  }
+
+  @Test
+  void aRestoredClusterDerivesTheLimitFromTheMembersThatHaveStarted() {
+    servers.forEach(server -> server.isRestored = true);
+    n1.stop();
+    n2.start();
+    n3.start();
+
+    assertThat(n2.derived).as("before it has asked the others").isEqualTo(20 * GIB);
+    assertThat(update(n2, n3)).containsOnly(20L);
+
+    n1.engine = Engine.MEMORY;
+    n1.start();
+    update(n2, n3);
+    n1.stop();
+    n2.start();
+
+    assertThat(n2.derived).as("once it knows of a memory engine").isZero();
   }
 }
