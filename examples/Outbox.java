@@ -1,7 +1,9 @@
 import io.ratiskv.client.Change;
+import io.ratiskv.client.ClientClosedException;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvException;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.WatchListener;
 import java.time.Duration;
@@ -62,6 +64,15 @@ public class Outbox {
         if (!change.deleted()) {
           send(change.keyAsString(), change.valueAsString());
         }
+      }
+    }
+
+    /** The watch survives outages. If it still fails, the process must not seem healthy. */
+    @Override
+    public void ended(KvException why) {
+      if (!(why instanceof ClientClosedException)) {
+        System.err.println("the relay has stopped: " + why.getMessage());
+        System.exit(1);
       }
     }
 

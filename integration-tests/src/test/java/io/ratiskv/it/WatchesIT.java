@@ -7,6 +7,7 @@ import io.ratiskv.client.Entry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Mirror;
+import io.ratiskv.client.Transaction;
 import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
 import io.ratiskv.testing.Slow;
@@ -122,9 +123,10 @@ class WatchesIT {
   }
 
   @Test
-  void aMirrorIsCurrentAgainAfterARestartOfAllServers() throws IOException {
+  void aMirrorAndAStoredPositionSurviveARestartOfAllServers() throws IOException {
     try (KvClient kv = cluster.client();
         Mirror mirror = kv.mirror(KeyRange.prefix("config/"))) {
+      String position = kv.commit(new Transaction().put("start", "")).watchPosition();
       kv.put("config/color", "red");
       kv.put("config/size", "7");
       Eventually.until(
@@ -142,6 +144,10 @@ class WatchesIT {
               mirror.get("config/color").valueAsString().equals("blue")
                   && !mirror.get("config/size").found());
       assertThat(mirror.entries()).hasSize(1);
+
+      Heard heard = new Heard();
+      kv.watchChanges(KeyRange.prefix("config/color"), position, heard);
+      Eventually.until("both colors", () -> heard.values.equals(List.of("red", "blue")));
     }
   }
 }

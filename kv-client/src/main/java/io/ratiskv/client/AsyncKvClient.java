@@ -273,9 +273,9 @@ public final class AsyncKvClient implements AutoCloseable {
    * exactly once, even across server failures. If the watch misses changes, the listener receives
    * the full state again. That state must fit in the client's memory.
    *
-   * <p>The timeout applies only to the initial state; the watch fails if the state does not arrive
-   * in time. After that, the watch reconnects until it is closed or the servers reject it
-   * permanently.
+   * <p>Returns immediately, even if the cluster is unavailable. The watch keeps connecting until it
+   * is closed or the servers reject it permanently, and logs a warning if it has not started within
+   * the timeout. The initial state may already include writes that are called later.
    */
   public Watch watch(KeyRange range, WatchListener listener) {
     return watch(range, WatchRequest.newBuilder(), listener);
@@ -292,8 +292,12 @@ public final class AsyncKvClient implements AutoCloseable {
   /**
    * Delivers every change in a range to a listener, without the initial state. The client buffers
    * only changes in flight. The watch fails with {@link RefusedException} if the changes it needs
-   * are no longer retained: it is over a minute or 64 MiB behind in its range, or it resumes on a
-   * server whose history of 4 MiB lacks them.
+   * are no longer retained: it is too far behind in its range, or it resumes on a server whose
+   * {@code watch-history} lacks them.
+   *
+   * <p>The watch sees every write that this client is given after this call. Without a position,
+   * those writes therefore wait until the watch has started. If the leader is reachable but does
+   * not answer the watch for five seconds, they proceed and the watch fails.
    *
    * @param after the {@link Watch#position} to resume after, which may come from another client;
    *     empty to start with the next change

@@ -39,5 +39,7 @@ public interface MapListener<K, V> {
   }
 
   /** Reports that the watch has terminated; see {@link WatchListener#ended}. */
-  default void ended(KvException reason) {}
+  default void ended(KvException reason) {
+    OpenWatch.logEnd(this, reason);
+  }
 }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Failure.Kind;
+import io.ratiskv.internal.MustStartInTime;
 import io.ratiskv.protocol.v1.WatchRequest;
 import java.util.List;
 import java.util.NavigableMap;
@@ -219,7 +220,7 @@ public final class Mirror implements AutoCloseable {
     watch.close();
   }
 
-  private final class Updater implements WatchListener {
+  private final class Updater implements WatchListener, MustStartInTime {
     private boolean isNew;
 
     @Override

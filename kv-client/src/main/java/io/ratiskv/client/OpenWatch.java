@@ -1,6 +1,8 @@
 package io.ratiskv.client;
 
 import io.ratiskv.client.internal.stream.WatchCall;
+import io.ratiskv.internal.ClientLog;
+import io.ratiskv.internal.MustStartInTime;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import java.util.concurrent.Executor;
@@ -9,6 +11,7 @@ import java.util.regex.Pattern;
 
 /** Delivers the replies of a watch to its listener. */
 final class OpenWatch implements Watch {
+  private static final ClientLog LOG = ClientLog.of(Watch.class);
   private static final Pattern POSITION = Pattern.compile("(\\d{1,18})-(\\d{1,18})");
 
   private final WatchListener listener;
@@ -28,7 +31,7 @@ final class OpenWatch implements Watch {
   }
 
   /**
-   * Starts a watch, which fails if its first reply does not arrive within the timeout.
+   * Starts a watch, which keeps trying unless its listener {@link MustStartInTime}.
    *
    * @param request specifies the start position, and whether changes include previous values
    */
@@ -47,7 +50,8 @@ final class OpenWatch implements Watch {
       WatchListener listener,
       Executor executor) {
     request.setFrom(range.from()).setEnd(range.end());
-    WatchCall call = calls.engine().watch(request, calls.timeoutNanos());
+    WatchCall call =
+        calls.engine().watch(request, calls.timeoutNanos(), listener instanceof MustStartInTime);
     OpenWatch watch = new OpenWatch(listener, request.getWithPrevious(), call);
     call.onChange(watch::deliver, executor);
     return watch;
@@ -67,6 +71,16 @@ final class OpenWatch implements Watch {
         .setStart(WatchRequest.Start.CHANGES)
         .setEpoch(Long.parseLong(numbers.group(1)))
         .setAfterVersion(Long.parseLong(numbers.group(2)));
+  }
+
+  /** Logs an end that the application has neither caused nor handled. */
+  static void logEnd(Object listener, KvException why) {
+    if (!(why instanceof ClientClosedException)) {
+      LOG.error(
+          "The watch of {} has ended, and receives no more changes: {}",
+          listener.getClass().getName(),
+          why.getMessage());
+    }
   }
 
   /** Asks the server for its current position; see {@link WatchCall#requestPosition}. */

@@ -30,11 +30,14 @@ public interface WatchListener {
   default void reached(long version) {}
 
   /**
-   * Reports that the watch has terminated. This is the last call to the listener.
+   * Reports that the watch has terminated. This is the last call to the listener. The default logs
+   * an error, unless the watch or its client was closed.
    *
    * @param why {@link ClientClosedException} if the watch or its client was closed, {@link
    *     ListenerFailedException} if this listener threw, or otherwise the failure that stopped the
    *     watch, such as {@link AccessDeniedException}
    */
-  default void ended(KvException why) {}
+  default void ended(KvException why) {
+    OpenWatch.logEnd(this, why);
+  }
 }

@@ -1,4 +1,4 @@
-/** Utilities that the client and the recipes share. Not part of the API. */
+/** Utilities that the client shares with the modules above it. Not part of the API. */
 @NullMarked
 package io.ratiskv.internal;
 

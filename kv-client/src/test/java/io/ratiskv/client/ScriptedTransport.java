@@ -167,6 +167,7 @@ final class ScriptedTransport implements Transport {
     private final AtomicInteger unconsumed = new AtomicInteger();
     private volatile boolean cancelled;
     private boolean alone;
+    private volatile boolean isDuplex;
 
     ServerEnd(Endpoint endpoint, Listener<A> listener) {
       this.endpoint = endpoint;
@@ -181,6 +182,17 @@ final class ScriptedTransport implements Transport {
     @Override
     public void cancel() {
       cancelled = true;
+    }
+
+    @Override
+    public boolean isDuplex() {
+      return isDuplex;
+    }
+
+    /** Acts as a server that knows paced watches. */
+    ServerEnd<M, A> paced() {
+      isDuplex = true;
+      return this;
     }
 
     Endpoint endpoint() {

@@ -2,7 +2,11 @@ package io.ratiskv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import io.ratiskv.client.ScriptedTransport.ServerEnd;
 import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Endpoint;
@@ -12,6 +16,7 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import io.ratiskv.testing.Slow;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -24,6 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 
 /** Tests watches with failing servers, and with listeners that are slow or stop early. */
 @Timeout(30)
@@ -199,9 +205,120 @@ class WatchTest {
     assertThat(recorder.calls).containsExactly("state ", "reached 5", "state a9", "reached 9");
   }
 
+  @Test
+  void aSlowWatchStaysOpenAndGrantsOnlyTheCreditThatItsBufferHasRoomFor() {
+    Queue<Runnable> callbacks = new ArrayDeque<>();
+    try (KvClient slow = Harness.scripted(transport).callbackExecutor(callbacks::add).build()) {
+      slow.watch(RANGE, recorder);
+      ServerEnd<WatchRequest, WatchReply> first = transport.acceptWatch().paced();
+      assertThat(first.take().getCreditBytes()).isEqualTo(1 << 20);
+      String large = "a".repeat(1 << 20);
+      first.reply(changes(0, large));
+      assertThat(first.take().getCreditBytes()).as("for the rest of it").isGreaterThan(1 << 20);
+      first.reply(changes(6, "a1"));
+      first.reply(changes(7, "a2"));
+      first.assertNothingSent();
+      assertThat(first.isCancelled()).isFalse();
+
+      first.disconnect();
+      ServerEnd<WatchRequest, WatchReply> second = transport.acceptWatch().paced();
+      WatchRequest resumed = second.take();
+      assertThat(resumed.getAfterVersion()).isEqualTo(7);
+      assertThat(resumed.getCreditBytes()).isZero();
+
+      callbacks.remove().run();
+      assertThat(second.take().getCreditBytes()).isBetween(1_000_000, 1 << 20);
+    }
+  }
+
+  @Test
+  void aWriteWaitsUntilAnEarlierWatchOfTheNextChangeHasStarted() {
+    var unusedBefore = client.async().put("a1", "before");
+    client.watchChanges(RANGE, "", recorder);
+    var unusedAfter = client.async().put("a1", "after");
+    ScriptedTransport.Session leader = transport.leader();
+    leader.open(9);
+    assertThat(Messages.values(leader.takeBatch())).containsExactly("before");
+    leader.assertNothingSent();
+
+    transport.acceptWatch().reply(changes(5));
+
+    assertThat(Messages.values(leader.takeBatch())).containsExactly("after");
+  }
+
+  @Test
+  void aWriteDoesNotWaitForAWatchThatIsClosedOrThatAnOverloadedLeaderHasGivenAPosition() {
+    client.watchChanges(RANGE, "", recorder);
+    ServerEnd<WatchRequest, WatchReply> overloaded = transport.acceptWatch();
+    Watch closed = client.watchChanges(RANGE, "", recorder);
+    transport.acceptWatch();
+    var unused = client.async().put("a1", "after");
+    transport.leader().open(9);
+
+    closed.close();
+    overloaded.reply(refusal(Code.OVERLOADED).toBuilder().setVersion(5).setEpoch(7).build());
+
+    assertThat(Messages.values(transport.leader().takeBatch())).containsExactly("after");
+    WatchRequest retry = transport.acceptWatch().take();
+    assertThat(retry.getStart()).isEqualTo(WatchRequest.Start.CHANGES);
+    assertThat(retry.getAfterVersion()).isEqualTo(5);
+  }
+
+  @Slow
+  @Test
+  void aWatchThatHoldsBackAWriteForTooLongFails() {
+    Tuning tuning = new Tuning(1L << 40, 6_000_000_000L, 1L << 40, 5_000_000, 1_000_000, 5_000_000);
+    try (KvClient other = Harness.scripted(transport).tuning(tuning).build()) {
+      ScriptedTransport.Session leader = Harness.ready(transport, other.async());
+      other.watchChanges(RANGE, "", recorder);
+      var unused = other.async().put("a1", "after");
+
+      assertThat(Messages.values(leader.takeBatch())).containsExactly("after");
+      await().until(() -> recorder.end instanceof DeadlineExceededException);
+    }
+  }
+
+  @Test
+  void aWatchKeepsTryingAfterTheTimeoutAndLogsAnEndThatItsListenerDoesNotHandle() {
+    List<String> lines = new CopyOnWriteArrayList<>();
+    AppenderBase<ILoggingEvent> appender =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            lines.add(event.getLevel() + " " + event.getFormattedMessage());
+          }
+        };
+    WatchListener careless =
+        new WatchListener() {
+          @Override
+          public void state(List<Entry> entries) {
+            recorder.state(entries);
+          }
+
+          @Override
+          public void changed(List<Change> changes) {}
+        };
+    Logger logger = (Logger) LoggerFactory.getLogger("io.ratiskv.client");
+    appender.start();
+    logger.addAppender(appender);
+    try {
+      client.withTimeout(Duration.ofMillis(1)).watch(RANGE, careless);
+      await().until(() -> lines.stream().anyMatch(line -> line.startsWith("WARN A watch has not")));
+      ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
+      server.reply(state(5, "a1"));
+      server.reply(refusal(Code.DENIED));
+      client.watch(RANGE, careless).close();
+
+      assertThat(recorder.calls).containsExactly("state a1");
+      assertThat(lines).filteredOn(line -> line.startsWith("ERROR The watch of")).hasSize(1);
+    } finally {
+      logger.detachAppender(appender);
+    }
+  }
+
   /** Watches share a connection, which unread replies would block. */
   @Test
-  void aWatchWithASlowListenerClosesItsStreamAndResumesWhenTheListenerCatchesUp() {
+  void onAnOlderServerASlowWatchClosesItsStreamAndResumesWhenTheListenerCatchesUp() {
     Queue<Runnable> callbacks = new ArrayDeque<>();
     try (KvClient slow = Harness.scripted(transport).callbackExecutor(callbacks::add).build()) {
       slow.watch(RANGE, recorder);
@@ -324,7 +441,8 @@ class WatchTest {
     Tuning patient = new Tuning(silence, silence, 4 * silence, 5_000_000, 1_000_000, 5_000_000);
     try (KvClient other =
         Harness.scripted(transport).endpoints("balancer:1").tuning(patient).build()) {
-      WatchCall call = other.async().calls().engine().watch(WatchRequest.newBuilder(), 1L << 60);
+      WatchCall call =
+          other.async().calls().engine().watch(WatchRequest.newBuilder(), 1L << 60, false);
       ServerEnd<WatchRequest, WatchReply> partitioned = transport.acceptWatch();
       partitioned.reply(state(5));
       assertThat(call.poll()).isNotNull();

@@ -153,6 +153,9 @@ public final class Limits {
    */
   public static final int MAX_MESSAGE_BYTES = 2 * MAX_VALUE_BYTES + (64 << 10);
 
+  /** What a reply costs of a watch's credit besides its encoded size, in bytes. */
+  public static final int REPLY_OVERHEAD_BYTES = 256;
+
   /** The maximum number of concurrent gRPC calls on one client connection. */
   public static final int MAX_STREAMS_PER_CONNECTION = 100;
 

@@ -132,7 +132,7 @@ public final class KvServer implements AutoCloseable {
    * Checks the preconditions of {@link #start}, except for the data directory.
    *
    * @throws IOException if a port is in use, a certificate is unusable, the engine is unavailable,
-   *     or Ratis has an unsupported version
+   *     the watch history is too large for the heap, or Ratis has an unsupported version
    */
   public static void check(ServerConfig config) throws IOException {
     RatisVersion.check();
@@ -146,6 +146,7 @@ public final class KvServer implements AutoCloseable {
     for (Member.Endpoint port : ports.filter(Objects::nonNull).toList()) {
       checkFree(port);
     }
+    config.storage().checkHeap();
     PlainText.check(config);
     if (config.storage().isOnDisk()) {
       // A joining server accepts connections long before it opens its database.

@@ -134,7 +134,9 @@ public final class KvService implements AutoCloseable {
     OpenSessions sessions =
         new OpenSessions(committer, requests, limits.streamRequests(), System::nanoTime);
     scans = new Scans(identity, committer, requests, limits.scans(), Scans.TIMEOUT);
-    watches = new Watches(identity, committer, requests, limits.watches(), Watches.PROGRESS);
+    watches =
+        new Watches(
+            identity, committer, requests, limits.watches(), limits.watchBytes(), Watches.PROGRESS);
     KvGrpcService clients =
         new KvGrpcService(
             identity, () -> cluster.get().epoch(), committer, sessions, scans, watches, security);
@@ -273,6 +275,7 @@ public final class KvService implements AutoCloseable {
   Optional<String> transferLeadership() {
     // Log the current cluster time first: the next leader may have restarted since the last entry.
     var unused = committer.submitEmpty(FeatureLevel.BASIC);
+    watches.reportVersion();
     return leadershipTransfer.beforeStop();
   }
 
@@ -284,6 +287,7 @@ public final class KvService implements AutoCloseable {
     checkExecutor.shutdownNow();
     try {
       committer.close(TIMEOUT);
+      watches.reportVersion();
       server.shutdown().awaitTermination(100, TimeUnit.MILLISECONDS);
       server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
     } catch (InterruptedException e) {

@@ -65,6 +65,10 @@ public final class KvStateMachine extends BaseStateMachine {
   private final Fatal fatal;
   private final Consumer<LogEntryProto> members;
   private final Runnable leaderChanged;
+  private final long historyBytes;
+
+  /** Null until the machine is initialized. */
+  private volatile @Nullable HistoryFile historyFile;
 
   /**
    * Creates a state machine with the memory engine and without listeners. A Ratis server cannot run
@@ -108,6 +112,7 @@ public final class KvStateMachine extends BaseStateMachine {
     this.fatal = fatal;
     this.log = log;
     this.readAhead = new ReadAhead(log);
+    this.historyBytes = storage.watchHistoryBytes();
     this.members = members;
     this.leaderChanged = leaderChanged;
   }
@@ -159,6 +164,9 @@ public final class KvStateMachine extends BaseStateMachine {
               try {
                 files.init(storage);
                 switchTo(files.load());
+                HistoryFile saved = new HistoryFile(storage.getStorageDir().getRoot().toPath());
+                saved.restore(applied.state());
+                historyFile = saved;
               } catch (IOException | RuntimeException e) {
                 files.close();
                 throw e;
@@ -173,6 +181,7 @@ public final class KvStateMachine extends BaseStateMachine {
     }
     applying.lock();
     try {
+      loaded.state().history().setMaxBytes(historyBytes);
       applied.loaded(loaded.state());
       setLastAppliedTermIndex(TermIndex.valueOf(loaded.term(), loaded.index()));
       scheduler.loaded(loaded.index());
@@ -321,6 +330,7 @@ public final class KvStateMachine extends BaseStateMachine {
     if (applied.isEmpty()) {
       try {
         applied.begin(files.createEmpty());
+        applied.state().history().setMaxBytes(historyBytes);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -380,6 +390,14 @@ public final class KvStateMachine extends BaseStateMachine {
 
   @Override
   public void close() {
-    getLifeCycle().checkStateAndClose(() -> scheduler.close(applied::isIntact));
+    getLifeCycle()
+        .checkStateAndClose(
+            () -> {
+              HistoryFile saved = historyFile;
+              if (saved != null) {
+                var unused = applied.readAt(0, saved::save);
+              }
+              scheduler.close(applied::isIntact);
+            });
   }
 }

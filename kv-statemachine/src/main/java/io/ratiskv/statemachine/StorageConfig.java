@@ -1,5 +1,7 @@
 package io.ratiskv.statemachine;
 
+import io.ratiskv.statemachine.core.watch.ChangeHistory;
+import java.io.IOException;
 import java.util.Locale;
 
 /**
@@ -8,11 +10,13 @@ import java.util.Locale;
  *
  * @param diskCacheBytes the size of RocksDB's cache, which is outside the heap; at least 1 MiB. The
  *     memory engine ignores it
+ * @param watchHistoryBytes the size of the change history from which watches resume, which is on
+ *     the heap; at least 4 MiB, and beyond that at most a quarter of the heap
  */
-public record StorageConfig(Engine engine, long diskCacheBytes) {
+public record StorageConfig(Engine engine, long diskCacheBytes, long watchHistoryBytes) {
   private static final long MIN_CACHE_BYTES = 1 << 20;
 
-  /** The memory engine, and a cache of 256 MiB. */
+  /** The memory engine, a cache of 256 MiB, and a history of 4 MiB. */
   public static final StorageConfig DEFAULT = new StorageConfig(Engine.MEMORY, 256L << 20);
 
   /** A storage engine. */
@@ -47,6 +51,29 @@ public record StorageConfig(Engine engine, long diskCacheBytes) {
     if (diskCacheBytes < MIN_CACHE_BYTES) {
       throw new IllegalArgumentException(
           "disk-cache must be at least 1MiB, got " + diskCacheBytes + " bytes");
+    }
+    if (watchHistoryBytes < ChangeHistory.DEFAULT_BYTES) {
+      throw new IllegalArgumentException(
+          "watch-history must be at least 4MiB, got " + watchHistoryBytes + " bytes");
+    }
+  }
+
+  /** Creates a configuration with the default history. */
+  public StorageConfig(Engine engine, long diskCacheBytes) {
+    this(engine, diskCacheBytes, ChangeHistory.DEFAULT_BYTES);
+  }
+
+  /**
+   * Checks that a server in this JVM can use this configuration.
+   *
+   * @throws IOException if the history is too large for the heap
+   */
+  public void checkHeap() throws IOException {
+    long limit = Math.max(ChangeHistory.DEFAULT_BYTES, Runtime.getRuntime().maxMemory() / 4);
+    if (watchHistoryBytes > limit) {
+      throw new IOException(
+          "watch-history is %d bytes, the limit is a quarter of the heap: %d. Lower it, or raise -Xmx"
+              .formatted(watchHistoryBytes, limit));
     }
   }
 

@@ -12,6 +12,7 @@ import io.ratiskv.client.Entry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Watch;
+import io.ratiskv.internal.MustStartInTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
@@ -122,7 +123,7 @@ final class SessionEvents implements SmartLifecycle {
     }
   }
 
-  private final class Listener implements BackgroundWatchListener {
+  private final class Listener implements BackgroundWatchListener, MustStartInTime {
     private final CountDownLatch responded;
     private final BlockingQueue<KvException> end = new ArrayBlockingQueue<>(1);
     private volatile boolean hasStarted;

@@ -112,7 +112,7 @@ enum CallKind {
           .containsExactly(PASSWORD);
     }
   },
-  WATCH(Needs.LEADER, "Watch") {
+  WATCH(Needs.LEADER, "Watch PacedWatch") {
     @Override
     void make(Caller c) {
       try (Mirror mirror = c.kv().mirror(KeyRange.prefix(SECRET))) {

@@ -126,6 +126,11 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     watches.begin(request, begin(), (ServerCallStreamObserver<WatchReply>) out);
   }
 
+  @Override
+  public StreamObserver<WatchRequest> pacedWatch(StreamObserver<WatchReply> out) {
+    return new WatchRequests(watches, begin(), (ServerCallStreamObserver<WatchReply>) out);
+  }
+
   /**
    * Receives the messages of one client, validates each, and passes it to the committer or rejects
    * it. Validation uses the state machine's own decoders, so one malformed command cannot cause a

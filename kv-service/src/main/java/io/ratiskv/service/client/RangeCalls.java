@@ -190,12 +190,15 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     /** The view that this call closes when it ends. */
     private @Nullable ScanPages ownedView;
 
-    /** Must run inside the gRPC method handler, because gRPC accepts callbacks only there. */
     Call(RangeCalls<?> calls, Kind kind, ScanRequest range, ServerCallStreamObserver<M> out) {
       this.calls = calls;
       this.kind = kind;
       this.range = range;
       this.out = out;
+    }
+
+    /** Must run inside the gRPC method handler, because gRPC accepts callbacks only there. */
+    final void listen() {
       out.setOnReadyHandler(() -> later(this::proceed));
       out.setOnCancelHandler(() -> later(this::end));
     }

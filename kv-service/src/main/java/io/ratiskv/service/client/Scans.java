@@ -54,7 +54,9 @@ public final class Scans extends RangeCalls<Scans.Scan> {
 
   /** Starts a scan, or rejects it. Called from the gRPC method handler. */
   void begin(ScanRequest request, Authorizer access, ServerCallStreamObserver<ScanReply> out) {
-    begin(new Scan(request, out), access);
+    Scan scan = new Scan(request, out);
+    scan.listen();
+    begin(scan, access);
   }
 
   /** Returns the total number of entries sent, including those of stale reads. */

@@ -1,5 +1,6 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Change;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
@@ -16,13 +17,15 @@ import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.statemachine.core.watch.ChangeHistory;
 import io.ratiskv.statemachine.core.watch.WatchCursor;
 import io.ratiskv.statemachine.core.watch.WatchedRanges;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watch. It sends the changes at its {@link WatchCursor} as fast as its client reads them. If
- * it has lost its position, it resends the full state, or fails if the client asked only for
- * changes.
+ * One watch. It sends the changes at its {@link WatchCursor} as far as its client grants credit,
+ * or, if it is unpaced, as fast as its client reads them. If it has lost its position, it resends
+ * the full state, or fails if the client asked only for changes.
  */
 final class Watch extends RangeCalls.Call<WatchReply> {
   /** The approximate size of a reply; a single large value may exceed it. */
@@ -32,17 +35,23 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   private static final int REPLIES_PER_TURN = 8;
 
   /**
-   * A client suspends a watch only once it buffers twice as much, where each reply counts {@link
-   * #BUFFERED_REPLY_BYTES} more. A stream that has carried less was closed for another reason.
+   * A client before 0.6.0 suspends an unpaced watch only once it has received this much, counted
+   * like credit.
    */
-  private static final long SUSPENDABLE_BYTES = 512 << 10;
-
-  private static final int BUFFERED_REPLY_BYTES = 256;
+  private static final long SUSPENDABLE_BYTES = 1 << 20;
 
   private final Watches watches;
   private final Authorizer access;
   private final KeyRange keys;
   private final boolean withPrevious;
+  private final boolean startsNow;
+  private final boolean isPaced;
+
+  /** All the credit that the client has granted. Any thread may use it, and the next two fields. */
+  private final AtomicLong grantedBytes = new AtomicLong();
+
+  private final AtomicBoolean isVersionWanted = new AtomicBoolean();
+  private final AtomicBoolean isTurnScheduled = new AtomicBoolean();
 
   /** Null while the watch waits for the committer to confirm leadership and provide the state. */
   private @Nullable Source source;
@@ -55,9 +64,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   /** Whether the last reply ended inside an operation. */
   private boolean isInOperation;
 
-  private boolean isTurnScheduled;
-
-  /** What the client would buffer if it had taken none of the replies, in bytes. */
+  /** All the credit that the replies have used. */
   private long sentBytes;
 
   /** The unsent pages of the initial state; null unless the state is being sent. */
@@ -78,6 +85,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   Watch(
       Watches watches,
       WatchRequest request,
+      boolean isPaced,
       Authorizer access,
       ServerCallStreamObserver<WatchReply> out) {
     super(
@@ -97,6 +105,18 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     this.version = request.getAfterVersion();
     this.epoch = request.getEpoch();
     this.start = request.getStart();
+    this.startsNow = start == WatchRequest.Start.NEXT_CHANGE;
+    this.isPaced = isPaced;
+    grantedBytes.set(isPaced ? Integer.toUnsignedLong(request.getCreditBytes()) : Long.MAX_VALUE);
+  }
+
+  /** Handles a later request of a paced watch. Thread-safe. */
+  void grant(WatchRequest request) {
+    grantedBytes.addAndGet(Integer.toUnsignedLong(request.getCreditBytes()));
+    if (request.getWantsVersion()) {
+      isVersionWanted.set(true);
+    }
+    scheduleTurn();
   }
 
   @Override
@@ -117,7 +137,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     WatchCursor cursor =
         history
             .watched()
-            .open(keys, withPrevious, after, watches.heapBudget / 2, () -> run(this::proceed));
+            .open(keys, withPrevious, after, watches.maxBytes(history), () -> run(this::proceed));
     Source opened = new Source(history, cursor);
     Runnable begin = () -> begin(opened, state.clusterEpoch(), now, found);
     watches.thread.execute(() -> watches.follow(history));
@@ -138,6 +158,18 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     if (!watches.register(this)) {
       return;
     }
+    if (opened.cursor.isLost()) {
+      end(
+          Refusals.of(
+              Code.OVERLOADED,
+              "the unsent changes of all watches exceed their limit of "
+                  + watches.maxBytes(opened.history)
+                  + " bytes"));
+      return;
+    }
+    if (!isPaced) {
+      opened.cursor.setUnpaced();
+    }
     if (opened.cursor.isResumed()) {
       closeView();
     } else if (found != null) {
@@ -149,11 +181,15 @@ final class Watch extends RangeCalls.Call<WatchReply> {
       epoch = clusterEpoch;
       position = 0;
       isInOperation = false;
-    } else if (!opened.cursor.isLost()) {
+    } else {
       end(
           Refusals.of(
               Code.CHANGES_FORGOTTEN,
-              "the change history no longer reaches back to the requested position"));
+              "the change history no longer reaches back to the requested position, "
+                  + epoch
+                  + "-"
+                  + version
+                  + "; read the range again, and consider raising watch-history"));
       return;
     }
     source = opened;
@@ -165,18 +201,36 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   @Override
   void proceed() {
     for (int i = 0; i < REPLIES_PER_TURN; i++) {
-      if (source == null || !out.isReady() || !sendNext(source)) {
+      if (source == null
+          || sentBytes >= grantedBytes.get()
+          || !out.isReady()
+          || !sendNext(source)) {
         return;
       }
     }
-    if (!isTurnScheduled) {
-      isTurnScheduled = true;
-      later(
-          () -> {
-            isTurnScheduled = false;
-            proceed();
-          });
+    scheduleTurn();
+  }
+
+  private void scheduleTurn() {
+    if (!isTurnScheduled.getAndSet(true)) {
+      later(this::takeTurn);
     }
+  }
+
+  private void takeTurn() {
+    isTurnScheduled.set(false);
+    if (isVersionWanted.getAndSet(false)) {
+      // A write that changes nothing does not wake the thread.
+      watches.dispatch();
+      isProgressDue = true;
+    }
+    proceed();
+  }
+
+  /** Sends the current version, after any changes before it. */
+  void sendVersion() {
+    isProgressDue = true;
+    proceed();
   }
 
   /** Sends the next reply. Returns false if there is none. */
@@ -274,7 +328,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
 
   private void send(WatchReply.Builder reply) {
     WatchReply built = reply.setEpoch(epoch).build();
-    sentBytes += built.getSerializedSize() + BUFFERED_REPLY_BYTES;
+    sentBytes += built.getSerializedSize() + Limits.REPLY_OVERHEAD_BYTES;
     send(built);
   }
 
@@ -293,8 +347,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     if (source != null && pages == null) {
       // With an older version than the history covers, the client could not resume elsewhere.
       if (silentNanos >= progressNanos || !source.history.covers(version, keys)) {
-        isProgressDue = true;
-        proceed();
+        sendVersion();
       }
     } else if (pages != null && silentNanos >= 4 * progressNanos) {
       // Unsent state pages retain overwritten values, so a stalled client must not keep them.
@@ -313,7 +366,15 @@ final class Watch extends RangeCalls.Call<WatchReply> {
 
   @Override
   WatchReply reply(Refusal.Builder refusal) {
-    return WatchReply.newBuilder().setRefusal(refusal).build();
+    WatchReply.Builder reply = WatchReply.newBuilder().setRefusal(refusal);
+    if (startsNow
+        && refusal.getCode() == Code.OVERLOADED
+        && watches.committer.checkLeader() == null) {
+      // The client holds back its later writes until it knows where the watch starts.
+      KvState state = watches.committer.raft().state();
+      reply.setVersion(state.version()).setEpoch(state.clusterEpoch());
+    }
+    return reply.build();
   }
 
   @Override
@@ -327,6 +388,9 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   }
 
   private void close(Source opened) {
-    opened.history.watched().close(opened.cursor, System.nanoTime(), sentBytes > SUSPENDABLE_BYTES);
+    opened
+        .history
+        .watched()
+        .close(opened.cursor, System.nanoTime(), !isPaced && sentBytes > SUSPENDABLE_BYTES);
   }
 }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 public final class Watches extends RangeCalls<Watch> {
   /**
    * The default interval at which an idle watch is sent the server's current version. A watch is
-   * closed if its client stops reading the initial state for four intervals, and a change is kept
-   * for a watch for as long.
+   * closed if its client stops reading the initial state for four intervals, and changes are kept
+   * for a suspended watch for as long.
    */
   public static final Duration PROGRESS = Duration.ofSeconds(15);
 
@@ -32,6 +32,7 @@ public final class Watches extends RangeCalls<Watch> {
   /** Fewer changes at a time suggest that a client waits for each, so polling would delay it. */
   private static final int POLL_CHANGES = 16;
 
+  private final long maxBytes;
   final Duration progress;
   final AtomicLong changes = new AtomicLong();
   final AtomicLong restarts = new AtomicLong();
@@ -49,14 +50,22 @@ public final class Watches extends RangeCalls<Watch> {
       Committer committer,
       RequestMetrics requests,
       int limit,
+      long maxBytes,
       Duration progress) {
     super("watches", identity, committer, requests, limit, progress.dividedBy(10));
+    this.maxBytes = maxBytes;
     this.progress = progress;
   }
 
-  /** Starts a watch, or rejects it. Called from the gRPC method handler. */
+  /** Starts an unpaced watch, or rejects it. Called from the gRPC method handler. */
   void begin(WatchRequest request, Authorizer access, ServerCallStreamObserver<WatchReply> out) {
-    Watch watch = new Watch(this, request, access, out);
+    Watch watch = new Watch(this, request, false, access, out);
+    watch.listen();
+    admit(watch, access);
+  }
+
+  /** Starts a watch, or rejects it. */
+  void admit(Watch watch, Authorizer access) {
     Refusal.Builder full = checkCapacity();
     if (full == null) {
       begin(watch, access);
@@ -75,6 +84,19 @@ public final class Watches extends RangeCalls<Watch> {
     dispatch();
   }
 
+  /**
+   * Sends each watch the current version, so that it needs little history on the next leader. Does
+   * not wait for that.
+   */
+  public void reportVersion() {
+    thread.execute(this::sendVersion);
+  }
+
+  private void sendVersion() {
+    dispatch();
+    open.forEach(watch -> watch.run(watch::sendVersion));
+  }
+
   private void closeAll() {
     endAll(committer.raft().notLeader());
     if (history != null) {
@@ -83,12 +105,12 @@ public final class Watches extends RangeCalls<Watch> {
   }
 
   /** Sends the new changes to the watches, and arranges to run again when there are more. */
-  private void dispatch() {
+  void dispatch() {
     ChangeHistory from = history;
     if (from == null || !from.watched().isActive()) {
       return;
     }
-    if (from.watched().dispatch(System.nanoTime(), this::freeHeapBytes) < POLL_CHANGES) {
+    if (from.watched().dispatch(System.nanoTime(), () -> freeHeapBytes(from)) < POLL_CHANGES) {
       from.await(from.watched().position(), () -> thread.execute(this::dispatch));
     } else if (!isPollScheduled) {
       isPollScheduled = true;
@@ -96,14 +118,19 @@ public final class Watches extends RangeCalls<Watch> {
     }
   }
 
+  /** Returns the limit on unsent changes, which lets a watch resume from all of the history. */
+  long maxBytes(ChangeHistory of) {
+    return Math.max(maxBytes, of.maxBytes());
+  }
+
   /**
-   * Returns the heap that unsent changes may use: about a quarter of it, plus what deletions have
-   * freed. The old values of a deletion therefore fit however large they are.
+   * Returns the heap that unsent changes may use: the limit, plus what deletions have freed. The
+   * old values of a deletion therefore fit however large they are.
    */
-  private long freeHeapBytes() {
+  private long freeHeapBytes(ChangeHistory of) {
     long used = committer.raft().state().heapBytes();
     peakHeapBytes = Math.max(peakHeapBytes, used);
-    return heapBudget / 2 + peakHeapBytes - used;
+    return maxBytes(of) + peakHeapBytes - used;
   }
 
   private void pollAgain() {
@@ -114,6 +141,7 @@ public final class Watches extends RangeCalls<Watch> {
   @Override
   void check() {
     if (!committer.raft().isLeader() || committer.raft().state().history() != history) {
+      sendVersion();
       closeAll();
     }
     dispatch();

@@ -15,6 +15,7 @@ package io.ratiskv.service.config;
  *     io.ratiskv.statemachine.core.KvState#dataBytes}; writes that would exceed it are rejected
  * @param isDataDefault whether {@code dataBytes} is a default for the heap, which the disks replace
  *     once all members use the rocksdb engine
+ * @param watchBytes the heap that the unsent changes of all watches may use
  */
 public record ServiceLimits(
     int pendingRequests,
@@ -24,7 +25,8 @@ public record ServiceLimits(
     int scans,
     int watches,
     long dataBytes,
-    boolean isDataDefault) {
+    boolean isDataDefault,
+    long watchBytes) {
   private static final long PENDING_BYTES = 64L << 20;
 
   /** The floor of the computed data limit, for very small heaps. */
@@ -47,14 +49,30 @@ public record ServiceLimits(
   public static ServiceLimits forEachOf(int servers) {
     long heap = Runtime.getRuntime().maxMemory() / servers;
     long pendingBytes = Math.min(PENDING_BYTES, heap / 16);
-    long dataBytes = Math.max((heap - (1L << 30)) / 2, (heap - (64L << 20)) / 3);
     return new ServiceLimits(
-        16_384, pendingBytes, 64, 32, 100, 20_000, Math.max(MIN_DATA_BYTES, dataBytes), true);
+        16_384, pendingBytes, 64, 32, 100, 20_000, dataBytesOf(heap), true, watchBytesOf(heap));
+  }
+
+  private static long dataBytesOf(long heap) {
+    return Math.max(MIN_DATA_BYTES, Math.max((heap - (1L << 30)) / 2, (heap - (64L << 20)) / 3));
+  }
+
+  /** Returns about a quarter of a heap, or an eighth of a small one. */
+  private static long watchBytesOf(long heap) {
+    return Math.max(heap / 8, dataBytesOf(heap) / 4 * 3);
   }
 
   public ServiceLimits withDataBytes(long bytes) {
     return new ServiceLimits(
-        pendingRequests, pendingBytes, streamRequests, entriesInFlight, scans, watches, bytes);
+        pendingRequests,
+        pendingBytes,
+        streamRequests,
+        entriesInFlight,
+        scans,
+        watches,
+        bytes,
+        false,
+        watchBytes);
   }
 
   /** Like {@link #withDataBytes}, for a limit that is still only a default. */
@@ -67,7 +85,8 @@ public record ServiceLimits(
         scans,
         watches,
         bytes,
-        true);
+        true,
+        watchBytes);
   }
 
   /** Creates limits with a fixed data limit. */
@@ -90,6 +109,28 @@ public record ServiceLimits(
         false);
   }
 
+  /** Creates limits whose {@link #watchBytes} suit a server that has this JVM's heap to itself. */
+  public ServiceLimits(
+      int pendingRequests,
+      long pendingBytes,
+      int streamRequests,
+      int entriesInFlight,
+      int scans,
+      int watches,
+      long dataBytes,
+      boolean isDataDefault) {
+    this(
+        pendingRequests,
+        pendingBytes,
+        streamRequests,
+        entriesInFlight,
+        scans,
+        watches,
+        dataBytes,
+        isDataDefault,
+        watchBytesOf(Runtime.getRuntime().maxMemory()));
+  }
+
   public ServiceLimits {
     check("pendingRequests", pendingRequests);
     check("pendingBytes", pendingBytes);
@@ -97,6 +138,7 @@ public record ServiceLimits(
     check("entriesInFlight", entriesInFlight);
     check("scans", scans);
     check("watches", watches);
+    check("watchBytes", watchBytes);
     check("max-data", dataBytes);
   }
 

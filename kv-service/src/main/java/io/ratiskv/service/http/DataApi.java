@@ -15,6 +15,7 @@ import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
+import io.ratiskv.internal.MustStartInTime;
 import io.ratiskv.service.monitor.Answer;
 import io.ratiskv.service.monitor.HttpCall;
 import io.ratiskv.service.monitor.HttpData;
@@ -245,7 +246,7 @@ public final class DataApi implements HttpData, AutoCloseable {
    * Sends changes as server-sent events. An event holds the changes that took effect atomically,
    * one per line. Its id is the position from which a new stream can resume without a gap.
    */
-  private final class ChangeStream implements WatchListener {
+  private final class ChangeStream implements WatchListener, MustStartInTime {
     private final HttpCall call;
     private final byte[] prefix;
     private final CompletableFuture<Watch> watch = new CompletableFuture<>();

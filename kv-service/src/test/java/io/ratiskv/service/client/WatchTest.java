@@ -25,7 +25,6 @@ import io.ratiskv.statemachine.core.KvState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,9 +46,18 @@ class WatchTest {
   }
 
   private static Watches watches(Committer committer, int limit, Duration progress) {
+    return watches(committer, limit, 1 << 30, progress);
+  }
+
+  private static Watches watches(Committer committer, int limit, long maxBytes, Duration progress) {
     ServerIdentity identity = new ServerIdentity("c", "n1");
     return new Watches(
-        identity, committer, new RequestMetrics(new PrometheusRegistry()), limit, progress);
+        identity,
+        committer,
+        new RequestMetrics(new PrometheusRegistry()),
+        limit,
+        maxBytes,
+        progress);
   }
 
   @BeforeEach
@@ -368,6 +376,50 @@ class WatchTest {
     awaitEvents(resumed, events(quick).toArray(String[]::new));
   }
 
+  private WatchRequests beginPaced(FakeCall<WatchReply> call, int credit)
+      throws InterruptedException {
+    Quotas quotas = new Quotas(ClientLimits.DEFAULT, () -> 0);
+    WatchRequests requests =
+        new WatchRequests(watches, new Authorizer(BILLING, () -> rules, raft, quotas), call);
+    requests.onNext(changesAfter(3).setCreditBytes(credit).build());
+    raft.nextLeadershipCheck().accept(0);
+    await().until(() -> isCurrent(call));
+    return requests;
+  }
+
+  @Test
+  void aPacedWatchSendsOnlyWhileItHasCreditAndKeepsNothingOnceItIsClosed() throws Exception {
+    keepChangesIndefinitely();
+    FakeCall<WatchReply> call = new FakeCall<>();
+    WatchRequests requests = beginPaced(call, 1_000);
+    flood("b/");
+    awaitDispatch();
+    assertThat(events(call)).containsExactly("4 b/0=large");
+
+    requests.onNext(WatchRequest.newBuilder().setCreditBytes(1 << 20).build());
+    awaitDispatch();
+    assertThat(events(call)).containsExactly("4 b/0=large", "5 b/1=large");
+
+    call.cancel();
+    awaitDispatch();
+    assertThat(raft.state().history().watched().isActive()).isFalse();
+  }
+
+  @Test
+  void anIdleWatchReceivesTheVersionOnRequestAndBeforeItsServerStops() throws Exception {
+    keepChangesIndefinitely();
+    FakeCall<WatchReply> call = new FakeCall<>();
+    WatchRequests requests = beginPaced(call, 10_000);
+
+    write(deleteRange("x", "y"));
+    requests.onNext(WatchRequest.newBuilder().setWantsVersion(true).build());
+    await().until(() -> isCurrent(call));
+
+    write(put("a", "x"));
+    watches.reportVersion();
+    await().until(() -> isCurrent(call));
+  }
+
   @Test
   void aWatchResumesOnAServerThatHasEvictedOnlyChangesOfOtherPrefixes() throws Exception {
     flood("a");
@@ -379,15 +431,13 @@ class WatchTest {
   }
 
   @Test
-  void aChangesOnlyWatchFailsIfAChangeHasWaitedTooLongAndLeftTheHistory() throws Exception {
+  void aChangesOnlyWatchFailsIfItsBacklogExceedsTheServersLimit() throws Exception {
     watches.close();
-    watches = watches(committer, 2, Duration.ofMillis(2));
+    watches = watches(committer, 2, 5 << 20, Duration.ofHours(1));
     FakeCall<WatchReply> slow = begin(changesAfter(3));
     slow.setReady(false);
-    write(put("b/1", "x"));
-    flood("a");
+    flood("b/large");
     awaitDispatch();
-    watches.thread.schedule(watches::check, 10, TimeUnit.MILLISECONDS).get();
 
     slow.setReady(true);
     raft.nextLeadershipCheck().accept(0);
@@ -506,6 +556,9 @@ class WatchTest {
     assertThat(refusal.getMessage()).isEqualTo("3 watches are open, the limit is 2");
     assertThat(refusal.getActual()).isEqualTo(3);
     assertThat(refusal.getLimit()).isEqualTo(2);
+    FakeCall<WatchReply> next = call(range().setStart(WatchRequest.Start.NEXT_CHANGE));
+    assertThat(refusal(next).getCode()).isEqualTo(Code.OVERLOADED);
+    assertThat(next.sent().get(0).getVersion()).as("where its retry starts").isEqualTo(3);
 
     first.cancel();
     await().until(() -> watches.open() == 1);

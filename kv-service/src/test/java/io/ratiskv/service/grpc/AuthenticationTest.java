@@ -27,9 +27,11 @@ class AuthenticationTest {
   @Test
   void clientsMayUseKeysAndGetTheStatus() {
     assertThat(calls(Role.CLIENT))
-        .containsExactlyInAnyOrder("Connect", "Scan", "Watch", "GetStatus", "GetMemberStatuses");
+        .containsExactlyInAnyOrder(
+            "Connect", "Scan", "Watch", "PacedWatch", "GetStatus", "GetMemberStatuses");
     assertThat(calls(Role.READ_ONLY))
-        .containsExactlyInAnyOrder("Connect", "Scan", "Watch", "GetStatus", "GetMemberStatuses");
+        .containsExactlyInAnyOrder(
+            "Connect", "Scan", "Watch", "PacedWatch", "GetStatus", "GetMemberStatuses");
   }
 
   @Test
@@ -39,6 +41,7 @@ class AuthenticationTest {
             "Connect",
             "Scan",
             "Watch",
+            "PacedWatch",
             "AskTerm",
             "GetStatus",
             "GetMemberStatuses",

@@ -16,6 +16,7 @@ import io.ratiskv.client.Scan;
 import io.ratiskv.client.StaleReads;
 import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
+import io.ratiskv.internal.MustStartInTime;
 import io.ratiskv.service.monitor.Json;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -260,7 +261,8 @@ public final class ReadCommands {
               + " value. A line without a tab, or an object without a value, is a deletion; the"
               + " object has \"expired\":true if the key's TTL or lease ran out. Runs until it is interrupted, even across failovers.",
       footer = {"", "Examples:", "  kv watch config/", "  kv watch --json --from a --to b"})
-  public static final class WatchCommand extends PrintingCommand implements WatchListener {
+  public static final class WatchCommand extends PrintingCommand
+      implements WatchListener, MustStartInTime {
     /** Only ever completes exceptionally, because a watch runs until it fails. */
     private final CompletableFuture<Integer> end = new CompletableFuture<>();
 

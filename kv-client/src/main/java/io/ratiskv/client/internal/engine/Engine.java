@@ -13,6 +13,7 @@ import io.ratiskv.client.internal.stream.WatchCall;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchRequest;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -123,8 +124,24 @@ public final class Engine implements Connection.Owner {
     return begin(new ScanCall(request, leader, completions::execute, timeoutNanos));
   }
 
-  public WatchCall watch(WatchRequest.Builder request, long timeoutNanos) {
-    return begin(new WatchCall(request, leader, completions::execute, timeoutNanos));
+  /**
+   * Starts a watch that misses no write that is submitted later.
+   *
+   * @param mustStartInTime whether it fails without a reply within the timeout
+   */
+  public WatchCall watch(WatchRequest.Builder request, long timeoutNanos, boolean mustStartInTime) {
+    WatchCall watch =
+        new WatchCall(
+            request,
+            leader,
+            completions::execute,
+            timeoutNanos,
+            mustStartInTime,
+            () -> step(now -> {}));
+    if (watch.isStarting()) {
+      step(now -> calls.holdWritesFor(watch, now));
+    }
+    return begin(watch);
   }
 
   private <C extends StreamCall<?>> C begin(C stream) {
@@ -235,17 +252,21 @@ public final class Engine implements Connection.Owner {
     completions.rescue();
     long start = System.nanoTime();
     streams.removeIf(stream -> stream.tick(start));
+    long holdNanos = tuning.stallNanos() / 2;
+    List<WatchCall> late = new ArrayList<>();
     step(
         now -> {
           calls.fail(
               call -> call.isStale() ? stale.overdue(call, now) : overdue(call, now),
               leader.connection());
+          late.addAll(calls.overdueWatches(leader.route() != null, now - holdNanos));
           stale.check(now);
           leader.check(!streams.isEmpty(), now);
           if (completions.hasUndelivered() && !closed) {
             ticker.scheduleBy(now + tuning.sweepNanos());
           }
         });
+    late.forEach(watch -> watch.failToStart(holdNanos));
   }
 
   /** Fails the overdue calls, except stale gets: another server may be about to serve those. */

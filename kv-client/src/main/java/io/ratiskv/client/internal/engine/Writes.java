@@ -73,6 +73,7 @@ final class Writes {
   }
 
   final CallQueue<PendingWrite> queue = new CallQueue<>();
+  final StartingWatches watches = new StartingWatches();
   final Backoff backoff;
   private final Completions completions;
   private final Resolves resolves;
@@ -126,6 +127,7 @@ final class Writes {
   /** Prepares the session for a new stream, or abandons it if the cluster's epoch has changed. */
   void connected(Connection to) {
     backoff.stop();
+    watches.connected(System.nanoTime());
     if (session.id != 0 && session.epoch != to.epoch()) {
       // In the new epoch, another session may have the same ID.
       String epochs = Resolves.epochs(session.epoch, to);
@@ -151,9 +153,11 @@ final class Writes {
         batch.send(to, session.firstUnanswered(), now);
       }
     }
+    long lastFree = watches.lastFreeTicket();
     while (session.nextSequence - session.firstUnanswered() < Limits.SESSION_WINDOW
+        && queue.holdsUpTo(lastFree)
         && queue.isDue(session.inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)) {
-      List<PendingWrite> writes = queue.take(write -> true, now);
+      List<PendingWrite> writes = queue.take(write -> write.ticket() <= lastFree, now);
       writes.removeIf(write -> failsBelow(to.featureLevel(), write));
       if (!writes.isEmpty()) {
         number(writes, now).send(to, session.firstUnanswered(), now);

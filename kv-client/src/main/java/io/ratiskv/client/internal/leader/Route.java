@@ -44,7 +44,8 @@ public final class Route {
   }
 
   /** Starts a watch; see {@link Transport#watch}. */
-  public Transport.Stream<?> watch(WatchRequest request, Transport.Listener<WatchReply> replies) {
+  public Transport.Stream<WatchRequest> watch(
+      WatchRequest request, Transport.Listener<WatchReply> replies) {
     WatchRequest named = request.toBuilder().setCluster(cluster).build();
     Transport.Stream<WatchRequest> stream = transport.watch(endpoint, epoch, replies);
     stream.send(() -> named);

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M> {
   private final Link link;
   private final long epoch;
-  private final MethodDescriptor<M, A> method;
+  private volatile MethodDescriptor<M, A> method;
   private final int window;
   private final Transport.Listener<A> listener;
 
@@ -45,6 +45,12 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
 
   /** What to do with the call once it has left the queue; in practice, sending the Hello. */
   private final List<Consumer<ClientCall<M, A>>> deferred = new ArrayList<>();
+
+  /** The method to call if the server lacks {@link #method}; null if there is none. */
+  private @Nullable MethodDescriptor<M, A> fallback;
+
+  /** The first message, if there is a fallback. */
+  private @Nullable M first;
 
   private boolean hasEnded;
 
@@ -69,6 +75,12 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   Stream<M> enqueue(ConnectQueue connects) {
     waitingIn = connects;
     execute(() -> connects.add(attempt));
+    return this;
+  }
+
+  /** Sets a method for older servers, which gets only the first message. Precedes the start. */
+  GrpcStream<M, A> orElse(MethodDescriptor<M, A> older) {
+    fallback = older;
     return this;
   }
 
@@ -108,11 +120,31 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   public void send(Supplier<M> message) {
     act(
         to -> {
-          to.sendMessage(message.get());
-          if (method.getType().clientSendsOneMessage()) {
-            to.halfClose();
+          if (first == null || isDuplex()) {
+            M built = message.get();
+            first = first == null && fallback != null ? built : first;
+            write(to, built);
           }
         });
+  }
+
+  private void write(ClientCall<M, A> to, M message) {
+    to.sendMessage(message);
+    if (!isDuplex()) {
+      to.halfClose();
+    }
+  }
+
+  @Override
+  public boolean isDuplex() {
+    return !method.getType().clientSendsOneMessage();
+  }
+
+  private void restart() {
+    start();
+    if (call != null && first != null) {
+      write(call, first);
+    }
   }
 
   @Override
@@ -193,6 +225,14 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
 
   @Override
   public void onClose(Status status, Metadata trailers) {
+    if (status.getCode() == Status.Code.UNIMPLEMENTED
+        && fallback != null
+        && isDuplex()
+        && !hasEnded) {
+      method = fallback;
+      run(this::restart);
+      return;
+    }
     end(status.isOk());
     Kind kind =
         switch (status.getCode()) {

@@ -73,7 +73,8 @@ public final class GrpcTransport implements Transport {
   @Override
   public Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener) {
     Link link = join(endpoint, sharedLimit(endpoint));
-    return new GrpcStream<>(link, epoch, KvGrpc.getWatchMethod(), Integer.MAX_VALUE, listener)
+    return new GrpcStream<>(link, epoch, KvGrpc.getPacedWatchMethod(), Integer.MAX_VALUE, listener)
+        .orElse(KvGrpc.getWatchMethod())
         .startNow();
   }
 

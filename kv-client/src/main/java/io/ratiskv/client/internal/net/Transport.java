@@ -28,7 +28,10 @@ public interface Transport extends AutoCloseable {
   Stream<ScanRequest> scan(
       Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener);
 
-  /** Opens a stream for one watch, like {@link #connect}. Its unhandled messages are unbounded. */
+  /**
+   * Opens a stream for one watch, like {@link #connect}. Its unhandled messages are unbounded,
+   * except by the credit that a {@linkplain Stream#isDuplex duplex} stream grants.
+   */
   Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener);
 
   /** Makes later scans and watches use new connections, because the existing ones may be dead. */
@@ -50,6 +53,14 @@ public interface Transport extends AutoCloseable {
      * {@link Listener#onProgress} just before that wait ends. Thread-safe.
      */
     default boolean isQueued() {
+      return false;
+    }
+
+    /**
+     * Returns whether the server receives messages after the first. For a watch, this turns false
+     * before the first reply if the server or its relay is older than 0.6.0. Thread-safe.
+     */
+    default boolean isDuplex() {
       return false;
     }
 

@@ -9,6 +9,7 @@ import io.ratiskv.client.internal.leader.LeaderFinder;
 import io.ratiskv.client.internal.leader.Route;
 import io.ratiskv.client.internal.leader.StaleRoute;
 import io.ratiskv.client.internal.net.Transport;
+import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import java.util.ArrayDeque;
@@ -21,16 +22,13 @@ import org.jspecify.annotations.Nullable;
  * A call with a streaming response. It uses the {@link Route} of the client's main connection and
  * does not follow redirects itself, so it fails over when writes do.
  *
- * <p>Replies are buffered until the caller takes them. The transport's flow control or {@link
- * #shouldRestart} bounds the buffer. Thread-safe; subclass methods are called with the lock held.
+ * <p>Replies are buffered until the caller takes them. Flow control or {@link #shouldRestart}
+ * bounds the buffer. Thread-safe; subclass methods are called with the lock held.
  *
  * @param <A> the reply type
  */
 public abstract class StreamCall<A extends MessageLite> {
   private record Page<A>(A reply, Runnable consumed) {}
-
-  /** The approximate heap overhead of a buffered reply, in bytes. */
-  private static final int REPLY_OVERHEAD = 256;
 
   private final LeaderConnection leader;
   private final Runnable begin = this::beginIfDue;
@@ -124,6 +122,41 @@ public abstract class StreamCall<A extends MessageLite> {
    */
   abstract boolean shouldRestart(long waitingBytes);
 
+  /** Returns whether a new stream may be opened although replies are buffered. */
+  boolean isPaced() {
+    return false;
+  }
+
+  /** Runs when a reply has arrived, and when the caller has taken one. */
+  void bufferChanged() {}
+
+  /** Handles a reply with a refusal that a retry may overcome. */
+  void postponed(A reply) {}
+
+  /**
+   * Runs after a reply, a refusal or the end, before the caller learns of it. The lock is not held.
+   */
+  void afterEvent() {}
+
+  /** Returns whether a timeout ends the call. If not, the call has no more timeouts. */
+  boolean failsAfter(Failure timeout) {
+    return true;
+  }
+
+  /** Returns the {@linkplain #sizeOf size} of the buffered replies. */
+  final long waitingBytes() {
+    return waitingBytes;
+  }
+
+  final boolean isOver() {
+    return over;
+  }
+
+  /** Returns whether a stream is open. */
+  final boolean isOpen() {
+    return attempt != null;
+  }
+
   /** Marks the call as complete: no further reply will arrive. */
   final void finish() {
     over = true;
@@ -151,6 +184,7 @@ public abstract class StreamCall<A extends MessageLite> {
 
   /** Schedules the registered task, because it may be able to make progress. */
   public final void changed() {
+    afterEvent();
     Runnable next = task;
     if (next != null && changes.getAndIncrement() == 0) {
       next.run();
@@ -165,9 +199,9 @@ public abstract class StreamCall<A extends MessageLite> {
     } while (handled != 0);
   }
 
-  /** Starts an attempt, unless one is in flight, a backoff is running, or replies are buffered. */
+  /** Starts an attempt, unless one is in flight, a backoff is running, or the buffer must drain. */
   public final synchronized void beginIfDue() {
-    if (over || attempt != null || !pages.isEmpty()) {
+    if (over || attempt != null || (!pages.isEmpty() && !isPaced())) {
       return;
     }
     long now = System.nanoTime();
@@ -214,7 +248,9 @@ public abstract class StreamCall<A extends MessageLite> {
       }
       long waited = pages.isEmpty() ? now - waitingSinceNanos : 0;
       if (waited > timeoutNanos) {
-        end = timedOut();
+        Failure timeout = timedOut(timeoutNanos);
+        end = failsAfter(timeout) ? timeout : null;
+        waitForever();
       } else if (attempt == null) {
         end = leader.fatalFailureSince(nextAttemptNanos);
       } else if (attempt.isSilent(now, waited)) {
@@ -232,14 +268,15 @@ public abstract class StreamCall<A extends MessageLite> {
     return false;
   }
 
-  private Failure timedOut() {
+  /** Returns the failure of a call that has waited this long. */
+  final synchronized Failure timedOut(long nanos) {
     Failure last = new Failure(Kind.UNAVAILABLE, lastFailure);
     if (!usesLeader() && attempt == null) {
       last = leader.stale().lastFailure();
     } else if (usesLeader() && (leader.route() == null || lastFailure.isEmpty())) {
       last = leader.lastFailureSince(waitingSinceNanos);
     }
-    return Failure.timedOut(timeoutNanos, last);
+    return Failure.timedOut(nanos, last);
   }
 
   /** Returns the next buffered reply without blocking, or null if there is none. */
@@ -252,13 +289,15 @@ public abstract class StreamCall<A extends MessageLite> {
       }
       waitingSinceNanos = System.nanoTime();
       waitingBytes -= sizeOf(page.reply());
+      bufferChanged();
     }
     page.consumed().run();
     return page.reply();
   }
 
-  private static long sizeOf(MessageLite reply) {
-    return (long) reply.getSerializedSize() + REPLY_OVERHEAD;
+  /** Returns the approximate heap that a buffered reply takes, in bytes. */
+  static long sizeOf(MessageLite reply) {
+    return (long) reply.getSerializedSize() + Limits.REPLY_OVERHEAD_BYTES;
   }
 
   /** Waits for the next reply. Returns null if the call has completed or failed. */
@@ -284,6 +323,10 @@ public abstract class StreamCall<A extends MessageLite> {
       failure = closed;
     }
     fail(null, closed);
+  }
+
+  final void fail(Failure why) {
+    fail(null, why);
   }
 
   /** Fails the call, unless {@code last} is an attempt that has already been replaced. */
@@ -365,6 +408,7 @@ public abstract class StreamCall<A extends MessageLite> {
         renew();
       } else {
         waitingSinceNanos = System.nanoTime();
+        bufferChanged();
       }
     }
     if (whole == null) {
@@ -424,7 +468,13 @@ public abstract class StreamCall<A extends MessageLite> {
       } else if (refusal.getCode() == Code.NOT_LEADER) {
         redirected(this, refusal);
       } else if (Refusals.isRetryable(refusal.getCode())) {
+        synchronized (StreamCall.this) {
+          if (attempt == this) {
+            postponed(reply);
+          }
+        }
         lost(this, Refusals.describe(refusal), refusal.getCode() == Code.OVERLOADED, null);
+        afterEvent();
       } else {
         fail(this, Refusals.failure(refusal));
       }

@@ -1,8 +1,10 @@
 package io.ratiskv.client.internal.stream;
 
+import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.leader.LeaderConnection;
 import io.ratiskv.client.internal.leader.Route;
 import io.ratiskv.client.internal.net.Transport;
+import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
@@ -11,13 +13,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One watch. If its server fails, it resumes on another server after the last version that it
- * received completely, as soon as the caller has taken the buffered replies. It also closes its
- * stream and resumes later if the caller is slow, because watches share a connection that unread
- * replies would block.
+ * received completely.
+ *
+ * <p>Watches share a connection that unread replies would block. So a watch reads all replies, and
+ * grants its server only the credit that its buffer has room for. A server before 0.6.0 ignores
+ * credit: there, a watch with a full buffer closes its stream, and resumes once the buffer is
+ * empty.
  */
 public final class WatchCall extends StreamCall<WatchReply> {
-  /** The watch is suspended while more than this many bytes of changes are buffered. */
-  private static final long MAX_WAITING_BYTES = 1 << 20;
+  private static final ClientLog LOG = ClientLog.of(WatchCall.class);
+
+  /** The size of the buffer. One operation or state may exceed it. */
+  private static final int MAX_WAITING_BYTES = 1 << 20;
+
+  private final boolean mustStartInTime;
+  private final Runnable onStart;
+
+  /** Whether the watch starts with the next change, and no server has said yet which that is. */
+  private volatile boolean isStarting;
+
+  /** The latest stream. Guarded by {@code this}, as is the next field. */
+  private Transport.@Nullable Stream<WatchRequest> stream;
+
+  /** The credit granted on that stream, less the replies that have arrived. */
+  private long creditBytes;
 
   /** The request that resumes after the last complete version. Guarded by {@code this}. */
   private final WatchRequest.Builder next;
@@ -28,23 +47,95 @@ public final class WatchCall extends StreamCall<WatchReply> {
   /**
    * Creates a watch that has not started yet.
    *
-   * @param timeoutNanos the timeout for the initial state
+   * @param timeoutNanos the timeout for the first reply
+   * @param mustStartInTime whether that timeout ends the watch; otherwise it is only logged
+   * @param onStart runs without the lock when {@link #isStarting} has turned false
    */
   public WatchCall(
-      WatchRequest.Builder request, LeaderConnection leader, Executor executor, long timeoutNanos) {
+      WatchRequest.Builder request,
+      LeaderConnection leader,
+      Executor executor,
+      long timeoutNanos,
+      boolean mustStartInTime,
+      Runnable onStart) {
     super(leader, executor, leader.tuning().quietNanos(), timeoutNanos);
     this.next = request;
+    this.mustStartInTime = mustStartInTime;
+    this.onStart = onStart;
+    this.isStarting = request.getStart() == WatchRequest.Start.NEXT_CHANGE;
+  }
+
+  /** Returns whether the watch could miss a write that is sent now. Takes no lock. */
+  public boolean isStarting() {
+    return isStarting;
+  }
+
+  /** Fails a watch that is still starting after this time, because writes can wait no longer. */
+  public void failToStart(long nanos) {
+    if (isStarting) {
+      fail(timedOut(nanos).withPrefix("could not start before this client's next write: "));
+    }
   }
 
   /**
-   * Asks the server for its current position by reopening the stream. Without changes, a server
-   * reports its position only when a watch starts, and every 15 seconds.
+   * Asks the server for its current position. Without changes, a server reports it only when a
+   * watch starts, and every 15 seconds.
    */
   public synchronized void requestPosition() {
-    // Don't interrupt a partial reply: a large state would restart forever.
-    if (point.getStateCount() + point.getChangesCount() == 0) {
+    if (isPaced()) {
+      send(WatchRequest.newBuilder().setWantsVersion(true).build());
+    } else if (point.getStateCount() + point.getChangesCount() == 0) {
+      // Don't interrupt a partial reply: a large state would restart forever.
       renew();
     }
+  }
+
+  private void send(WatchRequest request) {
+    if (stream != null && isOpen()) {
+      stream.send(() -> request);
+    }
+  }
+
+  @Override
+  boolean isPaced() {
+    return stream != null && stream.isDuplex();
+  }
+
+  @Override
+  void bufferChanged() {
+    long room = MAX_WAITING_BYTES - waitingBytes() - creditBytes;
+    if (isPaced() && room >= MAX_WAITING_BYTES / 4) {
+      creditBytes += room;
+      send(WatchRequest.newBuilder().setCreditBytes((int) room).build());
+    }
+  }
+
+  @Override
+  void postponed(WatchReply reply) {
+    boolean hasPosition = reply.getVersion() != 0 || reply.getEpoch() != 0;
+    if (hasPosition && next.getStart() == WatchRequest.Start.NEXT_CHANGE) {
+      resumeAfter(reply);
+    }
+  }
+
+  @Override
+  void afterEvent() {
+    if (isStarting && hasStartedOrEnded()) {
+      isStarting = false;
+      onStart.run();
+    }
+  }
+
+  private synchronized boolean hasStartedOrEnded() {
+    return isOver() || next.getStart() != WatchRequest.Start.NEXT_CHANGE;
+  }
+
+  @Override
+  boolean failsAfter(Failure timeout) {
+    if (!mustStartInTime) {
+      LOG.warn("A watch has not started yet, and keeps trying: {}", timeout.text());
+    }
+    return mustStartInTime;
   }
 
   @Override
@@ -55,7 +146,9 @@ public final class WatchCall extends StreamCall<WatchReply> {
   @Override
   Transport.Stream<?> openStream(Route route, Transport.Listener<WatchReply> replies) {
     point.clear();
-    return route.watch(next.build(), replies);
+    creditBytes = Math.max(0, MAX_WAITING_BYTES - waitingBytes());
+    stream = route.watch(next.setCreditBytes((int) creditBytes).build(), replies);
+    return stream;
   }
 
   @Override
@@ -65,6 +158,7 @@ public final class WatchCall extends StreamCall<WatchReply> {
 
   @Override
   @Nullable WatchReply arrived(WatchReply reply) {
+    creditBytes -= sizeOf(reply);
     if (reply.getIsState() && !point.getIsState()) {
       // A state supersedes the changes received before it.
       point.clear();
@@ -77,16 +171,20 @@ public final class WatchCall extends StreamCall<WatchReply> {
     }
     WatchReply whole = point.build();
     point.clear();
-    next.setAfterVersion(whole.getVersion()).setEpoch(whole.getEpoch());
-    if (next.getStart() == WatchRequest.Start.NEXT_CHANGE) {
-      next.setStart(WatchRequest.Start.CHANGES);
-    }
+    resumeAfter(whole);
     waitForever();
     return whole;
   }
 
+  private void resumeAfter(WatchReply whole) {
+    next.setAfterVersion(whole.getVersion()).setEpoch(whole.getEpoch());
+    if (next.getStart() == WatchRequest.Start.NEXT_CHANGE) {
+      next.setStart(WatchRequest.Start.CHANGES);
+    }
+  }
+
   @Override
   boolean shouldRestart(long waitingBytes) {
-    return waitingBytes > MAX_WAITING_BYTES;
+    return !isPaced() && waitingBytes > MAX_WAITING_BYTES;
   }
 }

@@ -5,7 +5,9 @@ import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.Value;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * the public methods, which hold a lock for a short time.
  */
 public final class ChangeHistory {
-  /** The size limit, which is enough for the largest value plus the value that it replaces. */
-  static final long MAX_BYTES = 4 << 20;
+  /** The default size limit, which is enough for the largest value plus the one it replaces. */
+  public static final long DEFAULT_BYTES = 4 << 20;
 
   /**
    * The bytes counted for each change besides its key and values. The real overhead is a quarter of
@@ -33,8 +35,7 @@ public final class ChangeHistory {
   private final ChangeInbox inbox = new ChangeInbox();
   private final WatchedRanges watched;
 
-  /** The version at which the history began. */
-  private final long start;
+  private volatile long maxBytes = DEFAULT_BYTES;
 
   /** The changes that are not published yet. Used only by the applying thread. */
   private final List<Change> unpublished = new ArrayList<>();
@@ -46,16 +47,19 @@ public final class ChangeHistory {
   private long unpublishedBytes;
 
   /**
-   * A ring buffer: position p is stored at p modulo the length, a power of two. It holds as many
-   * changes as can fit in {@link #MAX_BYTES}. Guarded by {@code this}.
+   * A ring buffer that grows as needed: position p is stored at p modulo the length, a power of
+   * two. Guarded by {@code this}.
    */
-  private final @Nullable Change[] ring = new Change[(int) MAX_BYTES / CHANGE_BYTES];
+  private @Nullable Change[] ring = new Change[16];
 
   /** The position of the oldest change. Guarded by {@code this}, as are all fields below. */
   private long first;
 
   /** The position of the next change. Written only by the applying thread. */
   private long end;
+
+  /** The version at which the history began. */
+  private long start;
 
   /** The history contains every change after this version. */
   private long since;
@@ -126,6 +130,43 @@ public final class ChangeHistory {
     this.version = version;
   }
 
+  /** Sets the size limit, which applies from the next change on. */
+  public void setMaxBytes(long limit) {
+    maxBytes = limit;
+  }
+
+  /** Returns the limit on {@link #bytes}. */
+  public long maxBytes() {
+    return maxBytes;
+  }
+
+  /** Returns a copy of the published contents. */
+  synchronized SavedHistory save() {
+    EvictedPrefixes prefixes = evicted == null ? new EvictedPrefixes() : evicted.copy();
+    List<Change> changes = LongStream.range(first, end).mapToObj(this::at).toList();
+    return new SavedHistory(start, since, version, prefixes, changes);
+  }
+
+  /**
+   * Extends a new history back with a saved one, unless that would leave a gap. Later changes are
+   * left out, because replaying the log adds them. Returns whether it did.
+   */
+  synchronized boolean restore(SavedHistory saved) {
+    if (saved.start() > version || saved.version() < version) {
+      return false;
+    }
+    start = saved.start();
+    since = Math.min(saved.since(), version);
+    evicted = saved.evicted();
+    for (Change change : saved.changes()) {
+      if (change.version() <= version) {
+        add(change.key(), change.value(), change.previous(), change.version(), change.isExpired());
+      }
+    }
+    publish(version);
+    return true;
+  }
+
   /**
    * Adds a change. Both values count towards its size, since the history may hold the only
    * reference to them. For an append only the added bytes count, because the values share the rest.
@@ -141,7 +182,7 @@ public final class ChangeHistory {
     unpublishedBytes += kept;
     // A disk engine reads the old values, and one batch may delete more of them than the heap
     // holds. Watches need them all, which the batch's work limit bounds.
-    while (unpublishedBytes > MAX_BYTES && !inbox.isOpen()) {
+    while (unpublishedBytes > maxBytes && !inbox.isOpen()) {
       Change oldest = unpublished.get(dropped);
       remember(oldest);
       unpublished.set(
@@ -177,21 +218,39 @@ public final class ChangeHistory {
   }
 
   private void append(Change change) {
+    if (change.version() <= since) {
+      // The beginning of this operation was evicted, so the ring is empty.
+      first = ++end;
+      remember(change);
+      return;
+    }
+    if (end - first == ring.length) {
+      // With the old ring in both halves, each position is in its new place, and in one other.
+      int half = ring.length;
+      ring = Arrays.copyOf(ring, 2 * half);
+      System.arraycopy(ring, 0, ring, half, half);
+      for (long free = end; free < end + half; free++) {
+        ring[index(free)] = null;
+      }
+    }
     ring[index(end)] = change;
     end++;
     bytes += change.bytes();
-    while (bytes > MAX_BYTES) {
+    while (bytes > maxBytes) {
       evictOldest();
     }
   }
 
+  /** Evicts the oldest operation. */
   private void evictOldest() {
-    Change oldest = at(first);
-    ring[index(first)] = null;
-    first++;
-    bytes -= oldest.bytes();
-    since = oldest.version();
-    remember(oldest);
+    since = at(first).version();
+    while (first < end && at(first).version() == since) {
+      Change oldest = at(first);
+      ring[index(first)] = null;
+      first++;
+      bytes -= oldest.bytes();
+      remember(oldest);
+    }
   }
 
   private synchronized void remember(Change change) {

@@ -1,12 +1,15 @@
 package io.ratiskv.statemachine.core.watch;
 
 import io.ratiskv.statemachine.core.map.Bytes;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
 
 /**
  * Remembers, in constant space, the latest evicted change under each key prefix. A watch can then
  * resume although the {@link ChangeHistory} has evicted the changes of other prefixes. Prefixes are
  * hashed and cut at {@value #MAX_LENGTH} bytes, so the result may be too high, but never too low.
- * Not thread-safe.
+ * The table and its hash function are part of the {@link HistoryFormat}. Not thread-safe.
  */
 final class EvictedPrefixes {
   private static final int MAX_LENGTH = 32;
@@ -35,6 +38,26 @@ final class EvictedPrefixes {
       latest = Math.min(latest, versions[slot(i, hash)]);
     }
     return latest;
+  }
+
+  EvictedPrefixes copy() {
+    EvictedPrefixes copy = new EvictedPrefixes();
+    System.arraycopy(versions, 0, copy.versions, 0, versions.length);
+    return copy;
+  }
+
+  void writeTo(DataOutput out) throws IOException {
+    for (long version : versions) {
+      out.writeLong(version);
+    }
+  }
+
+  static EvictedPrefixes readFrom(DataInput in) throws IOException {
+    EvictedPrefixes read = new EvictedPrefixes();
+    for (int i = 0; i < read.versions.length; i++) {
+      read.versions[i] = in.readLong();
+    }
+    return read;
   }
 
   private static int next(int hash, byte added) {

@@ -3,7 +3,6 @@ package io.ratiskv.statemachine.core.watch;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.statemachine.core.map.KeyRange;
-import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.statemachine.core.watch.ChangeHistory.Change;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -14,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The changes of one watched range, which all its watches share. Changes have consecutive indices.
- * {@link WatchedRanges} decides how long they stay. Not thread-safe.
+ * They are discarded only as whole operations. Not thread-safe.
  */
 final class RangeHistory {
   /** The heap that an {@link Item} takes, in bytes. */
@@ -23,8 +22,11 @@ final class RangeHistory {
   /** What a change adds to the lag besides a written key and value, in bytes. */
   private static final int LAG_OVERHEAD_BYTES = 64;
 
-  /** What a change takes in a reply besides its key and values, in bytes. */
-  private static final int REPLY_OVERHEAD_BYTES = 16;
+  /**
+   * How much is kept of what was sent to an unpaced watch, measured like a lag. Its client discards
+   * what is in flight when it suspends the watch.
+   */
+  static final long IN_FLIGHT_BYTES = 8 << 20;
 
   /** What watches must have in common to share a history. */
   record Key(KeyRange range, boolean withPrevious) {}
@@ -56,8 +58,8 @@ final class RangeHistory {
     }
   }
 
-  /** A change, with the running totals of the two sizes before it. */
-  private record Item(Shared shared, long lagOffset, long replyOffset) {
+  /** A change, with the running total of the lag before it. */
+  private record Item(Shared shared, long lagOffset) {
     long version() {
       return shared.change.version();
     }
@@ -65,21 +67,16 @@ final class RangeHistory {
 
   final Key key;
 
-  /** The open and the recently closed cursors that have not lost their position. */
+  /** The open cursors that have not lost their position. */
   final Set<WatchCursor> cursors = new LinkedHashSet<>();
 
-  /** Those of the {@link #cursors} whose clients may resume at their position. */
-  final Set<WatchCursor> suspended = new LinkedHashSet<>();
+  /** Whether a client has suspended an unpaced watch of this range, and may resume it. */
+  boolean isSuspended;
 
-  /** The last cursor that was closed without being suspended. */
-  @Nullable WatchCursor lastClosed;
+  /** When that last happened. */
+  long suspendedNanos;
 
   private final Usage usage;
-
-  /** The {@link #slowest} index at the last call of {@link #settle}, and at the call before. */
-  private long settling = Long.MIN_VALUE;
-
-  private long settled = Long.MIN_VALUE;
 
   /** The item with index i is at i − {@link #offset}. Those before {@link #first} are null. */
   private List<@Nullable Item> items = new ArrayList<>();
@@ -87,7 +84,6 @@ final class RangeHistory {
   private long offset;
   private long first;
   private long lagEnd;
-  private long replyEnd;
   private long bytes;
 
   /** The history contains every change of its range after this version. */
@@ -120,11 +116,6 @@ final class RangeHistory {
     return index < end() ? at(index).shared.change : null;
   }
 
-  /** Returns when the change at an index arrived, or {@code otherwise} if there is none yet. */
-  long nanosAt(long index, long otherwise) {
-    return index < end() ? at(index).shared.nanos : otherwise;
-  }
-
   /** Returns the index of the first change after a version. */
   long after(long version) {
     return search(item -> item.version() > version);
@@ -146,9 +137,8 @@ final class RangeHistory {
   }
 
   void add(Shared shared) {
-    items.add(new Item(shared, lagEnd, replyEnd));
+    items.add(new Item(shared, lagEnd));
     lagEnd += lagBytes(shared.change);
-    replyEnd += replyBytes(shared.change);
     count(shared, 1);
   }
 
@@ -165,17 +155,13 @@ final class RangeHistory {
     }
     List<@Nullable Item> later = items.subList((int) (first - offset), items.size());
     long oldLagEnd = lagEnd;
-    long oldReplyEnd = replyEnd;
     lagEnd -= lag(first) + missing.stream().mapToLong(each -> lagBytes(each.change)).sum();
-    replyEnd =
-        replyOffset(first) - missing.stream().mapToLong(each -> replyBytes(each.change)).sum();
     first -= missing.size();
     offset = first;
     items = new ArrayList<>();
     missing.forEach(this::add);
     items.addAll(later);
     lagEnd = oldLagEnd;
-    replyEnd = oldReplyEnd;
   }
 
   /**
@@ -190,23 +176,6 @@ final class RangeHistory {
     return LAG_OVERHEAD_BYTES + (change.value() == null ? 0 : change.writtenBytes());
   }
 
-  long replyBytesBetween(long from, long to) {
-    return replyOffset(to) - replyOffset(from);
-  }
-
-  private long replyOffset(long index) {
-    return index < end() ? at(index).replyOffset : replyEnd;
-  }
-
-  private static long replyBytes(Change change) {
-    Value value = change.value();
-    Value previous = change.previous();
-    return (long) REPLY_OVERHEAD_BYTES
-        + change.key().length()
-        + (value == null ? 0 : value.length())
-        + (previous == null ? 0 : previous.length());
-  }
-
   /** Returns the index of the next change of the slowest cursor. */
   long slowest() {
     long slowest = end();
@@ -216,11 +185,17 @@ final class RangeHistory {
     return slowest;
   }
 
-  /** Discards the operations that all cursors have taken, except for the last reply bytes. */
-  void trim(long keptBytes) {
-    long limit = replyOffset(slowest()) - keptBytes;
-    if (replyOffset(first) < limit) {
-      discardBefore(limit == replyEnd ? end() : search(item -> item.replyOffset > limit) - 1);
+  /**
+   * Discards the operations that all cursors have taken, except those that the client of an unpaced
+   * watch may request again.
+   */
+  void trim(long maxLag) {
+    long slowest = slowest();
+    if (isSuspended || cursors.stream().anyMatch(cursor -> !cursor.isPaced)) {
+      long kept = IN_FLIGHT_BYTES + (isSuspended ? maxLag : lag(slowest));
+      discardBefore(Math.min(slowest, search(item -> lagEnd - item.lagOffset <= kept)));
+    } else {
+      discardBefore(slowest);
     }
   }
 
@@ -232,16 +207,6 @@ final class RangeHistory {
       index++;
     }
     discardBefore(index);
-  }
-
-  /** Ends a period, and may discard the operations that were taken before the last two began. */
-  void settle(boolean discards) {
-    long slowest = slowest();
-    if (discards && settled > first) {
-      discardBefore(Math.min(settled, slowest));
-    }
-    settled = Math.min(settling, slowest);
-    settling = slowest;
   }
 
   /** Discards the operations that end before an index. */

@@ -34,13 +34,8 @@ public final class WatchCursor {
   /** The index in {@link #range} of the next change. */
   long next;
 
-  /** When the watch was closed, in nanoseconds. */
-  long closedNanos;
-
   boolean isResumed;
-
-  /** Whether the watch has taken a change since the last {@link WatchedRanges#expire}. */
-  boolean hasAdvanced;
+  boolean isPaced = true;
 
   WatchCursor(
       RangeHistory.Key key,
@@ -65,6 +60,14 @@ public final class WatchCursor {
     return isResumed;
   }
 
+  /**
+   * Marks a watch without flow control. Its client may suspend it, by closing its stream, and later
+   * request changes again that the cursor has passed.
+   */
+  public void setUnpaced() {
+    isPaced = false;
+  }
+
   /** Returns whether changes were discarded before the cursor had taken them. */
   public boolean isLost() {
     return range == null;
@@ -78,6 +81,5 @@ public final class WatchCursor {
   /** Moves past the change that {@link #peek} returned. */
   public void advance() {
     next++;
-    hasAdvanced = true;
   }
 }

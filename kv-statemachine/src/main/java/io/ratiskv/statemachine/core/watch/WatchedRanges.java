@@ -17,11 +17,12 @@ import java.util.function.Predicate;
 
 /**
  * Sorts the changes of a store into the watched ranges, and keeps them until the watches have taken
- * them. A watch loses its position only because of changes in its own range: if it is {@link
- * #MAX_LAG_BYTES} behind, if a change has waited too long ({@link #expire}), if its range holds the
- * most when the heap limit is reached, or if {@code OldBases} revokes a value that it needs. A
- * suspended watch keeps its position on the same terms: a client closes its stream while its
- * listener is busy, and resumes later.
+ * them. A watch loses its position only if it is too far behind in its own range, if it is the
+ * slowest of the range that holds the most when the heap limit is reached, or if {@code OldBases}
+ * revokes a value that it needs.
+ *
+ * <p>A closed watch keeps nothing. Only for clients before 0.6.0, which suspend a watch by closing
+ * its stream, a range also keeps sent changes, while no open watch needs the memory.
  *
  * <p>One thread calls all methods but {@link #open}. Times are nanoseconds of its monotonic clock.
  */
@@ -29,19 +30,11 @@ public final class WatchedRanges {
   /** A version after which no watch can resume. */
   public static final long NO_VERSION = -1;
 
-  /** The limit on a watch's {@linkplain RangeHistory#lag lag}. No single log entry reaches it. */
-  static final long MAX_LAG_BYTES = 64 << 20;
-
-  /** Sent changes that are kept, since they may be in flight through a relay when a stream ends. */
-  static final long RESENDABLE_BYTES = 4 << 20;
-
-  /** While all ranges use more heap, sent changes are kept for only a few {@link #expire} calls. */
-  static final long RELAXED_BYTES = 16 << 20;
-
-  static final int MAX_CLOSED_CURSORS = 4096;
-
-  /** The index of a closed cursor that needs no changes, and only keeps its range watched. */
-  private static final long AT_END = Long.MAX_VALUE;
+  /**
+   * The limit on a watch's {@linkplain RangeHistory#lag lag}, unless the history is larger. No
+   * single log entry reaches it.
+   */
+  private static final long MAX_LAG_BYTES = 64 << 20;
 
   private final ChangeHistory history;
   private final ChangeInbox inbox;
@@ -49,9 +42,6 @@ public final class WatchedRanges {
   private final RangeIndex<RangeHistory> index = new RangeIndex<>();
   private final RangeHistory.Usage usage = new RangeHistory.Usage();
   private final List<OldBase> bases = new ArrayList<>();
-
-  /** The closed cursors that still have their position, oldest first. */
-  private final Set<WatchCursor> closed = new LinkedHashSet<>();
 
   /** The cursors whose listeners are due. */
   private Set<WatchCursor> woken = new LinkedHashSet<>();
@@ -127,12 +117,16 @@ public final class WatchedRanges {
       shrinkTo(maxBytes);
     }
     for (RangeHistory range : changed) {
-      if (range.lag(range.slowest()) > MAX_LAG_BYTES) {
-        lose(range, cursor -> range.lag(cursor.next) > MAX_LAG_BYTES);
+      if (range.lag(range.slowest()) > maxLag()) {
+        lose(range, cursor -> range.lag(cursor.next) > maxLag());
       }
-      range.trim(RESENDABLE_BYTES);
+      range.trim(maxLag());
       woken.addAll(range.cursors);
     }
+  }
+
+  private long maxLag() {
+    return Math.max(MAX_LAG_BYTES, history.maxBytes());
   }
 
   private void add(Change change, long now, Set<RangeHistory> changed) {
@@ -169,42 +163,43 @@ public final class WatchedRanges {
     cursor.next = cursor.isResumed ? range.after(cursor.wanted) : range.end();
     cursor.range = range;
     range.cursors.add(cursor);
-    if (cursor.isResumed) {
-      replaceSuspended(range, cursor);
-    }
   }
 
   /**
-   * Removes a suspended cursor that a resumed one may continue. Of several it takes the foremost,
-   * because the others then still keep everything that its client needs.
+   * Enforces the heap limit: discards sent changes first, and then the largest backlogs. An
+   * operation that is half sorted stays whole, because no cursor has passed any of it, and a range
+   * without cursors is removed altogether.
    */
-  private void replaceSuspended(RangeHistory range, WatchCursor resumed) {
-    range.suspended.stream()
-        .filter(each -> each.next >= resumed.next)
-        .filter(each -> range.replyBytesBetween(resumed.next, each.next) <= RESENDABLE_BYTES)
-        .max(Comparator.comparingLong(each -> each.next))
-        .ifPresent(this::lose);
-  }
-
-  /** Enforces the heap limit: discards sent changes first, and then the largest backlogs. */
   private void shrinkTo(long maxBytes) {
     if (usage.bytes <= maxBytes) {
       return;
     }
-    ranges.values().forEach(range -> range.trim(0));
+    ranges.values().forEach(range -> range.trim(maxLag()));
+    // Leave a margin, so that the next change does not repeat this work.
+    long target = maxBytes - maxBytes / 16;
     PriorityQueue<RangeHistory> largest =
         new PriorityQueue<>(Comparator.comparingLong(RangeHistory::bytes).reversed());
     largest.addAll(ranges.values());
-    // Leave a margin, so that the next change does not repeat this work.
-    while (usage.bytes > maxBytes - maxBytes / 16 && !largest.isEmpty()) {
+    while (usage.bytes > target && !largest.isEmpty()) {
+      discardSent(largest.remove());
+    }
+    largest.clear();
+    largest.addAll(ranges.values());
+    while (usage.bytes > target && !largest.isEmpty()) {
       RangeHistory range = largest.remove();
       long slowest = range.slowest();
       if (slowest < range.end()) {
         lose(range, cursor -> cursor.next == slowest);
-        range.trim(0);
+        discardSent(range);
         largest.add(range);
       }
     }
+  }
+
+  private void discardSent(RangeHistory range) {
+    range.isSuspended = false;
+    range.discardBefore(range.slowest());
+    removeIfUnused(range);
   }
 
   /** Discards the changes that can no longer be read, so that no watch retries them in vain. */
@@ -222,29 +217,30 @@ public final class WatchedRanges {
   }
 
   private void lose(RangeHistory range, Predicate<WatchCursor> which) {
-    range.cursors.stream().filter(which).toList().forEach(this::lose);
-  }
-
-  private void lose(WatchCursor cursor) {
-    RangeHistory range = cursor.range;
-    if (range == null) {
-      return;
-    }
-    cursor.range = null;
-    range.cursors.remove(cursor);
-    range.suspended.remove(cursor);
-    if (!closed.remove(cursor)) {
+    for (WatchCursor cursor : range.cursors.stream().filter(which).toList()) {
+      remove(range, cursor);
       woken.add(cursor);
     }
-    if (range.cursors.isEmpty()) {
-      range.trim(0);
-      ranges.remove(range.key);
+  }
+
+  private void remove(RangeHistory range, WatchCursor cursor) {
+    cursor.range = null;
+    range.cursors.remove(cursor);
+    removeIfUnused(range);
+  }
+
+  private void removeIfUnused(RangeHistory range) {
+    if (range.cursors.isEmpty() && !range.isSuspended && ranges.remove(range.key, range)) {
+      range.discardBefore(range.end());
       index.remove(range.key.range(), range);
     }
   }
 
   private void loseAll() {
-    List.copyOf(ranges.values()).forEach(range -> lose(range, cursor -> true));
+    for (RangeHistory range : List.copyOf(ranges.values())) {
+      lose(range, cursor -> true);
+      discardSent(range);
+    }
   }
 
   private void runListeners() {
@@ -254,49 +250,37 @@ public final class WatchedRanges {
   }
 
   /**
-   * Closes a placed cursor. Its listener does not run again. The range stays watched for a while,
-   * so that a watch that reopens its stream finds the latest changes.
+   * Closes a placed cursor. Its listener does not run again.
    *
-   * @param isSuspended whether to keep all changes from the cursor on, as for an open one
+   * @param isSuspended whether the range keeps its changes for the client's return, until {@link
+   *     #expire} passes {@code now}
    */
   public void close(WatchCursor cursor, long now, boolean isSuspended) {
     cursor.listener = () -> {};
     RangeHistory range = cursor.range;
-    if (range == null || !closed.add(cursor)) {
-      return;
-    }
-    cursor.closedNanos = now;
-    if (isSuspended) {
-      range.suspended.add(cursor);
-    } else {
-      cursor.next = AT_END;
-      if (range.lastClosed != null) {
-        lose(range.lastClosed);
+    if (range != null) {
+      if (isSuspended) {
+        range.isSuspended = true;
+        range.suspendedNanos = now;
       }
-      range.lastClosed = cursor;
-    }
-    if (closed.size() > MAX_CLOSED_CURSORS) {
-      lose(closed.iterator().next());
+      remove(range, cursor);
     }
   }
 
   /**
-   * Discards the changes that arrived before a time and the cursors that were closed before it, and
-   * releases what they needed. A cursor that has advanced since the last call keeps its changes. It
-   * must be called every second or two.
+   * Frees what the open watches no longer need, and what was kept for unpaced watches since before
+   * a time. It must be called every second or two.
    */
   public void expire(long before) {
-    closed.stream().filter(each -> each.closedNanos - before < 0).toList().forEach(this::lose);
-    boolean isTight = usage.bytes > RELAXED_BYTES;
     for (RangeHistory range : List.copyOf(ranges.values())) {
-      // The changes of one entry may take longer to send, even at full speed.
-      lose(range, cursor -> !cursor.hasAdvanced && range.nanosAt(cursor.next, before) - before < 0);
-      range.cursors.forEach(cursor -> cursor.hasAdvanced = false);
-      range.trimOlderThan(before);
-      range.settle(isTight && range.suspended.isEmpty());
+      range.isSuspended &= range.suspendedNanos - before >= 0;
+      range.trim(maxLag());
+      if (!range.isSuspended) {
+        range.trimOlderThan(before);
+      }
+      removeIfUnused(range);
     }
     release();
-    runListeners();
   }
 
   /** Makes all placed cursors lose their position without running a listener, and frees all. */

@@ -36,7 +36,7 @@ public record DiskReplica(MemoryDatabase database, DiskState disk, Replica repli
     seal.finish();
   }
 
-  byte[] export() throws IOException {
+  public byte[] export() throws IOException {
     try (SnapshotExport export = disk.export()) {
       return export.readAllBytes();
     }

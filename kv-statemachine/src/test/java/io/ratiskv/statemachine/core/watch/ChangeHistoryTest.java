@@ -20,6 +20,7 @@ import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ChangeHistoryTest {
@@ -93,7 +94,7 @@ class ChangeHistoryTest {
       client.send(put("k" + i, large));
     }
     assertThat(history.bytes())
-        .isBetween(ChangeHistory.MAX_BYTES - (1 << 20), ChangeHistory.MAX_BYTES);
+        .isBetween(ChangeHistory.DEFAULT_BYTES - (1 << 20), ChangeHistory.DEFAULT_BYTES);
     assertThat(history.covers(16, KeyRange.ALL)).isFalse();
     assertThat(history.changesAfter(0, KeyRange.ALL)).isNull();
     assertThat(history.changesAfter(17, KeyRange.ALL))
@@ -162,5 +163,18 @@ class ChangeHistoryTest {
     assertThat(woken).hasValue(1);
     history.await(1, woken::incrementAndGet);
     assertThat(woken).as("there is one already").hasValue(2);
+  }
+
+  @Test
+  void aLargerHistoryHoldsMoreChanges() {
+    history.setMaxBytes(8 << 20);
+    for (int version = 1; version <= 20_000; version++) {
+      history.add(Bytes.utf8("k"), null, null, version, false);
+      history.publish(version);
+    }
+
+    assertThat(history.covers(3_000, KeyRange.ALL)).isFalse();
+    assertThat(after(history, 4_000))
+        .isEqualTo(IntStream.rangeClosed(4_001, 20_000).mapToObj(i -> i + " k").toList());
   }
 }

@@ -21,6 +21,8 @@ import io.ratiskv.statemachine.core.map.KeyWalk;
 import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.statemachine.core.watch.ChangeHistory.Change;
 import io.ratiskv.testing.Slow;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -39,19 +41,23 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Compares what watches receive with the differences between the states before and after each
- * operation. The watches start, pause and resume at random, and many entries are larger than the
- * change history.
+ * operation. The watches open, stall, reconnect and close at random, between snapshots, restarts
+ * and crashes.
  */
 @Slow
 class WatchModelTest {
   private static final long NO_LIMIT = Long.MAX_VALUE / 2;
-  private static final int RUNS = 3;
-  private static final int STEPS = 60;
 
   @ParameterizedTest(name = "on disk: {0}")
   @ValueSource(booleans = {false, true})
   void everyWatchReceivesExactlyTheChangesOfItsRange(boolean isOnDisk) {
-    Seeds.each(RUNS, random -> new Run(random, isOnDisk).run());
+    Seeds.each(3, random -> new Run(random, isOnDisk, NO_LIMIT).run(60));
+  }
+
+  @ParameterizedTest(name = "on disk: {0}")
+  @ValueSource(booleans = {false, true})
+  void atATinyMemoryLimitNoWatchRepeatsOrSkipsAChange(boolean isOnDisk) {
+    Seeds.each(100, random -> new Run(random, isOnDisk, 2_000 + random.nextInt(30_000)).run(300));
   }
 
   private static KeyRange range(String from, String end) {
@@ -70,10 +76,14 @@ class WatchModelTest {
         List.of(range("a/", "a0"), range("b/", "b0"), range("a/5", "b/3"), KeyRange.ALL);
 
     private final RandomGenerator random;
-    private final @Nullable DiskReplica disk;
-    private final Replica replica;
-    private final ClientSession client;
-    private final WatchedRanges watched;
+
+    /** The heap for all watches. Without a limit, many entries are larger than the history. */
+    private final long maxBytes;
+
+    private @Nullable DiskReplica disk;
+    private Replica replica;
+    private ClientSession client;
+    private WatchedRanges watched;
     private final List<Event> events = new ArrayList<>();
     private final List<Watcher> watchers = new ArrayList<>();
     private Map<Bytes, String> values = Map.of();
@@ -81,7 +91,8 @@ class WatchModelTest {
     private long millis;
     private long lease;
 
-    Run(RandomGenerator random, boolean isOnDisk) throws IOException {
+    Run(RandomGenerator random, boolean isOnDisk, long maxBytes) throws IOException {
+      this.maxBytes = maxBytes;
       this.random = random;
       this.disk = isOnDisk ? DiskReplica.empty() : null;
       this.replica =
@@ -93,75 +104,144 @@ class WatchModelTest {
     private final class Watcher {
       final KeyRange range = RANGES.get(random.nextInt(RANGES.size()));
       final boolean withPrevious = random.nextBoolean();
-      final long start = replica.state().version();
-      final List<Event> received = new ArrayList<>();
-      WatchCursor cursor = open(start);
+      final boolean isPaced = random.nextBoolean();
 
-      WatchCursor open(long after) {
-        return watched.open(range, withPrevious, after, NO_LIMIT, () -> {});
+      /** The changes of an operation that has not arrived completely. */
+      final List<Event> partial = new ArrayList<>();
+
+      /** The version up to which the changes have been received and checked. */
+      long known = Math.max(0, replica.state().version() - random.nextInt(3));
+
+      WatchCursor cursor;
+
+      /** Opens a stream. Returns false if it had to skip to the present, as a mirror does. */
+      boolean open() {
+        boolean isCovered = isCovered();
+        partial.clear();
+        cursor = watched.open(range, withPrevious, known, NO_LIMIT, () -> {});
+        if (!isPaced) {
+          cursor.setUnpaced();
+        }
+        long opened = replica.state().version();
+        if (random.nextInt(4) == 0) {
+          write();
+        }
+        dispatch();
+        assertThat(cursor.isResumed() || !isCovered).as("resumes from the history").isTrue();
+        known = cursor.isResumed() ? known : opened;
+        return cursor.isResumed();
+      }
+
+      boolean isCovered() {
+        return replica.state().history().covers(known, range);
       }
 
       void read(int most) {
-        assertThat(cursor.isResumed()).isTrue();
-        assertThat(cursor.isLost()).isFalse();
-        for (Change next; most-- > 0 && (next = cursor.peek()) != null; cursor.advance()) {
-          received.add(
+        dispatch();
+        if (cursor.isLost()) {
+          assertThat(maxBytes).as("only the limit costs a position").isNotEqualTo(NO_LIMIT);
+          open();
+          return;
+        }
+        for (Change next; most-- > 0 && (next = cursor.peek()) != null; ) {
+          partial.add(
               new Event(
                   next.version(), next.key(), describe(next.value()), describe(next.previous())));
+          cursor.advance();
+          if (cursor.peek() == null || cursor.peek().version() != next.version()) {
+            reach(next.version());
+          }
+        }
+        if (cursor.peek() == null) {
+          reach(watched.version());
         }
       }
 
-      /**
-       * Closes the stream, which loses the last operation read, and resumes after some more
-       * entries.
-       */
-      void suspend() {
-        int before = received.size();
-        read(1 + random.nextInt(10_000));
-        boolean isInFlight = received.size() > before;
-        long known =
-            isInFlight ? received.get(received.size() - 1).version - 1 : replica.state().version();
-        received.removeIf(event -> event.version > known);
-        watched.close(cursor, 0, true);
-        write();
-        watched.dispatch(0, () -> NO_LIMIT);
-        cursor = open(known);
-      }
-
-      void check() {
-        read(Integer.MAX_VALUE);
-        assertThat(received.stream().map(Event::version)).isSorted();
-        received.sort(Comparator.comparingLong(Event::version).thenComparing(Event::key));
-        assertThat(received)
+      void reach(long version) {
+        partial.sort(Comparator.comparing(Event::key));
+        assertThat(partial)
             .isEqualTo(
                 events.stream()
-                    .filter(event -> event.version > start && range.contains(event.key))
+                    .filter(e -> e.version > known && e.version <= version && range.contains(e.key))
                     .map(e -> withPrevious ? e : new Event(e.version, e.key, e.value, "none"))
                     .toList());
+        partial.clear();
+        known = version;
+      }
+
+      /** Closes the stream, which loses what is in flight, and resumes after some more entries. */
+      void reconnect() {
+        if (cursor.peek() != null) {
+          cursor.advance();
+        }
+        close();
+        write();
+        dispatch();
+        assertThat(open() || isPaced || maxBytes < NO_LIMIT)
+            .as("a suspended watch resumes")
+            .isTrue();
+      }
+
+      void close() {
+        watched.close(cursor, 0, !isPaced);
       }
     }
 
-    void run() {
-      watchers.add(new Watcher());
-      for (int i = 0; i < STEPS; i++) {
+    private void dispatch() {
+      watched.dispatch(0, () -> maxBytes);
+      assertThat(watched.bytes()).isLessThanOrEqualTo(maxBytes);
+    }
+
+    private void addWatcher() {
+      Watcher added = new Watcher();
+      added.open();
+      watchers.add(added);
+    }
+
+    /** Starts again from a new snapshot. A crash loses the history. */
+    private void restart(boolean isPlanned) throws IOException {
+      List<Watcher> covered = watchers.stream().filter(Watcher::isCovered).toList();
+      ByteArrayOutputStream file = new ByteArrayOutputStream();
+      HistoryFormat.write(replica.state().history(), 0, file);
+      seal();
+      disk = disk == null ? null : DiskReplica.imported(disk.export());
+      replica = disk == null ? Replica.restored(replica.snapshot()) : disk.replica();
+      ChangeHistory history = replica.state().history();
+      if (isPlanned) {
+        assertThat(HistoryFormat.read(new ByteArrayInputStream(file.toByteArray()), 0, history))
+            .isTrue();
+        assertThat(covered).allMatch(Watcher::isCovered);
+      }
+      client = new ClientSession(replica, ALICE + replica.index());
+      watched = history.watched();
+      watchers.forEach(Watcher::open);
+    }
+
+    void run(int steps) throws IOException {
+      addWatcher();
+      for (int i = 0; i < steps; i++) {
         Watcher any = watchers.get(random.nextInt(watchers.size()));
-        switch (random.nextInt(10)) {
-          case 0 -> watchers.add(new Watcher());
-          case 1, 2 -> {
-            watched.dispatch(0, () -> NO_LIMIT);
-            any.read(1 + random.nextInt(20_000));
+        switch (random.nextInt(12)) {
+          case 0 -> addWatcher();
+          case 1, 2, 3 -> any.read(1 + random.nextInt(maxBytes == NO_LIMIT ? 20_000 : 20));
+          case 4 -> any.reconnect();
+          case 5 -> {
+            if (watchers.size() > 2) {
+              any.close();
+              watchers.remove(any);
+            }
           }
-          case 3 -> {
-            watched.dispatch(0, () -> NO_LIMIT);
-            any.suspend();
+          case 6 -> seal();
+          case 7 -> {
+            if (random.nextInt(4) == 0) {
+              restart(random.nextInt(3) > 0);
+            }
           }
-          case 4, 5 -> seal();
           default -> write();
         }
       }
-      watched.dispatch(0, () -> NO_LIMIT);
-      watchers.forEach(Watcher::check);
-      watchers.forEach(watcher -> watched.close(watcher.cursor, 0, random.nextBoolean()));
+      watchers.forEach(watcher -> watcher.read(Integer.MAX_VALUE));
+      watchers.forEach(Watcher::close);
       watched.expire(1);
       assertThat(watched.bytes()).isZero();
       assertThat(watched.isActive()).isFalse();
@@ -172,7 +252,7 @@ class WatchModelTest {
 
     private void write() {
       String prefix = List.of("a/", "b/", "c/").get(random.nextInt(3));
-      switch (random.nextInt(12)) {
+      switch (random.nextInt(maxBytes == NO_LIMIT ? 0 : 3, 12)) {
         case 0 -> {
           IntStream.range(0, 9).forEach(i -> send(putAll(prefix + i + "/", 1_000, 1)));
           compare();

@@ -11,7 +11,6 @@ import io.ratiskv.statemachine.core.disk.DiskReplica;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import java.io.IOException;
-import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -59,7 +58,7 @@ class WatchedRangesTest {
 
     assertThat(slow.isLost()).isTrue();
     assertThat(drain(quick)).isEqualTo(1);
-    assertThat(watched.bytes()).isLessThan(3 * WatchedRanges.RESENDABLE_BYTES);
+    assertThat(watched.bytes()).isLessThan(3 << 20);
   }
 
   @Test
@@ -101,33 +100,17 @@ class WatchedRangesTest {
   }
 
   @Test
-  void aWatchKeepsOldChangesForAsLongAsItGoesOnTakingThem() {
-    WatchCursor cursor = open("a");
-    client.send(put("a1", ""), put("a2", ""), put("a3", ""));
-    watched.dispatch(0, () -> NO_LIMIT);
+  void anOpenWatchKeepsItsChangesHoweverLongItWaitsAndWhateverOtherWatchesDo() {
+    WatchCursor slow = open("a");
+    client.send(put("a1", ""), put("a2", ""));
+    for (int i = 0; i < 5_000; i++) {
+      WatchCursor other = open(i % 10 == 0 ? "a" : "b" + i);
+      watched.dispatch(i, () -> NO_LIMIT);
+      watched.close(other, i, false);
+    }
+    watched.expire(NO_LIMIT);
 
-    cursor.advance();
-    watched.expire(1);
-    assertThat(cursor.isLost()).isFalse();
-    watched.expire(2);
-
-    assertThat(cursor.isLost()).isTrue();
-  }
-
-  @Test
-  void aWatchLosesItsPositionOnlyIfItsOwnChangeHasWaitedTooLong() {
-    WatchCursor idle = open("a");
-    WatchCursor slow = open("b");
-    client.send(put("b", "1"));
-    watched.dispatch(100, () -> NO_LIMIT);
-
-    watched.expire(100);
-    assertThat(slow.isLost()).isFalse();
-    watched.expire(101);
-
-    assertThat(slow.isLost()).isTrue();
-    assertThat(idle.isLost()).isFalse();
-    assertThat(watched.bytes()).isZero();
+    assertThat(drain(slow)).isEqualTo(2);
   }
 
   @Test
@@ -146,49 +129,51 @@ class WatchedRangesTest {
   }
 
   @Test
-  void aClosedWatchKeepsOnlyTheLatestChangesOfItsRange() {
+  void aClosedWatchKeepsNothing() {
     WatchCursor cursor = open("a");
+    client.send(put("a", LARGE));
     watched.dispatch(0, () -> NO_LIMIT);
+
     watched.close(cursor, 0, false);
-    IntStream.range(0, 10).forEach(i -> client.send(put("a" + i, LARGE)));
-    IntStream.range(0, 5).forEach(i -> client.send(put("b", LARGE)));
+    client.send(put("a", LARGE));
     watched.dispatch(0, () -> NO_LIMIT);
 
-    WatchCursor reopened = watched.open(prefix("a"), true, 8, NO_LIMIT, () -> {});
-    watched.dispatch(0, () -> NO_LIMIT);
+    assertThat(watched.bytes()).isZero();
+  }
 
-    assertThat(drain(reopened)).isEqualTo(2);
-    assertThat(watched.bytes()).isLessThan(WatchedRanges.RESENDABLE_BYTES + (1 << 20));
+  /** Suspends an unpaced watch at time 100, with one large change in flight. */
+  private void suspend(String prefix) {
+    WatchCursor cursor = open(prefix);
+    cursor.setUnpaced();
+    client.send(put(prefix, LARGE));
+    watched.dispatch(0, () -> NO_LIMIT);
+    drain(cursor);
+    watched.expire(0);
+    watched.close(cursor, 100, true);
   }
 
   @Test
-  void manySentChangesAreSoonDiscardedUnlessAWatchIsSuspended() {
-    List<WatchCursor> cursors = IntStream.range(0, 18).mapToObj(i -> open(i + "/")).toList();
-    IntStream.range(0, 18).forEach(i -> client.send(put(i + "/", LARGE)));
-    watched.dispatch(0, () -> NO_LIMIT);
-    cursors.forEach(WatchedRangesTest::drain);
-    watched.close(cursors.get(0), 0, true);
+  void theChangesOfASuspendedWatchAreKeptForALimitedTime() {
+    suspend("a");
+    watched.expire(100);
+    assertThat(watched.bytes()).isGreaterThan(LARGE.length());
 
-    watched.expire(0);
-    watched.expire(0);
-    assertThat(watched.bytes()).isGreaterThan(WatchedRanges.RELAXED_BYTES);
-    watched.expire(0);
+    watched.expire(101);
 
-    assertThat(watched.bytes()).isBetween(1L << 20, 2L << 20);
+    assertThat(watched.bytes()).isZero();
+    assertThat(watched.isActive()).isFalse();
   }
 
   @Test
-  void theNumberOfClosedWatchesThatKeepTheirPositionIsBounded() {
-    WatchCursor first = open("a");
-    watched.dispatch(0, () -> NO_LIMIT);
-    watched.close(first, 0, true);
-    for (int i = 0; i < WatchedRanges.MAX_CLOSED_CURSORS; i++) {
-      assertThat(first.isLost()).isFalse();
-      WatchCursor next = open("b" + i);
-      watched.dispatch(0, () -> NO_LIMIT);
-      watched.close(next, 0, false);
-    }
-    assertThat(first.isLost()).isTrue();
+  void theChangesOfASuspendedWatchGiveWayToAnOpenOne() {
+    suspend("a");
+    WatchCursor open = open("b");
+    client.send(put("b1", LARGE));
+    client.send(put("b2", LARGE));
+
+    watched.dispatch(100, () -> 3 << 20);
+
+    assertThat(drain(open)).isEqualTo(2);
   }
 
   @Test
