@@ -5,6 +5,7 @@ import io.ratiskv.client.Change;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.RefusedException;
+import io.ratiskv.internal.MustStartInTime;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Watches the changes to a queue, so that an idle worker attempts a claim only while a job is
  * unclaimed. Thread-safe.
  */
-final class FreeJobs implements BackgroundWatchListener {
+final class FreeJobs implements BackgroundWatchListener, MustStartInTime {
   private static final int MAX_TRACKED = 1_000;
 
   private final JobKeys keys;

@@ -8,6 +8,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.TransactionResult;
 import io.ratiskv.client.Watch;
+import io.ratiskv.internal.MustStartInTime;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -162,7 +163,7 @@ final class LocalWaiters {
   }
 
   /** Dispatches the events of one watch to the affected waiters. */
-  private final class Changes implements BackgroundWatchListener {
+  private final class Changes implements BackgroundWatchListener, MustStartInTime {
     private final long afterVersion;
     private final Watch watch;
 

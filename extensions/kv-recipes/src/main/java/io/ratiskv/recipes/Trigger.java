@@ -7,6 +7,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Watch;
+import io.ratiskv.internal.MustStartInTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +36,7 @@ final class Trigger implements AutoCloseable {
     watch.close();
   }
 
-  private final class Listener implements BackgroundWatchListener {
+  private final class Listener implements BackgroundWatchListener, MustStartInTime {
     private final String key;
 
     Listener(String key) {
