@@ -262,7 +262,7 @@ public final class KvMember implements AutoCloseable {
      */
     public Builder engine(String name) {
       StorageConfig.Engine engine = StorageConfig.Engine.parse(name.strip());
-      storage = new StorageConfig(engine, storage.diskCacheBytes());
+      storage = new StorageConfig(engine, storage.diskCacheBytes(), storage.watchHistoryBytes());
       return this;
     }
 
@@ -272,7 +272,18 @@ public final class KvMember implements AutoCloseable {
      * @throws IllegalArgumentException if it is below 1 MiB
      */
     public Builder diskCache(long bytes) {
-      storage = new StorageConfig(storage.engine(), bytes);
+      storage = new StorageConfig(storage.engine(), bytes, storage.watchHistoryBytes());
+      return this;
+    }
+
+    /**
+     * Sets the size of the change history from which watches resume. It may take at most a quarter
+     * of the heap. Default: 4 MiB.
+     *
+     * @throws IllegalArgumentException if it is below 4 MiB
+     */
+    public Builder watchHistory(long bytes) {
+      storage = new StorageConfig(storage.engine(), storage.diskCacheBytes(), bytes);
       return this;
     }
 

@@ -320,6 +320,8 @@ class KvMemberTest {
 
     assertThatThrownBy(() -> settings.engine("disk"))
         .hasMessage("engine must be memory or rocksdb, got 'disk'");
+    assertThatThrownBy(() -> settings.watchHistory(1024))
+        .hasMessage("watch-history must be at least 4MiB, got 1024 bytes");
     assertThatThrownBy(() -> settings.diskCache(1024))
         .hasMessage("disk-cache must be at least 1MiB, got 1024 bytes");
   }

@@ -45,6 +45,9 @@ class KvMemberAutoConfiguration {
       if (member.maxData() != null) {
         settings.maxData(member.maxData().toBytes());
       }
+      if (member.watchHistory() != null) {
+        settings.watchHistory(member.watchHistory().toBytes());
+      }
       if (member.diskCache() != null) {
         settings.diskCache(member.diskCache().toBytes());
       }

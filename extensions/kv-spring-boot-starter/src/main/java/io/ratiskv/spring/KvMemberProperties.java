@@ -18,6 +18,7 @@ import org.springframework.util.unit.DataSize;
  * @param engine Storage engine: "memory", or "rocksdb", which keeps the data on disk and needs the
  *     dependency io.ratiskv:kv-rocksdb.
  * @param diskCache Size of the rocksdb engine's cache, outside the heap. The default is 256MB.
+ * @param watchHistory Size of the change history from which watches resume. The default is 4MB.
  * @param insecurePlainText Whether members on different machines may communicate without TLS.
  * @param autoRejoin Whether the member rejoins automatically if its data is lost or corrupt.
  * @param http Address for the status page, as HOST:PORT. By default there is none.
@@ -30,6 +31,7 @@ record KvMemberProperties(
     @Nullable DataSize maxData,
     @DefaultValue("memory") String engine,
     @Nullable DataSize diskCache,
+    @Nullable DataSize watchHistory,
     boolean insecurePlainText,
     @DefaultValue("true") boolean autoRejoin,
     @Nullable String http) {}

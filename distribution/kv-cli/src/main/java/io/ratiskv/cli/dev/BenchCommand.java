@@ -59,7 +59,7 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--start",
       description =
           "Start servers on this machine, each in a separate process, and stop them afterwards."
-              + " --engine, --disk-cache and --max-data apply only to these servers.")
+              + " --engine, --disk-cache, --watch-history and --max-data apply only to these servers.")
   private boolean start;
 
   @Option(

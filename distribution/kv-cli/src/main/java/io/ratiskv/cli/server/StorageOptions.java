@@ -33,6 +33,16 @@ public final class StorageOptions {
   long diskCache = StorageConfig.DEFAULT.diskCacheBytes();
 
   @Option(
+      names = "--watch-history",
+      paramLabel = "SIZE",
+      defaultValue = "4MiB",
+      converter = SizeConverter.class,
+      description =
+          "Size of the change history from which watches resume, from 4MiB to a quarter of the"
+              + " heap. A change counts as its key, both values and 512 bytes. Default: ${DEFAULT-VALUE}.")
+  long watchHistory = StorageConfig.DEFAULT.watchHistoryBytes();
+
+  @Option(
       names = "--max-data",
       paramLabel = "SIZE",
       converter = SizeConverter.class,
@@ -63,7 +73,7 @@ public final class StorageOptions {
    */
   public StorageConfig config() {
     try {
-      return new StorageConfig(StorageConfig.Engine.parse(engine), diskCache);
+      return new StorageConfig(StorageConfig.Engine.parse(engine), diskCache, watchHistory);
     } catch (IllegalArgumentException e) {
       throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()), e);
     }
@@ -74,5 +84,10 @@ public final class StorageOptions {
     ServerOptions.add(words, "--engine", config.engine(), StorageConfig.DEFAULT.engine());
     ServerOptions.add(
         words, "--disk-cache", config.diskCacheBytes(), StorageConfig.DEFAULT.diskCacheBytes());
+    ServerOptions.add(
+        words,
+        "--watch-history",
+        config.watchHistoryBytes(),
+        StorageConfig.DEFAULT.watchHistoryBytes());
   }
 }
