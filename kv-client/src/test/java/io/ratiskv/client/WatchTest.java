@@ -11,6 +11,7 @@ import io.ratiskv.client.ScriptedTransport.ServerEnd;
 import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.stream.WatchCall;
+import io.ratiskv.internal.MustStartInTime;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.WatchReply;
@@ -264,6 +265,16 @@ class WatchTest {
     assertThat(retry.getAfterVersion()).isEqualTo(5);
   }
 
+  @Test
+  void aWriteDoesNotWaitForAWatchWhoseCallerWaitsForItsStart() {
+    class EventStream extends Recorder implements MustStartInTime {}
+    client.watchChanges(RANGE, "", new EventStream());
+    var unused = client.async().put("a1", "of another user");
+    transport.leader().open(9);
+
+    assertThat(Messages.values(transport.leader().takeBatch())).containsExactly("of another user");
+  }
+
   @Slow
   @Test
   void aWatchThatHoldsBackAWriteForTooLongFails() {
@@ -484,7 +495,7 @@ class WatchTest {
   }
 
   /** A listener that records each callback. */
-  private static final class Recorder implements WatchListener {
+  private static class Recorder implements WatchListener {
     private final List<String> calls = new CopyOnWriteArrayList<>();
     private volatile Runnable onChange = () -> {};
     private volatile KvException end;

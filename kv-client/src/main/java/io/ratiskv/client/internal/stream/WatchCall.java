@@ -48,7 +48,7 @@ public final class WatchCall extends StreamCall<WatchReply> {
    * Creates a watch that has not started yet.
    *
    * @param timeoutNanos the timeout for the first reply
-   * @param mustStartInTime whether that timeout ends the watch; otherwise it is only logged
+   * @param mustStartInTime whether that timeout ends the watch; otherwise it is only logged. Writes do not wait for such a watch
    * @param onStart runs without the lock when {@link #isStarting} has turned false
    */
   public WatchCall(
@@ -62,10 +62,10 @@ public final class WatchCall extends StreamCall<WatchReply> {
     this.next = request;
     this.mustStartInTime = mustStartInTime;
     this.onStart = onStart;
-    this.isStarting = request.getStart() == WatchRequest.Start.NEXT_CHANGE;
+    this.isStarting = !mustStartInTime && request.getStart() == WatchRequest.Start.NEXT_CHANGE;
   }
 
-  /** Returns whether the watch could miss a write that is sent now. Takes no lock. */
+  /** Returns whether writes must wait, because the watch could miss them. Takes no lock. */
   public boolean isStarting() {
     return isStarting;
   }
