@@ -43,13 +43,14 @@ final class HistoryFile {
       return;
     }
     try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+      // First, so that a file that exhausts a smaller heap does not fail every start.
+      delete();
       if (!HistoryFormat.read(in, state.clusterEpoch(), state.history())) {
         LOG.info("{} belongs to another state, so {}", file, COST);
       }
     } catch (IOException e) {
       LOG.warn("Could not read {}, so {}: {}", file, COST, e.toString());
     }
-    delete();
   }
 
   private void delete() {

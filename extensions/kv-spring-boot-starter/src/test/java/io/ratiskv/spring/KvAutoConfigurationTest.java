@@ -238,6 +238,9 @@ class KvAutoConfigurationTest {
     member
         .withPropertyValues("ratiskv.member.disk-cache=1KB")
         .run(context -> assertThat(context).getFailure().hasMessageContaining("disk-cache must"));
+    member
+        .withPropertyValues("ratiskv.member.watch-history=1TB")
+        .run(context -> assertThat(context).getFailure().hasStackTraceContaining("watch-history is 1099511627776 bytes, the limit is"));
   }
 
   @Test

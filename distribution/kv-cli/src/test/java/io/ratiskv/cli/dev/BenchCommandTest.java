@@ -32,6 +32,7 @@ class BenchCommandTest {
         "--start --server-count 0 | --server-count must be between 1 and 9, got 0",
         "--start --server-count 1 --slow-follower | --slow-follower requires at least two servers",
         "--start --engine disk | engine must be memory or rocksdb, got 'disk'",
+        "--start --watch-history 1KiB | watch-history must be at least 4MiB, got 1024 bytes",
         "--start --disk-cache 1KiB | disk-cache must be at least 1MiB, got 1024 bytes",
         "--start --max-data 0 | max-data must be at least 1, got 0",
         "--time 0s | '0s' is not a positive duration",
