@@ -64,6 +64,9 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   /** Whether the last reply ended inside an operation. */
   private boolean isInOperation;
 
+  /** Whether the client has closed the watch, and not merely lost its stream. */
+  private boolean isFinished;
+
   /** All the credit that the replies have used. */
   private long sentBytes;
 
@@ -166,9 +169,6 @@ final class Watch extends RangeCalls.Call<WatchReply> {
                   + watches.maxBytes(opened.history)
                   + " bytes"));
       return;
-    }
-    if (!isPaced) {
-      opened.cursor.setUnpaced();
     }
     if (opened.cursor.isResumed()) {
       closeView();
@@ -377,6 +377,13 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     return reply.build();
   }
 
+  /** Ends a paced watch at its client's request. */
+  void finish() {
+    isFinished = true;
+    end();
+    out.onCompleted();
+  }
+
   @Override
   void end() {
     pages = null;
@@ -388,9 +395,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   }
 
   private void close(Source opened) {
-    opened
-        .history
-        .watched()
-        .close(opened.cursor, System.nanoTime(), !isPaced && sentBytes > SUSPENDABLE_BYTES);
+    boolean isSuspended = !isFinished && sentBytes > (isPaced ? 0 : SUSPENDABLE_BYTES);
+    opened.history.watched().close(opened.cursor, System.nanoTime(), isSuspended);
   }
 }

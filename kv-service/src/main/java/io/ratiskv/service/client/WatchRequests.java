@@ -3,13 +3,12 @@ package io.ratiskv.service.client;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import java.util.function.Consumer;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the requests of a paced watch: the first starts it, and the others grant credit. Called
+ * Receives the requests of a paced watch: the first starts it, the others grant credit, and their end closes it. Called
  * by one thread at a time, on a gRPC event loop.
  */
 final class WatchRequests implements StreamObserver<WatchRequest> {
@@ -49,12 +48,11 @@ final class WatchRequests implements StreamObserver<WatchRequest> {
     later(Watch::end);
   }
 
-  /** A watch whose client sends nothing more goes on with the credit that it has. */
   @Override
   public void onCompleted() {
     if (watch == null) {
-      out.onError(
-          Status.INVALID_ARGUMENT.withDescription("a watch needs a request").asRuntimeException());
+      out.onCompleted();
     }
+    later(Watch::finish);
   }
 }

@@ -400,9 +400,26 @@ class WatchTest {
     awaitDispatch();
     assertThat(events(call)).containsExactly("4 b/0=large", "5 b/1=large");
 
-    call.cancel();
+    requests.onCompleted();
     awaitDispatch();
+    assertThat(call.completed()).isTrue();
     assertThat(raft.state().history().watched().isActive()).isFalse();
+  }
+
+  @Test
+  void aPacedWatchWhoseStreamBreaksResumesBeyondTheHistory() throws Exception {
+    keepChangesIndefinitely();
+    FakeCall<WatchReply> broken = new FakeCall<>();
+    beginPaced(broken, 1_000);
+    flood("b/");
+    awaitDispatch();
+    broken.cancel();
+    awaitDispatch();
+
+    FakeCall<WatchReply> resumed = call(changesAfter(3));
+    raft.nextLeadershipCheck().accept(0);
+
+    await().until(() -> events(resumed).size() == 6);
   }
 
   @Test

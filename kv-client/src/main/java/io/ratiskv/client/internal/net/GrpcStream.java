@@ -149,16 +149,24 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
 
   @Override
   public void cancel() {
-    execute(
-        () -> {
-          ConnectQueue connects = waitingIn;
-          if (connects != null) {
-            connects.remove(attempt);
-          } else if (call != null) {
-            call.cancel("cancelled by the client", null);
-          }
-          end(link.received() != receivedBefore);
-        });
+    execute(() -> stop(false));
+  }
+
+  @Override
+  public void finish() {
+    execute(() -> stop(isDuplex()));
+  }
+
+  private void stop(boolean halfCloses) {
+    ConnectQueue connects = waitingIn;
+    if (connects != null) {
+      connects.remove(attempt);
+    } else if (call != null && halfCloses) {
+      call.halfClose();
+    } else if (call != null) {
+      call.cancel("cancelled by the client", null);
+    }
+    end(link.received() != receivedBefore);
   }
 
   @Override

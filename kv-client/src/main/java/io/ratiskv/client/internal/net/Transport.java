@@ -67,6 +67,11 @@ public interface Transport extends AutoCloseable {
     /** Cancels the stream; allowed at any time. The listener must ignore any later calls. */
     void cancel();
 
+    /** Like {@link #cancel}, but tells the server of a watch that it will not be resumed. */
+    default void finish() {
+      cancel();
+    }
+
     /**
      * Cancels the stream because its server is unusable. Later streams do not use its connection,
      * so a load balancer can choose another server.

@@ -335,8 +335,8 @@ public abstract class StreamCall<A extends MessageLite> {
       if (over || (last != null && attempt != last)) {
         return;
       }
-      if (attempt != null) {
-        attempt.cancel();
+      if (attempt != null && attempt.stream != null) {
+        attempt.stream.finish();
       }
       finish();
       failure = why;

@@ -23,8 +23,7 @@ final class RangeHistory {
   private static final int LAG_OVERHEAD_BYTES = 64;
 
   /**
-   * How much is kept of what was sent to an unpaced watch, measured like a lag. Its client discards
-   * what is in flight when it suspends the watch.
+   * How much is kept of what was sent, measured like a lag. It may be in flight when a stream ends.
    */
   static final long IN_FLIGHT_BYTES = 8 << 20;
 
@@ -70,7 +69,7 @@ final class RangeHistory {
   /** The open cursors that have not lost their position. */
   final Set<WatchCursor> cursors = new LinkedHashSet<>();
 
-  /** Whether a client has suspended an unpaced watch of this range, and may resume it. */
+  /** Whether a watch of this range has lost its stream without being closed. */
   boolean isSuspended;
 
   /** When that last happened. */
@@ -186,17 +185,12 @@ final class RangeHistory {
   }
 
   /**
-   * Discards the operations that all cursors have taken, except those that the client of an unpaced
-   * watch may request again.
+   * Discards the operations that all cursors have taken, except those that a client may request again.
    */
   void trim(long maxLag) {
     long slowest = slowest();
-    if (isSuspended || cursors.stream().anyMatch(cursor -> !cursor.isPaced)) {
-      long kept = IN_FLIGHT_BYTES + (isSuspended ? maxLag : lag(slowest));
-      discardBefore(Math.min(slowest, search(item -> lagEnd - item.lagOffset <= kept)));
-    } else {
-      discardBefore(slowest);
-    }
+    long kept = IN_FLIGHT_BYTES + (isSuspended ? maxLag : lag(slowest));
+    discardBefore(Math.min(slowest, search(item -> lagEnd - item.lagOffset <= kept)));
   }
 
   /** Discards the operations that all cursors have taken, and that arrived before a time. */

@@ -35,7 +35,6 @@ public final class WatchCursor {
   long next;
 
   boolean isResumed;
-  boolean isPaced = true;
 
   WatchCursor(
       RangeHistory.Key key,
@@ -58,14 +57,6 @@ public final class WatchCursor {
    */
   public boolean isResumed() {
     return isResumed;
-  }
-
-  /**
-   * Marks a watch without flow control. Its client may suspend it, by closing its stream, and later
-   * request changes again that the cursor has passed.
-   */
-  public void setUnpaced() {
-    isPaced = false;
   }
 
   /** Returns whether changes were discarded before the cursor had taken them. */

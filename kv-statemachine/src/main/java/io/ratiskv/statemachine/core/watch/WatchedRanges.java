@@ -21,8 +21,7 @@ import java.util.function.Predicate;
  * slowest of the range that holds the most when the heap limit is reached, or if {@code OldBases}
  * revokes a value that it needs.
  *
- * <p>A closed watch keeps nothing. Only for clients before 0.6.0, which suspend a watch by closing
- * its stream, a range also keeps sent changes, while no open watch needs the memory.
+ * <p>A closed watch keeps nothing. One whose stream ends otherwise is <em>suspended</em>: its range keeps the changes for a while, as long as no open watch needs the memory.
  *
  * <p>One thread calls all methods but {@link #open}. Times are nanoseconds of its monotonic clock.
  */
@@ -36,6 +35,16 @@ public final class WatchedRanges {
    */
   private static final long MAX_LAG_BYTES = 64 << 20;
 
+  /** While all ranges use more heap, sent changes are kept for only {@link #BRIEF_NANOS}. */
+  private static final long RELAXED_BYTES = 16 << 20;
+
+  private static final long BRIEF_NANOS = 3_000_000_000L;
+
+  /** The limit on suspended ranges, except those of a size that the heap limit bounds. */
+  private static final int MAX_SUSPENDED = 4096;
+
+  private static final long SMALL_RANGE_BYTES = 64 << 10;
+
   private final ChangeHistory history;
   private final ChangeInbox inbox;
   private final Map<RangeHistory.Key, RangeHistory> ranges = new HashMap<>();
@@ -48,6 +57,10 @@ public final class WatchedRanges {
 
   private long version;
   private long position;
+  private long dispatchedNanos;
+
+  /** At least the number of suspended ranges; exact after {@link #expire}. */
+  private int suspended;
 
   WatchedRanges(ChangeHistory history, ChangeInbox inbox) {
     this.history = history;
@@ -89,6 +102,7 @@ public final class WatchedRanges {
     bases.addAll(news.bases);
     version = news.version;
     position = news.end;
+    dispatchedNanos = now;
     if (news.hasGap) {
       loseAll();
       woken.addAll(news.cursors);
@@ -166,7 +180,7 @@ public final class WatchedRanges {
   }
 
   /**
-   * Enforces the heap limit: discards sent changes first, and then the largest backlogs. An
+   * Enforces the heap limit: discards sent changes first, then what is kept for suspended watches, and then the largest backlogs. An
    * operation that is half sorted stays whole, because no cursor has passed any of it, and a range
    * without cursors is removed altogether.
    */
@@ -177,13 +191,14 @@ public final class WatchedRanges {
     ranges.values().forEach(range -> range.trim(maxLag()));
     // Leave a margin, so that the next change does not repeat this work.
     long target = maxBytes - maxBytes / 16;
-    PriorityQueue<RangeHistory> largest =
-        new PriorityQueue<>(Comparator.comparingLong(RangeHistory::bytes).reversed());
-    largest.addAll(ranges.values());
-    while (usage.bytes > target && !largest.isEmpty()) {
-      discardSent(largest.remove());
+    Comparator<RangeHistory> bySize = Comparator.comparingLong(RangeHistory::bytes).reversed();
+    PriorityQueue<RangeHistory> spare =
+        new PriorityQueue<>(Comparator.comparing((RangeHistory range) -> range.isSuspended).thenComparing(bySize));
+    spare.addAll(ranges.values());
+    while (usage.bytes > target && !spare.isEmpty()) {
+      discardSent(spare.remove());
     }
-    largest.clear();
+    PriorityQueue<RangeHistory> largest = new PriorityQueue<>(bySize);
     largest.addAll(ranges.values());
     while (usage.bytes > target && !largest.isEmpty()) {
       RangeHistory range = largest.remove();
@@ -259,7 +274,8 @@ public final class WatchedRanges {
     cursor.listener = () -> {};
     RangeHistory range = cursor.range;
     if (range != null) {
-      if (isSuspended) {
+      if (isSuspended && (suspended < MAX_SUSPENDED || range.bytes() > SMALL_RANGE_BYTES)) {
+        suspended += range.isSuspended ? 0 : 1;
         range.isSuspended = true;
         range.suspendedNanos = now;
       }
@@ -268,15 +284,20 @@ public final class WatchedRanges {
   }
 
   /**
-   * Frees what the open watches no longer need, and what was kept for unpaced watches since before
+   * Frees what the open watches no longer need, and what was kept for suspended watches since before
    * a time. It must be called every second or two.
    */
   public void expire(long before) {
+    long sentBefore = usage.bytes > RELAXED_BYTES ? dispatchedNanos - BRIEF_NANOS : before;
+    suspended = 0;
     for (RangeHistory range : List.copyOf(ranges.values())) {
       range.isSuspended &= range.suspendedNanos - before >= 0;
       range.trim(maxLag());
-      if (!range.isSuspended) {
-        range.trimOlderThan(before);
+      if (range.isSuspended) {
+        suspended++;
+      } else if (range.slowest() == range.end()) {
+        // With a backlog, even old changes may have been sent only just now.
+        range.trimOlderThan(sentBefore);
       }
       removeIfUnused(range);
     }

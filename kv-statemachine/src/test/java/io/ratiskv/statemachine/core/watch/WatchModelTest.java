@@ -104,7 +104,6 @@ class WatchModelTest {
     private final class Watcher {
       final KeyRange range = RANGES.get(random.nextInt(RANGES.size()));
       final boolean withPrevious = random.nextBoolean();
-      final boolean isPaced = random.nextBoolean();
 
       /** The changes of an operation that has not arrived completely. */
       final List<Event> partial = new ArrayList<>();
@@ -119,9 +118,6 @@ class WatchModelTest {
         boolean isCovered = isCovered();
         partial.clear();
         cursor = watched.open(range, withPrevious, known, NO_LIMIT, () -> {});
-        if (!isPaced) {
-          cursor.setUnpaced();
-        }
         long opened = replica.state().version();
         if (random.nextInt(4) == 0) {
           write();
@@ -174,16 +170,16 @@ class WatchModelTest {
         if (cursor.peek() != null) {
           cursor.advance();
         }
-        close();
+        watched.close(cursor, 0, true);
         write();
         dispatch();
-        assertThat(open() || isPaced || maxBytes < NO_LIMIT)
+        assertThat(open() || maxBytes < NO_LIMIT)
             .as("a suspended watch resumes")
             .isTrue();
       }
 
       void close() {
-        watched.close(cursor, 0, !isPaced);
+        watched.close(cursor, 0, random.nextBoolean());
       }
     }
 

@@ -58,7 +58,7 @@ class WatchedRangesTest {
 
     assertThat(slow.isLost()).isTrue();
     assertThat(drain(quick)).isEqualTo(1);
-    assertThat(watched.bytes()).isLessThan(3 << 20);
+    assertThat(watched.bytes()).isLessThan(3 * RangeHistory.IN_FLIGHT_BYTES);
   }
 
   @Test
@@ -141,10 +141,9 @@ class WatchedRangesTest {
     assertThat(watched.bytes()).isZero();
   }
 
-  /** Suspends an unpaced watch at time 100, with one large change in flight. */
+  /** Suspends a watch at time 100, with one large change in flight. */
   private void suspend(String prefix) {
     WatchCursor cursor = open(prefix);
-    cursor.setUnpaced();
     client.send(put(prefix, LARGE));
     watched.dispatch(0, () -> NO_LIMIT);
     drain(cursor);
@@ -174,6 +173,52 @@ class WatchedRangesTest {
     watched.dispatch(100, () -> 3 << 20);
 
     assertThat(drain(open)).isEqualTo(2);
+  }
+
+  @Test
+  void sentChangesGiveWayToThoseOfASuspendedWatch() {
+    suspend("a");
+    client.send(put("a2", LARGE));
+    WatchCursor quick = open("b");
+    for (int i = 0; i < 8; i++) {
+      client.send(put("b" + i, LARGE));
+      watched.dispatch(100, () -> 4 << 20);
+      drain(quick);
+    }
+
+    WatchCursor resumed = watched.open(prefix("a"), true, 0, NO_LIMIT, () -> {});
+    watched.dispatch(100, () -> 4 << 20);
+
+    assertThat(drain(resumed)).isEqualTo(2);
+  }
+
+  @Test
+  void manySentChangesAreSoonDiscardedUnlessAWatchIsSuspended() {
+    suspend("a");
+    for (int i = 0; i < 17; i++) {
+      WatchCursor cursor = open(i + "/");
+      client.send(put(i + "/", LARGE));
+      watched.dispatch(0, () -> NO_LIMIT);
+      drain(cursor);
+    }
+
+    watched.dispatch(4_000_000_000L, () -> NO_LIMIT);
+    watched.expire(0);
+
+    assertThat(watched.bytes()).isBetween(1L << 20, 2L << 20);
+  }
+
+  @Test
+  void theNumberOfSmallSuspendedRangesIsBounded() {
+    for (int i = 0; i <= 4096; i++) {
+      WatchCursor cursor = open(i + "/");
+      watched.dispatch(0, () -> NO_LIMIT);
+      watched.close(cursor, 0, true);
+    }
+    client.send(put("4096/", LARGE));
+    suspend("a");
+
+    assertThat(watched.bytes()).isBetween(1L << 20, 2L << 20);
   }
 
   @Test
