@@ -34,13 +34,7 @@ public final class WatchCursor {
   /** The index in {@link #range} of the next change. */
   long next;
 
-  /** When the watch was closed, in nanoseconds. */
-  long closedNanos;
-
   boolean isResumed;
-
-  /** Whether the watch has taken a change since the last {@link WatchedRanges#expire}. */
-  boolean hasAdvanced;
 
   WatchCursor(
       RangeHistory.Key key,
@@ -78,6 +72,5 @@ public final class WatchCursor {
   /** Moves past the change that {@link #peek} returned. */
   public void advance() {
     next++;
-    hasAdvanced = true;
   }
 }
