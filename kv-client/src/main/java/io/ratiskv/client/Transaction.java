@@ -259,6 +259,15 @@ public final class Transaction {
     return this;
   }
 
+  /**
+   * Returns whether an operation that is added now could be skipped although the transaction
+   * applies, because it would follow {@link #otherwise} or a selection.
+   */
+  public boolean hasBranched() {
+    return otherwise
+        || parts.getThenList().stream().anyMatch(each -> each.getKind() == Operation.Kind.SELECT);
+  }
+
   private Transaction add(Operation operation) {
     if (otherwise) {
       parts.addOtherwise(operation);

@@ -36,7 +36,7 @@ public final class KvTypedQueue<T> {
     var unused = kv.commit(add(new Transaction(), job, delay));
   }
 
-  /** Adds a job to a transaction, so that it is queued if and only if the transaction applies. */
+  /** Adds a job to a transaction; see {@link KvWorkQueue#add(Transaction, String)}. */
   public Transaction add(Transaction to, T job) {
     return add(to, job, Duration.ZERO);
   }

@@ -117,7 +117,11 @@ public final class KvWorkQueue {
     var unused = kv.commit(add(new Transaction(), text, delay));
   }
 
-  /** Adds a job to a transaction, so that it is queued if and only if the transaction applies. */
+  /**
+   * Adds a job to a transaction, so that it is queued if and only if the transaction applies.
+   *
+   * @throws IllegalStateException after {@link Transaction#otherwise} or a selection
+   */
   public Transaction add(Transaction to, String text) {
     return add(to, text, Duration.ZERO);
   }
@@ -128,6 +132,9 @@ public final class KvWorkQueue {
   }
 
   Transaction addBytes(Transaction to, byte[] payload, Duration delay) {
+    if (to.hasBranched()) {
+      throw new IllegalStateException("a job must be added before otherwise() and select()");
+    }
     return keys.add(to, payload, delay, 0);
   }
 
@@ -252,12 +259,15 @@ public final class KvWorkQueue {
     /**
      * Atomically removes the job from the queue and applies its effects.
      *
-     * @param effects must not use {@link Transaction#otherwise} or a selection; this method adds to
-     *     it
+     * @param effects this method adds to it
      * @return false if another worker may have the job, or a condition of {@code effects} failed
      * @throws KvException if the cluster is unavailable or rejects the request; see its outcome
+     * @throws IllegalStateException if the effects use {@link Transaction#otherwise} or a selection
      */
     public boolean finish(Transaction effects) {
+      if (effects.hasBranched()) {
+        throw new IllegalStateException("a job's effects must not use otherwise() or select()");
+      }
       boolean applied = queue.kv.commit(claim.remove(effects)).applied();
       if (applied) {
         isFinished = true;

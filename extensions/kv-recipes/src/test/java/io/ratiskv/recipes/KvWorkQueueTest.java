@@ -1,9 +1,12 @@
 package io.ratiskv.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.ratiskv.client.Entry;
+import io.ratiskv.client.Codec;
 import io.ratiskv.client.If;
+import io.ratiskv.client.KeySelector;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
@@ -56,6 +59,24 @@ class KvWorkQueueTest {
     Transaction order = queue.add(new Transaction().when("no", If.exists()), "never");
     assertThat(kv.commit(order).applied()).isFalse();
     assertThat(queue.tryTake(Duration.ZERO)).isEmpty();
+  }
+
+  @Test
+  void aTransactionThatCouldSkipTheJobIsRejected(KvClient kv) throws Exception {
+    KvWorkQueue queue = new KvWorkQueue(kv, "branched", Duration.ofMinutes(1));
+    Transaction once = queue.add(new Transaction().when("order", If.absent()), "7");
+    once.put("order", "pears").otherwise().get("order");
+    assertThat(kv.commit(once).applied()).isTrue();
+
+    try (KvWorkQueue.Job job = queue.take()) {
+      for (Transaction to : List.of(once, new Transaction().select(KeySelector.prefix("no/")))) {
+        assertThatIllegalStateException().isThrownBy(() -> queue.add(to, "8"));
+        assertThatIllegalStateException().isThrownBy(() -> queue.typed(Codec.longs()).add(to, 8L));
+        assertThatIllegalStateException().isThrownBy(() -> job.finish(to));
+        var unused = kv.commit(to);
+      }
+      assertThat(queue.size()).isOne();
+    }
   }
 
   @Test
