@@ -27,6 +27,7 @@ import io.ratiskv.statemachine.core.decode.OperationDecoder;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.KeyWalk;
+import io.ratiskv.statemachine.core.map.RangeCheck;
 import io.ratiskv.statemachine.core.map.Value;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,13 +44,14 @@ final class ServedState {
   /** The number of entries per scan reply. */
   static final int PAGE = 100;
 
-  private final KvState state = KvState.empty(0, FeatureLevel.NEWEST);
+  private KvState state = KvState.empty(0, FeatureLevel.NEWEST);
   private long index;
   private long millis;
   private String forbidden = "";
   private long denied;
   private long fenced;
   private int renewals;
+  private boolean checksScans = true;
 
   synchronized List<ServerMessage> answer(ClientMessage message) {
     Command.Builder command = Command.newBuilder();
@@ -159,6 +161,11 @@ final class ServedState {
     }
 
     @Override
+    public boolean mayReadRange(ByteString from, ByteString end) {
+      return mayRead(from);
+    }
+
+    @Override
     public boolean mayWriteRange(ByteString from, ByteString end) {
       return mayRead(from);
     }
@@ -208,6 +215,12 @@ final class ServedState {
     KeyWalk walk = state.walk(range, request.getDescending());
     List<ScanReply> pages = new ArrayList<>();
     ScanReply.Builder page = ScanReply.newBuilder();
+    if (request.hasConditions() && checksScans) {
+      page.setVersion(state.version()).setEpoch(epoch());
+      if (!holds(request.getConditions())) {
+        return List.of(page.setConditionFailed(true).setDone(true).build());
+      }
+    }
     long count = 0;
     while ((count == 0 || count != request.getLimit()) && walk.next()) {
       count++;
@@ -224,6 +237,36 @@ final class ServedState {
     }
     pages.add(page.setCount(count).setDone(true).build());
     return pages;
+  }
+
+  private boolean holds(ByteString conditions) {
+    try (RangeCheck check =
+        new RangeCheck(
+            OperationDecoder.scanConditions(conditions), range -> state.walk(range, false))) {
+      check.advance(Integer.MAX_VALUE);
+      return !check.hasFailed();
+    } catch (MalformedException e) {
+      throw new AssertionError("the client sent garbage", e);
+    }
+  }
+
+  /** Ignores the conditions of scans, as servers before 0.6.0 do. */
+  synchronized void ignoreScanConditions() {
+    checksScans = false;
+  }
+
+  /** Starts again without data, in a new epoch whose versions repeat those of the old one. */
+  synchronized void reinitialize() {
+    state = KvState.empty(epoch() + 1, FeatureLevel.NEWEST);
+    index = 0;
+  }
+
+  synchronized long epoch() {
+    return state.clusterEpoch();
+  }
+
+  synchronized long entries() {
+    return index;
   }
 
   /** Denies all reads and writes of keys with this prefix. */

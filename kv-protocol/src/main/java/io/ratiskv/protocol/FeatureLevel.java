@@ -41,8 +41,11 @@ public final class FeatureLevel {
   /** The condition that a key has no lease. */
   public static final int LEASE_CONDITION = 5;
 
+  /** The condition that a range has not changed. */
+  public static final int RANGE_CONDITION = 6;
+
   /** The highest level that this release supports. */
-  public static final int NEWEST = KEEP_EXPIRY;
+  public static final int NEWEST = RANGE_CONDITION;
 
   private FeatureLevel() {}
 
@@ -70,6 +73,7 @@ public final class FeatureLevel {
 
   public static int of(Condition.Kind kind) {
     return switch (kind) {
+      case RANGE_UNCHANGED -> RANGE_CONDITION;
       case NOT_LEASED -> LEASE_CONDITION;
       case SELECTS_NONE -> SELECTORS;
       case AT_LEAST, AT_MOST -> NUMBER_CONDITIONS;

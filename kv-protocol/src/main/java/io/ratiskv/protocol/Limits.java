@@ -30,6 +30,9 @@ public final class Limits {
    */
   public static final int MAX_DELETED_KEYS = 10_000;
 
+  /** The maximum number of keys in all range conditions of a request. Part of feature level 6. */
+  public static final int MAX_CHECKED_KEYS = 10_000;
+
   /** The maximum number of keys that one selector examines. Part of feature level 4. */
   public static final int MAX_SELECTOR_KEYS = 10_000;
 

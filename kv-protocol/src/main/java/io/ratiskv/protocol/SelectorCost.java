@@ -12,7 +12,7 @@ import java.util.List;
  * advance, such transactions can share a batch, unlike those with a GET.
  */
 public final class SelectorCost {
-  /** Limits a batch to 128 selectors. */
+  /** Limits a batch to 128 selectors and range conditions. */
   private static final int MIN_BYTES = 512;
 
   private SelectorCost() {}
@@ -22,6 +22,7 @@ public final class SelectorCost {
     long bytes = Math.max(of(transaction.getThenList()), of(transaction.getOtherwiseList()));
     for (Condition condition : transaction.getWhenList()) {
       bytes += condition.getKind() == Condition.Kind.SELECTS_NONE ? MIN_BYTES : 0;
+      bytes += condition.getKind() == Condition.Kind.RANGE_UNCHANGED ? MIN_BYTES : 0;
     }
     return bytes;
   }

@@ -52,6 +52,7 @@ public final class WorkSteps {
     int steps = Math.max(ofBranch(parts.getThenList()), ofBranch(parts.getOtherwiseList()));
     for (Condition condition : parts.getWhenList()) {
       steps += condition.getKind() == Condition.Kind.SELECTS_NONE ? of(condition.getSelector()) : 0;
+      steps += condition.getKind() == Condition.Kind.RANGE_UNCHANGED ? 1 : 0;
     }
     return steps;
   }

@@ -44,7 +44,7 @@ final class ReferenceStore {
           cell.version() > 0 && cell.value().equals(condition.getValue().toStringUtf8());
       case AT_LEAST -> number(cell) >= condition.getNumber();
       case AT_MOST -> number(cell) <= condition.getNumber();
-      case SELECTS_NONE, NOT_LEASED, KIND_UNSPECIFIED, UNRECOGNIZED ->
+      case SELECTS_NONE, NOT_LEASED, RANGE_UNCHANGED, KIND_UNSPECIFIED, UNRECOGNIZED ->
           throw new IllegalArgumentException("" + condition);
     };
   }

@@ -1,6 +1,7 @@
 package io.ratiskv.service.client;
 
 import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.ratis.Raft;
@@ -122,6 +123,11 @@ final class Authorizer {
     }
 
     @Override
+    public boolean mayReadRange(ByteString from, ByteString end) {
+      return rules.allowsRange(principal, Action.READ, from, end);
+    }
+
+    @Override
     public boolean mayWriteRange(ByteString from, ByteString end) {
       return rules.allowsRange(principal, Action.WRITE, from, end);
     }
@@ -132,6 +138,13 @@ final class Authorizer {
     return rules.get().allowsRange(principal, Action.READ, scan.getFrom(), scan.getEnd())
         ? null
         : Refusals.of(Code.DENIED, principal + " is not permitted to read the whole range");
+  }
+
+  /** Returns a refusal unless the client may read all that the conditions of a scan test. */
+  Refusal.@Nullable Builder checkConditions(List<Condition> conditions) {
+    return conditions.stream().allMatch(new Access(rules.get(), principal)::mayTest)
+        ? null
+        : Refusals.of(Code.DENIED, principal + " is not permitted to read a range of a condition");
   }
 
   /** Returns the positions of the keys that the client may not read. */

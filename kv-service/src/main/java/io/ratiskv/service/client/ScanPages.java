@@ -1,14 +1,18 @@
 package io.ratiskv.service.client;
 
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Entry;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.FrozenValues;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.KeyWalk;
+import io.ratiskv.statemachine.core.map.RangeCheck;
 import io.ratiskv.statemachine.core.map.Value;
+import java.util.List;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +29,7 @@ final class ScanPages implements AutoCloseable {
 
   private final ScanRequest request;
   private final KeyWalk walk;
+  private final RangeCheck check;
   private final long version;
   private final KvState state;
   private final long initialBytes;
@@ -42,21 +47,33 @@ final class ScanPages implements AutoCloseable {
 
   /** Captures a view of the state, which must not change meanwhile. Any thread may then read it. */
   ScanPages(ScanRequest request, KvState state) {
-    this(request, state, null);
+    this(request, List.of(), state, null);
   }
 
-  /** Creates pages that also report each key's TTL as of {@code clusterMillis}. */
-  ScanPages(ScanRequest request, KvState state, long clusterMillis) {
-    this(request, state, value -> ttlMillis(state.expiryMillis(value), clusterMillis));
+  /**
+   * Creates pages that first check the request's decoded conditions, and report each key's TTL as
+   * of {@code clusterMillis}.
+   */
+  ScanPages(ScanRequest request, List<Condition> conditions, KvState state, long clusterMillis) {
+    this(request, conditions, state, value -> ttlMillis(state.expiryMillis(value), clusterMillis));
   }
 
-  private ScanPages(ScanRequest request, KvState state, @Nullable ToLongFunction<Value> ttlMillis) {
+  private ScanPages(
+      ScanRequest request,
+      List<Condition> conditions,
+      KvState state,
+      @Nullable ToLongFunction<Value> ttlMillis) {
     this.ttlMillis = ttlMillis;
     KeyRange range = new KeyRange(Bytes.copyOf(request.getFrom()), Bytes.copyOf(request.getEnd()));
     this.request = request;
-    this.walk = state.walk(range, request.getDescending());
+    FrozenValues view = state.freeze();
+    this.walk = view.walk(range, request.getDescending());
+    this.check = new RangeCheck(conditions, checked -> view.walk(checked, false));
     this.version = state.version();
     this.page = ScanReply.newBuilder().setVersion(version);
+    if (request.hasConditions()) {
+      page.setEpoch(state.clusterEpoch());
+    }
     this.state = state;
     this.initialBytes = state.heapBytes();
     this.initiallyReplacedBytes = state.replacedBytes();
@@ -92,10 +109,18 @@ final class ScanPages implements AutoCloseable {
    * Builds the next reply, visiting a bounded number of keys. A count-only scan returns empty
    * replies until it is done, which show the client that it is making progress.
    *
-   * @return null after {@link #DELETED_KEYS_PER_TURN} deleted keys, so that the thread can serve
-   *     other calls. The next call continues the reply
+   * @return null after {@link #DELETED_KEYS_PER_TURN} deleted or checked keys, so that the thread
+   *     can serve other calls. The next call continues the reply
    */
   @Nullable ScanReply tryNext() {
+    check.advance(DELETED_KEYS_PER_TURN);
+    if (!check.isDone()) {
+      return null;
+    }
+    if (check.hasFailed()) {
+      close();
+      return page.setConditionFailed(true).setDone(true).build();
+    }
     int maySkip = DELETED_KEYS_PER_TURN;
     while (bytes < Limits.READ_PAGE_BYTES) {
       boolean isAtLimit = count > 0 && count == request.getLimit();
@@ -135,6 +160,7 @@ final class ScanPages implements AutoCloseable {
   /** Releases the view. Idempotent, and implied by the last page. */
   @Override
   public void close() {
+    check.close();
     walk.close();
   }
 }

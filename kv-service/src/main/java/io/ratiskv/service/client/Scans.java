@@ -2,14 +2,19 @@ package io.ratiskv.service.client;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
+import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.decode.MalformedException;
+import io.ratiskv.statemachine.core.decode.OperationDecoder;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.DoubleSupplier;
@@ -54,7 +59,20 @@ public final class Scans extends RangeCalls<Scans.Scan> {
 
   /** Starts a scan, or rejects it. Called from the gRPC method handler. */
   void begin(ScanRequest request, Authorizer access, ServerCallStreamObserver<ScanReply> out) {
-    begin(new Scan(request, out), access);
+    List<Condition> conditions = List.of();
+    Refusal.Builder refusal;
+    try {
+      conditions = OperationDecoder.scanConditions(request.getConditions());
+      refusal = access.checkConditions(conditions);
+    } catch (MalformedException e) {
+      refusal = Refusals.of(e);
+    }
+    Scan scan = new Scan(request, conditions, out);
+    if (refusal == null) {
+      begin(scan, access);
+    } else {
+      scan.refused(refusal);
+    }
   }
 
   /** Returns the total number of entries sent, including those of stale reads. */
@@ -69,21 +87,25 @@ public final class Scans extends RangeCalls<Scans.Scan> {
 
   /** One scan. It yields the shared thread after each page, so that other scans make progress. */
   final class Scan extends RangeCalls.Call<ScanReply> {
+    private final List<Condition> conditions;
+
     /** Null until the committer has provided the state, and after the scan is closed. */
     private @Nullable ScanPages pages;
 
     /** Whether the scan is waiting for its next turn, or for the delay between two pages. */
     private boolean isThrottled;
 
-    private Scan(ScanRequest request, ServerCallStreamObserver<ScanReply> out) {
+    private Scan(
+        ScanRequest request, List<Condition> conditions, ServerCallStreamObserver<ScanReply> out) {
       super(Scans.this, RequestMetrics.Kind.SCAN, request, out);
+      this.conditions = conditions;
       // Lets the next page be built while the previous one is still being sent.
       out.setOnReadyThreshold(Limits.READ_PAGE_BYTES);
     }
 
     @Override
     public void serve(KvState state) {
-      ScanPages found = new ScanPages(range, state, committer.clock().millis());
+      ScanPages found = new ScanPages(range, conditions, state, committer.clock().millis());
       later(
           found,
           () -> {

@@ -5,12 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Entry;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operations;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
+import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
@@ -268,6 +270,21 @@ class ScanTest {
     assertThat(refusal.getMessage())
         .isEqualTo("client/billing is not permitted to read the whole range");
     assertThat(some.checkRangeAccess(range("b/", "b0").build())).isNull();
+  }
+
+  @Test
+  void theConditionsOfAScanNeedReadPermissionForTheirWholeRange() {
+    Authorizer some = authorizer(new ClientLimits(10, 10, 10), "client/billing read b/");
+    Transaction.Builder unbounded = Transaction.newBuilder();
+    unbounded
+        .addWhenBuilder()
+        .setKind(Condition.Kind.RANGE_UNCHANGED)
+        .setKey(ByteString.copyFromUtf8("b/"));
+
+    Refusal refusal =
+        refusal(range("b/", "b0").setConditions(unbounded.build().toByteString()), some);
+
+    assertThat(refusal.getCode()).isEqualTo(Code.DENIED);
   }
 
   @Test

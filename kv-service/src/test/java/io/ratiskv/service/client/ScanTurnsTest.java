@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Command;
+import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.OpenSession;
 import io.ratiskv.protocol.v1.Operation;
@@ -14,6 +15,7 @@ import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.disk.DiskState;
 import java.io.IOException;
+import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +47,21 @@ class ScanTurnsTest {
       assertThat(reply.getEntriesList())
           .map(entry -> entry.getKey())
           .containsExactly(key(0), key(keys - 1));
+    }
+
+    for (int count : new int[] {2, 3}) {
+      Condition all =
+          Condition.newBuilder()
+              .setKind(Condition.Kind.RANGE_UNCHANGED)
+              .setCount(count)
+              .setNumber(state.version())
+              .build();
+      try (ScanPages pages =
+          new ScanPages(ScanRequest.newBuilder().setLimit(1).build(), List.of(all), state, 0)) {
+        assertThat(pages.tryNext()).as("conditions take turns too").isNull();
+        assertThat(pages.tryNext()).isNull();
+        assertThat(pages.tryNext().getConditionFailed()).isEqualTo(count == 3);
+      }
     }
   }
 

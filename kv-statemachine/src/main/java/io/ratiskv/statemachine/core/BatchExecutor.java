@@ -19,6 +19,7 @@ import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.KeySelection;
+import io.ratiskv.statemachine.core.map.RangeCheck;
 import io.ratiskv.statemachine.core.map.Value;
 import java.util.List;
 import java.util.OptionalLong;
@@ -291,19 +292,32 @@ final class BatchExecutor {
     for (int i = 0; i < conditions.size() && refusal == null; i++) {
       Condition condition = conditions.get(i);
       Bytes key = Bytes.copyOf(condition.getKey());
-      Value value;
+      boolean isRange = condition.getKind() == Condition.Kind.RANGE_UNCHANGED;
+      Value value = null;
       if (condition.getKind() == Condition.Kind.SELECTS_NONE) {
         KeySelection.Match match = select(key, condition.getSelector());
         value = match == null ? null : match.value();
-      } else {
+      } else if (!isRange) {
         value = store.get(key);
       }
-      if (!Conditions.holds(condition, value)) {
+      if (isRange ? !isUnchanged(condition) : !Conditions.holds(condition, value)) {
         inner.setFailed(i).setFailedVersion(Conditions.version(value));
         return false;
       }
     }
     return true;
+  }
+
+  /** Evaluates a range condition. Also returns false if the operation is rejected. */
+  private boolean isUnchanged(Condition range) {
+    if (exceedsWork()) {
+      return false;
+    }
+    try (RangeCheck check = new RangeCheck(List.of(range), store.values()::walk)) {
+      check.advance(Integer.MAX_VALUE);
+      budget.spend(check.work());
+      return !check.hasFailed();
+    }
   }
 
   /** Evaluates a selector. Returns null if no key matches, or if the operation is rejected. */

@@ -24,6 +24,7 @@ final class Conditions {
       case NOT_LEASED -> value == null || !value.isLeased();
       case AT_LEAST -> number(value).stream().anyMatch(number -> number >= wanted);
       case AT_MOST -> number(value).stream().anyMatch(number -> number <= wanted);
+      case RANGE_UNCHANGED -> throw new IllegalStateException("bug: a range has no single value");
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
           throw new IllegalStateException("bug: an invalid command passed validation");
     };

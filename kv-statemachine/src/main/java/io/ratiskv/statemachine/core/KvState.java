@@ -12,6 +12,7 @@ import io.ratiskv.protocol.v1.SetParameters;
 import io.ratiskv.statemachine.core.decode.EntryDecoder;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.FrozenValues;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.KeyWalk;
 import io.ratiskv.statemachine.core.map.Lookup;
@@ -316,6 +317,11 @@ public final class KvState {
    */
   public KeyWalk walk(KeyRange range, boolean descending) {
     return store.freeze().walk(range, descending);
+  }
+
+  /** Returns a point-in-time view, for several walks like {@link #walk}. */
+  public FrozenValues freeze() {
+    return store.freeze();
   }
 
   /**

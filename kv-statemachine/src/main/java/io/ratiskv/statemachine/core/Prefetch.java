@@ -50,7 +50,8 @@ final class Prefetch {
 
   private static void addKeys(Transaction transaction, List<Bytes> keys) {
     for (Condition condition : transaction.getWhenList()) {
-      if (condition.getKind() != Condition.Kind.SELECTS_NONE) {
+      if (condition.getKind() != Condition.Kind.SELECTS_NONE
+          && condition.getKind() != Condition.Kind.RANGE_UNCHANGED) {
         keys.add(Bytes.copyOf(condition.getKey()));
       }
     }

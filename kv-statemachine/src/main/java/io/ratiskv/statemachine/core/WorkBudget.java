@@ -6,8 +6,8 @@ import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeySelection;
 
 /**
- * Counts the work that depends on the stored data: selectors, range deletions and closing leases.
- * Work counts even if its operation is then rejected or rolled back.
+ * Counts the work that depends on the stored data: selectors, range conditions, range deletions and
+ * closing leases. Work counts even if its operation is then rejected or rolled back.
  *
  * <p>From feature level 5 on, each operation has its own limits on keys, and batches and entries
  * have limits on work. At lower levels, the operations of a batch share the limits on keys.
@@ -105,7 +105,7 @@ final class WorkBudget {
     spend(selection.work());
   }
 
-  private void spend(long units) {
+  void spend(long units) {
     batchWork += units;
     entryWork += units;
   }

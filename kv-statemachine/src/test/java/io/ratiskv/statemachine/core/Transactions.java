@@ -66,6 +66,14 @@ public final class Transactions {
     return condition(Condition.Kind.LENGTH_IS, key).setNumber(length).build();
   }
 
+  public static Condition unchanged(String from, String end, int count, long version) {
+    return condition(Condition.Kind.RANGE_UNCHANGED, from)
+        .setEnd(ByteString.copyFromUtf8(end))
+        .setCount(count)
+        .setNumber(version)
+        .build();
+  }
+
   static Condition atLeast(String key, long number) {
     return condition(Condition.Kind.AT_LEAST, key).setNumber(number).build();
   }

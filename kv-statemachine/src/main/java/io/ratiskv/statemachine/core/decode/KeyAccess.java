@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core.decode;
 
+import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -17,6 +18,16 @@ public interface KeyAccess {
    */
   boolean mayWriteRange(ByteString from, ByteString end);
 
+  /** Returns whether the client may read all keys of a range; see {@link #mayWriteRange}. */
+  boolean mayReadRange(ByteString from, ByteString end);
+
+  /** Returns whether the client may read all that a condition tests. */
+  default boolean mayTest(Condition condition) {
+    return condition.getKind() == Condition.Kind.RANGE_UNCHANGED
+        ? mayReadRange(condition.getKey(), condition.getEnd())
+        : mayRead(condition.getKey());
+  }
+
   /**
    * Returns whether the client may execute an operation. Conditions and gets need read permission;
    * other operations on keys need write permission. An increment needs both, since it returns the
@@ -33,7 +44,7 @@ public interface KeyAccess {
       case GET, SELECT -> mayRead(key);
       case TRANSACTION -> {
         Transaction parts = operation.getTransaction();
-        yield parts.getWhenList().stream().allMatch(each -> mayRead(each.getKey()))
+        yield parts.getWhenList().stream().allMatch(this::mayTest)
             && parts.getThenList().stream().allMatch(this::allows)
             && parts.getOtherwiseList().stream().allMatch(this::allows);
       }

@@ -6,6 +6,7 @@ import io.ratiskv.protocol.SelectorCost;
 import io.ratiskv.protocol.WorkSteps;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Condition;
+import io.ratiskv.protocol.v1.ConditionOrBuilder;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operations;
 import io.ratiskv.protocol.v1.Selector;
@@ -109,6 +110,32 @@ public final class OperationDecoder {
     return new OperationDecoder(encoded, level).batch();
   }
 
+  /** Decodes the conditions of a scan. Their keys alias {@code encoded}. */
+  public static List<Condition> scanConditions(ByteString encoded) throws MalformedException {
+    if (encoded.isEmpty()) {
+      return List.of();
+    }
+    MalformedException.check(
+        Code.BATCH_TOO_LARGE,
+        "length of conditions in bytes",
+        encoded.size(),
+        Limits.MAX_BATCH_BYTES);
+    OperationDecoder decoder = new OperationDecoder(encoded, FeatureLevel.NEWEST);
+    try {
+      List<Condition> conditions = decoder.transaction(encoded.size()).getWhenList();
+      if (conditions.stream().filter(OperationDecoder::isRange).count() != decoder.parts) {
+        throw new MalformedException("a scan can only have range conditions");
+      }
+      return conditions;
+    } catch (IOException e) {
+      throw new MalformedException("the conditions of the scan cannot be parsed");
+    }
+  }
+
+  private static boolean isRange(ConditionOrBuilder condition) {
+    return condition.getKind() == Condition.Kind.RANGE_UNCHANGED;
+  }
+
   private List<Operation> batch() throws MalformedException {
     MalformedException.check(
         Code.BATCH_TOO_LARGE, "length of a batch in bytes", encoded.size(), Limits.MAX_BATCH_BYTES);
@@ -179,15 +206,15 @@ public final class OperationDecoder {
           if (inTransaction) {
             throw new MalformedException("transactions cannot be nested");
           }
-          fields.setTransaction(transaction());
+          fields.setTransaction(transaction(in.readRawVarint32()));
         }
         case Operation.SELECTOR_FIELD_NUMBER << 3 | BYTES -> {
-          if (isKnown(tag)) {
+          if (isKnown(tag, FeatureLevel.SELECTORS)) {
             fields.setSelector(selector());
           }
         }
         case Operation.SUFFIX_FIELD_NUMBER << 3 | BYTES -> {
-          if (isKnown(tag)) {
+          if (isKnown(tag, FeatureLevel.SELECTORS)) {
             fields.setSuffix(key());
           }
         }
@@ -201,15 +228,15 @@ public final class OperationDecoder {
   }
 
   /**
-   * Returns whether fields of feature level 4 are supported. If not, skips this field as older
+   * Returns whether fields of a feature level are supported. If not, skips this field as older
    * servers do.
    */
-  private boolean isKnown(int tag) throws IOException {
-    if (level < FeatureLevel.SELECTORS) {
+  private boolean isKnown(int tag, int since) throws IOException {
+    if (level < since) {
       skip(tag);
       return false;
     }
-    needed = Math.max(needed, FeatureLevel.SELECTORS);
+    needed = Math.max(needed, since);
     return true;
   }
 
@@ -295,16 +322,19 @@ public final class OperationDecoder {
     }
   }
 
-  /** Reads the next length-prefixed transaction. */
-  private Transaction transaction() throws MalformedException, IOException {
-    int outer = in.pushLimit(in.readRawVarint32());
+  /** Reads a transaction of this length in bytes. */
+  private Transaction transaction(int length) throws MalformedException, IOException {
+    int outer = in.pushLimit(length);
+    long checkedKeys = 0;
     int before = parts;
     Transaction.Builder fields = Transaction.newBuilder();
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case Transaction.WHEN_FIELD_NUMBER << 3 | BYTES -> {
           countPart(before);
-          fields.addWhen(condition());
+          Condition condition = condition();
+          checkedKeys += Integer.toUnsignedLong(condition.getCount());
+          fields.addWhen(condition);
         }
         case Transaction.THEN_FIELD_NUMBER << 3 | BYTES -> {
           countPart(before);
@@ -318,6 +348,8 @@ public final class OperationDecoder {
       }
     }
     in.popLimit(outer);
+    MalformedException.check(
+        Code.TOO_MANY_KEYS, "keys in range conditions", checkedKeys, Limits.MAX_CHECKED_KEYS);
     Transaction transaction = fields.build();
     Suffixes.check(transaction.getThenList());
     Suffixes.check(transaction.getOtherwiseList());
@@ -350,8 +382,18 @@ public final class OperationDecoder {
         case Condition.KEY_FIELD_NUMBER << 3 | BYTES -> fields.setKey(key());
         case Condition.NUMBER_FIELD_NUMBER << 3 -> fields.setNumber(in.readUInt64());
         case Condition.VALUE_FIELD_NUMBER << 3 | BYTES -> fields.setValue(value());
+        case Condition.END_FIELD_NUMBER << 3 | BYTES -> {
+          if (isKnown(tag, FeatureLevel.RANGE_CONDITION)) {
+            fields.setEnd(key());
+          }
+        }
+        case Condition.COUNT_FIELD_NUMBER << 3 -> {
+          if (isKnown(tag, FeatureLevel.RANGE_CONDITION)) {
+            fields.setCount(in.readUInt32());
+          }
+        }
         case Condition.SELECTOR_FIELD_NUMBER << 3 | BYTES -> {
-          if (isKnown(tag)) {
+          if (isKnown(tag, FeatureLevel.SELECTORS)) {
             fields.setSelector(selector());
           }
         }
@@ -359,7 +401,9 @@ public final class OperationDecoder {
       }
     }
     in.popLimit(outer);
-    checkKey(fields.getKey().size());
+    if (!isRange(fields) || level < FeatureLevel.RANGE_CONDITION) {
+      checkKey(fields.getKey().size());
+    }
     Condition.Kind kind = fields.getKind();
     needed = Math.max(needed, FeatureLevel.of(kind));
     if (needed > level

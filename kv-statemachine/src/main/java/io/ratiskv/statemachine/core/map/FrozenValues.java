@@ -4,8 +4,8 @@ package io.ratiskv.statemachine.core.map;
 public interface FrozenValues {
   /**
    * Starts iterating over a range. With a disk engine, a walk must start before the next seal has
-   * finished; it then stays valid until it or the database is closed, or it is {@linkplain
-   * KeyWalk#isRevoked revoked}.
+   * finished, or while another walk of this view is open; it then stays valid until it or the
+   * database is closed, or it is {@linkplain KeyWalk#isRevoked revoked}.
    */
   KeyWalk walk(KeyRange range, boolean descending);
 }

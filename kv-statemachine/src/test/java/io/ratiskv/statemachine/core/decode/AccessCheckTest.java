@@ -9,6 +9,7 @@ import static io.ratiskv.statemachine.core.Transactions.deleteRange;
 import static io.ratiskv.statemachine.core.Transactions.get;
 import static io.ratiskv.statemachine.core.Transactions.increment;
 import static io.ratiskv.statemachine.core.Transactions.transaction;
+import static io.ratiskv.statemachine.core.Transactions.unchanged;
 import static io.ratiskv.statemachine.core.Transactions.versionIs;
 import static io.ratiskv.statemachine.core.Transactions.when;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -35,6 +36,11 @@ class AccessCheckTest {
         @Override
         public boolean mayWrite(ByteString key) {
           return key.toStringUtf8().contains("w");
+        }
+
+        @Override
+        public boolean mayReadRange(ByteString from, ByteString end) {
+          return from.toStringUtf8().equals("r") && end.toStringUtf8().equals("s");
         }
 
         @Override
@@ -78,6 +84,14 @@ class AccessCheckTest {
         transaction(List.of(), List.of(put("w", "")), List.of(put("r", ""))));
     assertDenied(List.of(), all(put("w", ""), get("r")));
     assertDenied(List.of(0), all(put("w", ""), get("w")));
+  }
+
+  @Test
+  void aRangeConditionNeedsReadPermissionForTheWholeRange() throws Exception {
+    assertDenied(
+        List.of(1),
+        when(unchanged("r", "s", 0, 0), put("w", "")),
+        when(unchanged("r", "t", 0, 0), put("w", "")));
   }
 
   @Test

@@ -156,7 +156,7 @@ class TransactionDecoderTest {
 
   @Test
   void aConditionOfUnknownKindIsRejected() {
-    Condition unknown = versionIs("k", 0).toBuilder().setKindValue(9).build();
+    Condition unknown = versionIs("k", 0).toBuilder().setKindValue(99).build();
     assertMalformed(operations(when(unknown, delete("k"))));
     assertMalformed(
         operations(

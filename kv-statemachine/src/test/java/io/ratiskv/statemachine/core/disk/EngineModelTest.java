@@ -236,6 +236,10 @@ class EngineModelTest {
         // Usually rolled back, because few values are numbers.
         case 2 -> Transactions.all(write(), write(), Transactions.increment(key(), 1));
         case 3 -> Transactions.all(select(), write(), select());
+        case 4 ->
+            Transactions.when(
+                Transactions.unchanged(key(), key(), random.nextInt(4), random.nextInt(400)),
+                write());
         default -> write();
       };
     }
