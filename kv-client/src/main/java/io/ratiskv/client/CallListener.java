@@ -27,7 +27,12 @@ public interface CallListener {
     OPEN_LEASE,
     /** An automatic lease renewal, sent three times per TTL. */
     RENEW_LEASE,
-    CLOSE_LEASE
+    CLOSE_LEASE,
+    /**
+     * A whole call of {@link KvClient#transact}. Its reads and commits are also reported. If its
+     * function throws, it ends as {@link End#NOT_APPLIED}.
+     */
+    TRANSACT
   }
 
   /** How a call completed. */

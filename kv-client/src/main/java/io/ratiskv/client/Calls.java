@@ -16,7 +16,6 @@ import io.ratiskv.client.internal.engine.PendingWrite;
 import io.ratiskv.client.internal.engine.WriteOutcome;
 import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.client.internal.stream.StreamCall;
-import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.SelectorCost;
 import io.ratiskv.protocol.v1.Operation;
@@ -39,44 +38,56 @@ final class Calls {
   /** The progress of one request of a range deletion. */
   record PartDeleted(long keys, boolean isLast) {}
 
+  /** The results of a read, and the epoch and store version at which they were current. */
+  record Versioned(List<GetResult> results, long epoch, long version) {}
+
+  /** What all views of one client share. */
+  record Shared(
+      Engine engine, Turns turns, @Nullable CallListener listener, @Nullable CallTracer tracer) {}
+
   /** Builds the result of a write from the reply to its batch. */
   @FunctionalInterface
   private interface Result<R> {
     R of(BatchResponse response, int position);
   }
 
-  private static final ClientLog LOG = ClientLog.of(Calls.class);
-
   private final Engine engine;
-  private final @Nullable CallListener listener;
+  private final Shared shared;
   private final long timeoutNanos;
   private final boolean direct;
 
   /**
    * Creates the calls of one client.
    *
-   * @param listener null for none
    * @param direct whether the futures are private to the blocking client. Completing them runs no
    *     application code, so any thread may do it
    */
-  Calls(Engine engine, @Nullable CallListener listener, long timeoutNanos, boolean direct) {
-    this.engine = engine;
-    this.listener = listener;
+  Calls(Shared shared, long timeoutNanos, boolean direct) {
+    this.engine = shared.engine();
+    this.shared = shared;
     this.timeoutNanos = timeoutNanos;
     this.direct = direct;
   }
 
   Calls withTimeout(long nanos) {
-    return new Calls(engine, listener, nanos, direct);
+    return new Calls(shared, nanos, direct);
   }
 
   /** Returns a view for the blocking client, whose futures bypass the callback executor. */
   Calls direct() {
-    return new Calls(engine, listener, timeoutNanos, true);
+    return new Calls(shared, timeoutNanos, true);
   }
 
   Engine engine() {
     return engine;
+  }
+
+  Turns turns() {
+    return shared.turns();
+  }
+
+  CallReport startReport(Kind kind) {
+    return new CallReport(kind, shared.listener(), shared.tracer());
   }
 
   /** Runs a task on the client's own threads instead of the callback executor. */
@@ -98,7 +109,7 @@ final class Calls {
   KvFuture<Optional<StaleReads.Result>> getStale(byte[] key) {
     OperationFactory.checkKey(key, "key");
     PendingRead call = PendingRead.stale(ByteString.copyFrom(key), timeoutNanos);
-    return new Calls(engine, null, timeoutNanos, true)
+    return new Calls(new Shared(engine, turns(), null, null), timeoutNanos, true)
         .submit(
             Kind.GET,
             call,
@@ -110,6 +121,10 @@ final class Calls {
   }
 
   KvFuture<List<GetResult>> getAll(List<byte[]> keys) {
+    return read(Kind.GET_ALL, keys, Versioned::results);
+  }
+
+  <R> KvFuture<R> read(Kind kind, List<byte[]> keys, Function<Versioned, R> result) {
     if (keys.size() > Limits.MAX_BATCH_OPERATIONS) {
       throw new LimitExceededException(
           LimitMessages.READ_KEYS, keys.size(), Limits.MAX_BATCH_OPERATIONS);
@@ -121,9 +136,13 @@ final class Calls {
       throw new LimitExceededException(LimitMessages.REQUEST, call.bytes(), Limits.MAX_BATCH_BYTES);
     }
     return submit(
-        Kind.GET_ALL,
+        kind,
         call,
-        all -> all.stream().map(one -> new GetResult(one, call.droppedValues())).toList());
+        all -> {
+          List<GetResult> results =
+              all.stream().map(one -> new GetResult(one, call.droppedValues())).toList();
+          return result.apply(new Versioned(results, call.epoch(), call.storeVersion()));
+        });
   }
 
   KvFuture<PutResult> put(byte[] key, byte[] value, If[] conditions) {
@@ -210,6 +229,27 @@ final class Calls {
         });
   }
 
+  /**
+   * Commits a transaction whose conditions name versions of an epoch, and waits for the result.
+   *
+   * @return its version; 0 if a condition failed or the cluster has another epoch
+   */
+  long commitInEpoch(Kind kind, Transaction parts, long epoch) {
+    PendingWrite call = pendingWrite(operation(parts));
+    if (parts.getWhenCount() > 0) {
+      call.requireEpoch(epoch);
+    }
+    try {
+      BatchResponse response = submit(kind, call, Function.identity()).await();
+      return response.isApplied(call.position()) ? response.version(call.position()) : 0;
+    } catch (WrongClusterException e) {
+      if (PendingWrite.OTHER_EPOCH.equals(call.failure())) {
+        return 0;
+      }
+      throw e;
+    }
+  }
+
   private static List<Operation.Kind> kinds(List<Operation> operations) {
     return operations.stream().map(Operation::getKind).toList();
   }
@@ -284,7 +324,13 @@ final class Calls {
 
   private <A, R> KvFuture<R> submit(Kind kind, PendingCall<A> call, Function<A, R> result) {
     KvFuture<R> future = new KvFuture<>(engine, call);
-    call.onCompletion(future, () -> end(kind, call, result, future));
+    CallReport report = startReport(kind);
+    call.onCompletion(
+        future,
+        () -> {
+          report.end(endOf(call), call.createdNanos());
+          end(kind, call, result, future);
+        });
     engine.submit(call);
     return future;
   }
@@ -292,9 +338,6 @@ final class Calls {
   private <A, R> void end(
       Kind kind, PendingCall<A> call, Function<A, R> result, KvFuture<R> future) {
     Failure failure = call.failure();
-    if (listener != null) {
-      notifyListener(listener, kind, call);
-    }
     if (call.isCancelled()) {
       return;
     }
@@ -315,18 +358,14 @@ final class Calls {
     return KvException.of(name, failure, call.id());
   }
 
-  private static void notifyListener(CallListener listener, Kind kind, PendingCall<?> call) {
+  private static End endOf(PendingCall<?> call) {
     Failure failure = call.failure();
     End end = End.DONE;
     if (failure != null) {
       end = failure.isUnknown() ? End.UNKNOWN : End.NOT_APPLIED;
       end = call.isCancelled() ? End.CANCELLED : end;
     }
-    try {
-      listener.ended(kind, end, System.nanoTime() - call.createdNanos());
-    } catch (RuntimeException | Error e) {
-      LOG.warn("A CallListener threw an exception", e);
-    }
+    return end;
   }
 
   ScanCall scan(Scan scan) {

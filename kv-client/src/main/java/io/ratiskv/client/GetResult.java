@@ -47,7 +47,7 @@ public final class GetResult {
     return bytes().toByteArray();
   }
 
-  private ByteString bytes() {
+  ByteString bytes() {
     if (dropped != null) {
       throw KvException.of("getAll", dropped, null);
     }

@@ -10,15 +10,14 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * lexicographically by unsigned bytes. Immutable.
  */
 public final class KeyRange {
-  private static final Comparator<ByteString> ORDER =
-      ByteString.unsignedLexicographicalComparator();
+  static final Comparator<ByteString> ORDER = ByteString.unsignedLexicographicalComparator();
 
   private static final KeyRange ALL = new KeyRange(ByteString.EMPTY, ByteString.EMPTY);
 
   private final ByteString from;
   private final ByteString end;
 
-  private KeyRange(ByteString from, ByteString end) {
+  KeyRange(ByteString from, ByteString end) {
     this.from = from;
     this.end = end;
   }
@@ -98,6 +97,10 @@ public final class KeyRange {
 
   boolean contains(ByteString key) {
     return ORDER.compare(key, from) >= 0 && isBeforeEnd(key);
+  }
+
+  boolean overlaps(KeyRange other) {
+    return isBeforeEnd(other.from) && other.isBeforeEnd(from);
   }
 
   private boolean isBeforeEnd(ByteString key) {

@@ -8,8 +8,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Spliterator;
 import java.util.Spliterators;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A blocking client for a Ratis KV cluster. It is thread-safe. Share one client across the
@@ -212,6 +214,37 @@ public final class KvClient implements AutoCloseable {
   /** Increments a UTF-8 key; see {@link #increment(byte[], long)}. */
   public long increment(String key, long delta) {
     return increment(Calls.utf8(key, "key"), delta);
+  }
+
+  /**
+   * Runs a function as a strictly serializable transaction, and returns its result.
+   *
+   * <pre>{@code
+   * long left = kv.transact(tx -> {
+   *   long pears = tx.map(stock).getOrDefault("pears", 0L);
+   *   if (pears == 0) throw new SoldOut();
+   *   tx.map(stock).put("pears", pears - 1);
+   *   tx.put("orders/7", "pears");
+   *   return pears - 1;
+   * });
+   * }</pre>
+   *
+   * <p>The function runs on the calling thread, and always sees a consistent state. When it
+   * returns, its writes are applied atomically and at most once. If it throws, nothing is written
+   * and the exception reaches the caller unchanged. Without writes, nothing is added to the log.
+   *
+   * <p>The function runs again if, and only if, another write conflicts with what it has read, or
+   * the cluster was restored meanwhile. So it should have no other effects. In particular, a call
+   * on this client or a {@link KvMap} is not part of the transaction: it takes effect at once, in
+   * every attempt, and does not see the buffered writes. The client's timeout covers all attempts,
+   * but does not interrupt the function.
+   *
+   * @throws KvException if a read or the commit fails, or conflicts last until the timeout. If the
+   *     outcome is unknown, the request ID {@linkplain #resolve resolves} the last attempt
+   * @throws IllegalStateException if this thread is already in a transaction of this client
+   */
+  public <R extends @Nullable Object> R transact(Function<? super Tx, ? extends R> function) {
+    return TxRunner.transact(calls, Objects.requireNonNull(function, "function"));
   }
 
   /** Executes a transaction atomically; see {@link AsyncKvClient#commit}. */

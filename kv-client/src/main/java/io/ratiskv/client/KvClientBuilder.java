@@ -32,6 +32,7 @@ public final class KvClientBuilder {
   private long maxBufferedReadBytes = Long.MAX_VALUE;
   private @Nullable Executor callbackExecutor;
   private @Nullable CallListener callListener;
+  private @Nullable CallTracer callTracer;
   private Supplier<Transport> transport = () -> new GrpcTransport(Channels.PLAIN);
   private Tuning tuning = Tuning.DEFAULT;
 
@@ -165,6 +166,12 @@ public final class KvClientBuilder {
     return this;
   }
 
+  /** Sets a tracer that starts a span for each call. Default: none. */
+  public KvClientBuilder callTracer(CallTracer tracer) {
+    callTracer = requireNonNull(tracer, "tracer");
+    return this;
+  }
+
   /** Replaces the network transport, for tests. */
   KvClientBuilder transport(Supplier<Transport> supplier) {
     transport = supplier;
@@ -200,7 +207,8 @@ public final class KvClientBuilder {
             callbacks,
             tuning);
     Engine engine = new Engine(settings, transport.get());
-    Calls calls = new Calls(engine, callListener, timeoutNanos, false);
+    Calls.Shared shared = new Calls.Shared(engine, new Turns(), callListener, callTracer);
+    Calls calls = new Calls(shared, timeoutNanos, false);
     return new AsyncKvClient(calls, closeTimeoutNanos);
   }
 

@@ -6,6 +6,7 @@ import io.ratiskv.client.MapStore.Update;
 import java.time.Duration;
 import java.util.AbstractMap;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Atomicity.</b> Every operation on one key is linearizable and takes effect exactly once,
  * even across a failover. A method that depends on the current value reads it and then writes only
  * if it is unchanged. Under contention it retries, so a function may be called more than once and
- * must not have side effects. Operations on several keys are not atomic: they batch their writes,
- * and if one batch fails, the earlier ones have taken effect.
+ * must not have side effects. Outside {@link KvClient#transact}, writes to several keys are not
+ * atomic: they are batched, and if one batch fails, the earlier ones have taken effect.
  *
  * <p><b>Errors.</b> The client's timeout bounds each operation on one key, including its retries. A
  * failed call throws a {@link KvException}, whose {@link KvException#outcome outcome} reports
@@ -74,6 +75,31 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
    */
   public KvMap<K, V> withExpiry(Expiry newExpiry) {
     return new KvMap<>(store, newExpiry);
+  }
+
+  TxMap<K, V> in(Tx tx) {
+    return new TxMap<>(tx, store, expiry);
+  }
+
+  /**
+   * Reads several keys atomically, in one round trip.
+   *
+   * @param keys at most 1,024
+   * @return an unmodifiable copy of the entries that exist, in the order of {@code keys}
+   */
+  public Map<K, V> getAll(Collection<? extends K> keys) {
+    return store.getAll(keys);
+  }
+
+  /**
+   * Returns an unmodifiable copy of consecutive entries, from one {@linkplain KvClient#scan(Scan)
+   * scan} in the order of the encoded keys. Only the last page is shorter than the limit.
+   *
+   * @param after the last key of the previous page, which need not exist; null for the first page
+   * @param limit at least 1
+   */
+  public List<Map.Entry<K, V>> page(@Nullable K after, int limit) {
+    return store.entriesAfter(after, limit);
   }
 
   /** Returns the remaining TTL of an entry; empty if it never expires or does not exist. */

@@ -22,6 +22,12 @@ public final class LimitExceededException extends KvException {
     this.limit = limit;
   }
 
+  static void check(String what, long actual, long limit) {
+    if (actual > limit) {
+      throw new LimitExceededException(what, actual, limit);
+    }
+  }
+
   /** Returns the actual quantity, in bytes or as a count. */
   public long actual() {
     return actual;

@@ -5,8 +5,12 @@ import static java.util.Objects.requireNonNull;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -24,7 +28,6 @@ final class MapStore<K, V> {
   private final KeyRange range;
   private final Codec<K> keys;
   private final Codec<V> values;
-  private final Contention contention;
 
   MapStore(KvClient kv, String prefix, Codec<K> keys, Codec<V> values) {
     this.kv = requireNonNull(kv, "kv");
@@ -32,7 +35,6 @@ final class MapStore<K, V> {
     this.range = KeyRange.prefix(prefix);
     this.keys = requireNonNull(keys, "keys");
     this.values = requireNonNull(values, "values");
-    this.contention = new Contention(kv);
   }
 
   /**
@@ -54,12 +56,48 @@ final class MapStore<K, V> {
     return decodeValue(name, kv.get(name));
   }
 
+  Map<K, V> getAll(Collection<? extends K> wanted) {
+    return getAll(wanted, kv::getAllBinary);
+  }
+
+  Map<K, V> getAll(Collection<? extends K> wanted, Function<List<byte[]>, List<GetResult>> read) {
+    List<K> ordered = List.copyOf(wanted);
+    List<byte[]> names = ordered.stream().map(this::encodeKey).toList();
+    List<GetResult> results = read.apply(names);
+    Map<K, V> found = new LinkedHashMap<>();
+    for (int i = 0; i < names.size(); i++) {
+      V value = decodeValue(names.get(i), results.get(i));
+      if (value != null) {
+        found.put(ordered.get(i), value);
+      }
+    }
+    return Collections.unmodifiableMap(found);
+  }
+
+  List<Map.Entry<K, V>> entriesAfter(@Nullable K key, int limit) {
+    Scan scan = Scan.of(range).limit(limit);
+    try (Stream<Entry> entries = kv.scan(key == null ? scan : scan.after(encodeKey(key)))) {
+      return decode(entries.toList());
+    }
+  }
+
+  List<Map.Entry<K, V>> decode(List<Entry> entries) {
+    return entries.stream()
+        .map(each -> Map.entry(decodeKey(each.key()), decodeValue(each)))
+        .toList();
+  }
+
+  KeyRange range() {
+    return range;
+  }
+
   void write(K key, V value, Expiry expiry) {
     writeStored(encodeKey(key), value, expiry);
   }
 
   void writeStored(byte[] name, V value, Expiry expiry) {
-    var unused = put(kv, name, value, expiry);
+    byte[] bytes = encodeValue(value);
+    var unused = expiry.equals(Expiry.never()) ? kv.put(name, bytes) : kv.put(name, bytes, expiry);
   }
 
   boolean expire(K key, Expiry expiry) {
@@ -98,29 +136,22 @@ final class MapStore<K, V> {
       Predicate<@Nullable V> condition,
       Function<@Nullable V, ? extends @Nullable V> function,
       Expiry expiry) {
-    return contention.retry(
+    return TxRunner.update(
+        kv.async().calls().direct(),
         name,
-        client -> {
-          GetResult found = client.get().get(name);
-          V before = decodeValue(name, found);
+        tx -> {
+          V before = decodeValue(name, tx.get(name));
           if (!condition.test(before)) {
             return new Update<>(false, before, before);
           }
           V after = function.apply(before);
-          If unchanged = If.version(found.version());
-          boolean done =
-              after == null
-                  ? before == null || client.get().delete(name, unchanged).applied()
-                  : put(client.get(), name, after, expiry, unchanged).applied();
-          return done ? new Update<>(true, before, after) : null;
+          if (after != null) {
+            tx.put(name, encodeValue(after), expiry);
+          } else if (before != null) {
+            tx.delete(name);
+          }
+          return new Update<>(true, before, after);
         });
-  }
-
-  private PutResult put(KvClient client, byte[] name, V value, Expiry expiry, If... conditions) {
-    byte[] bytes = encodeValue(value);
-    return expiry.equals(Expiry.never())
-        ? client.put(name, bytes, conditions)
-        : client.put(name, bytes, expiry, conditions);
   }
 
   long count() {

@@ -194,6 +194,7 @@ final class FakeCluster implements AutoCloseable {
                 .setProtocolVersion(1)
                 .setCluster(NAME)
                 .setServer("n" + number)
+                .setEpoch(state.epoch())
                 .setFeatureLevel(FeatureLevel.NEWEST);
         if (now != null) {
           welcome.setLeader(now);

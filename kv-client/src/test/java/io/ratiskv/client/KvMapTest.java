@@ -278,4 +278,18 @@ class KvMapTest {
         .isInstanceOf(LimitExceededException.class);
     assertThat(map.values().stream().map(value -> value.length)).containsExactly(2, 2, 1);
   }
+
+  @Test
+  void severalKeysAndPagesAreReadInOneCall() {
+    KvMap<String, Long> map = numbers(kv, "paged/");
+    map.putAll(Map.of("", 0L, "a", 1L, "c", 3L));
+    kv.put("paged0", "beyond the map");
+
+    assertThat(map.getAll(List.of("c", "b", "a")))
+        .containsExactly(Map.entry("c", 3L), Map.entry("a", 1L));
+    assertThat(map.getAll(List.of())).isEmpty();
+    assertThat(map.page(null, 2)).containsExactly(Map.entry("", 0L), Map.entry("a", 1L));
+    assertThat(map.page("", 1)).containsExactly(Map.entry("a", 1L));
+    assertThat(map.page("b", 2)).containsExactly(Map.entry("c", 3L));
+  }
 }

@@ -12,6 +12,9 @@ public final class LimitMessages {
   public static final String READ_KEYS = "number of keys to read";
   public static final String OPERATIONS = "number of conditions and operations";
   public static final String TRANSACTION_READ = "number of bytes that a transaction reads";
+  public static final String SCANS = "number of scans in a transaction";
+  public static final String SCANNED_KEYS = "number of keys that a transaction has read";
+  public static final String SCANNED_BYTES = "number of bytes that a transaction has scanned";
   static final String RESULTING_VALUE = "resulting value size in bytes";
   static final String TRANSACTION_KEYS = "number of keys that a transaction deletes or examines";
   static final String WORK = "work of the selectors and deletions of a transaction";
@@ -20,17 +23,21 @@ public final class LimitMessages {
   static final String DISK = "store size in bytes on a full disk";
 
   private static final Map<String, String> REMEDIES =
-      Map.of(
-          VALUE, " Split the value.",
-          RESULTING_VALUE, " Split the value.",
-          REQUEST, " Split the request.",
-          READ_KEYS, " Split the request.",
-          OPERATIONS, " Split the transaction.",
-          TRANSACTION_READ,
-              " Read large values with get, and check their version in the transaction.",
-          TRANSACTION_KEYS, " Use a smaller range.",
-          WORK, " Split the transaction.",
-          LEASE_KEYS, " Use another lease.");
+      Map.ofEntries(
+          Map.entry(VALUE, " Split the value."),
+          Map.entry(RESULTING_VALUE, " Split the value."),
+          Map.entry(REQUEST, " Split the request."),
+          Map.entry(READ_KEYS, " Split the request."),
+          Map.entry(OPERATIONS, " Split the transaction."),
+          Map.entry(
+              TRANSACTION_READ,
+              " Read large values with get, and check their version in the transaction."),
+          Map.entry(TRANSACTION_KEYS, " Use a smaller range."),
+          Map.entry(WORK, " Split the transaction."),
+          Map.entry(SCANS, " Split the transaction."),
+          Map.entry(SCANNED_KEYS, " Use a smaller range, or a limit."),
+          Map.entry(SCANNED_BYTES, " Use a smaller range, or scan only keys."),
+          Map.entry(LEASE_KEYS, " Use another lease."));
 
   private static final String[] UNITS = {"bytes", "KiB", "MiB", "GiB", "TiB"};
 

@@ -15,6 +15,8 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
   /** Set before the call is settled with results. */
   private long storeVersion;
 
+  private long epoch;
+
   /** Why the results have no values; null if they have. Set before the call is settled. */
   private @Nullable Failure droppedValues;
 
@@ -53,6 +55,15 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
   /** Returns the version of the last write, to any key, that the results include. */
   public long storeVersion() {
     return storeVersion;
+  }
+
+  /** Returns the epoch of the cluster that the results come from. */
+  public long epoch() {
+    return epoch;
+  }
+
+  void setEpoch(long clusterEpoch) {
+    epoch = clusterEpoch;
   }
 
   void setStoreVersion(long version) {

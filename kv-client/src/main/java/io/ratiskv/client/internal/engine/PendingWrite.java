@@ -2,6 +2,7 @@ package io.ratiskv.client.internal.engine;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.client.internal.Failure;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.SelectorCost;
@@ -15,6 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /** One write, or a transaction. Its response is the response to the whole batch. */
 public final class PendingWrite extends PendingCall<BatchResponse> {
+  /** The failure of a write that was not sent because of {@link #requireEpoch}. */
+  public static final Failure OTHER_EPOCH =
+      new Failure(Failure.Kind.WRONG_CLUSTER, "the cluster was restored or reinitialized");
+
   /** The number of conditions and operations in a transaction that count as one unit of weight. */
   private static final int PARTS = Limits.MAX_TRANSACTION_PARTS / Limits.MAX_BATCH_OPERATIONS;
 
@@ -43,6 +48,8 @@ public final class PendingWrite extends PendingCall<BatchResponse> {
   private @Nullable AtomicBoolean resolvable;
 
   private long sentNanos;
+
+  private @Nullable Long requiredEpoch;
 
   /** The write's batch and position, which never change once set; null until it is sent. */
   private volatile @Nullable WriteId id;
@@ -75,6 +82,15 @@ public final class PendingWrite extends PendingCall<BatchResponse> {
     return isAlone
         ? Limits.MAX_BATCH_OPERATIONS
         : (int) Math.max(Math.max(1, selectors), (parts + PARTS - 1) / PARTS);
+  }
+
+  /** Restricts the write to the epoch whose versions it names. Call before submitting it. */
+  public void requireEpoch(long epoch) {
+    requiredEpoch = epoch;
+  }
+
+  boolean isValidIn(long epoch) {
+    return requiredEpoch == null || requiredEpoch == epoch;
   }
 
   byte[] encoded() {

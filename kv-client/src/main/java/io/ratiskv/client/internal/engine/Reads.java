@@ -197,6 +197,7 @@ final class Reads {
     int completed = 0;
     int next = request.begin();
     for (PendingRead read : request.reads) {
+      read.setEpoch(by.epoch());
       isComplete &= settle(read, request.results, next, reply.getVersion());
       completed += isComplete ? 1 : 0;
       next += read.weight();

@@ -154,6 +154,11 @@ final class Writes {
     while (session.nextSequence - session.firstUnanswered() < Limits.SESSION_WINDOW
         && queue.isDue(session.inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)) {
       List<PendingWrite> writes = queue.take(write -> true, now);
+      for (PendingWrite write : writes) {
+        if (!write.isValidIn(session.epoch)) {
+          completions.fail(write, PendingWrite.OTHER_EPOCH);
+        }
+      }
       writes.removeIf(write -> failsBelow(to.featureLevel(), write));
       if (!writes.isEmpty()) {
         number(writes, now).send(to, session.firstUnanswered(), now);

@@ -1,0 +1,275 @@
+package io.ratiskv.client;
+
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.LimitMessages;
+import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.protocol.v1.ScanRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reads and writes of one attempt of {@link KvClient#transact}.
+ *
+ * <p>All reads show the same state of the cluster, plus this attempt's own writes. They report no
+ * expiry, and version 0 for a key that the attempt has written. Writes are buffered until the
+ * function returns. Arrays are copied, and strings are encoded as UTF-8.
+ *
+ * <p>The keys read, the scans and the writes number at most 1,024 together; a put with an expiry
+ * counts twice. The writes have at most about 1 MiB.
+ *
+ * <p>Once a method has thrown a {@link KvException}, or the exception that signals a conflict, the
+ * attempt cannot commit, even if the function catches it. Every method throws {@link
+ * IllegalStateException} on another thread than the function's, or after the function has returned.
+ */
+public final class Tx {
+  private final ReadSet reads;
+  private final WriteSet writes;
+
+  /** The function's thread; null once the function has returned. */
+  private @Nullable Thread owner = Thread.currentThread();
+
+  /** Why the attempt cannot commit; null if it can. */
+  private @Nullable RuntimeException failure;
+
+  Tx(ReadSet reads, WriteSet writes) {
+    this.reads = reads;
+    this.writes = writes;
+  }
+
+  /**
+   * Returns a map's entries as part of this transaction. The map only supplies its prefix, codecs
+   * and expiry; its client is not used.
+   */
+  public <K, V> TxMap<K, V> map(KvMap<K, V> map) {
+    return call(() -> map.in(this));
+  }
+
+  /** Reads a key. Only its first read contacts the cluster. */
+  public GetResult get(byte[] key) {
+    return getAllBinary(List.of(key)).get(0);
+  }
+
+  /** Reads a UTF-8 key. */
+  public GetResult get(String key) {
+    return get(Calls.utf8(key, "key"));
+  }
+
+  /** Reads several UTF-8 keys; see {@link #getAllBinary}. */
+  public List<GetResult> getAll(List<String> keys) {
+    return getAllBinary(Calls.utf8(keys));
+  }
+
+  /** Reads several UTF-8 keys; see {@link #getAllBinary}. */
+  public List<GetResult> getAll(String... keys) {
+    return getAll(List.of(keys));
+  }
+
+  /** Reads several keys as quickly as one, and returns one result per key, in the same order. */
+  public List<GetResult> getAllBinary(List<byte[]> keys) {
+    return call(
+        () -> {
+          List<ByteString> names = keys.stream().map(ByteString::copyFrom).toList();
+          reads.load(names.stream().filter(writes::dependsOnStored).toList());
+          return names.stream().map(this::loaded).toList();
+        });
+  }
+
+  private GetResult loaded(ByteString key) {
+    return GetResult.of(writes.apply(key, writes.dependsOnStored(key) ? reads.get(key) : null));
+  }
+
+  /** Returns all entries of a range in key order; see {@link #scan(Scan)}. */
+  public List<Entry> scan(KeyRange range) {
+    return scan(Scan.of(range));
+  }
+
+  /**
+   * Returns the entries of a scan. A key that another writer adds, changes or deletes in the
+   * scanned part of the range is a conflict.
+   *
+   * @throws LimitExceededException if the attempt exceeds 100 scans, 10,000 keys read in total, or
+   *     16 MiB scanned
+   * @throws RefusedException below feature level 6, either here or from the commit
+   */
+  public List<Entry> scan(Scan scan) {
+    return call(() -> scanWithOwnWrites(scan.request()));
+  }
+
+  private List<Entry> scanWithOwnWrites(ScanRequest request) {
+    KeyRange range = new KeyRange(request.getFrom(), request.getEnd());
+    List<ByteString> written = writes.keys().stream().filter(range::contains).toList();
+    long limit =
+        request.getLimit() == 0
+            ? Integer.MAX_VALUE
+            : Math.min(request.getLimit(), Integer.MAX_VALUE);
+    Map<ByteString, Entry> entries =
+        new TreeMap<>(request.getDescending() ? KeyRange.ORDER.reversed() : KeyRange.ORDER);
+    // Each own deletion may hide one stored entry.
+    for (Entry entry :
+        reads.scan(request, limit + written.stream().filter(writes::deletes).count())) {
+      entries.put(entry.keyBytes(), entry);
+    }
+    for (ByteString key : written) {
+      if (request.getKeysOnly() && !writes.deletes(key)) {
+        entries.put(key, new Entry(key, ByteString.EMPTY, 0));
+      } else {
+        entries.compute(key, writes::apply);
+      }
+    }
+    return entries.values().stream().limit(limit).toList();
+  }
+
+  /** Sets a key's value, and removes any TTL or lease from it. */
+  public void put(byte[] key, byte[] value) {
+    write(() -> OperationFactory.put(key.clone(), value.clone()));
+  }
+
+  /** Sets a UTF-8 key to a UTF-8 value. */
+  public void put(String key, String value) {
+    put(key, Calls.utf8(value, "value"));
+  }
+
+  /** Sets a UTF-8 key to a binary value. */
+  public void put(String key, byte[] value) {
+    put(Calls.utf8(key, "key"), value);
+  }
+
+  /** Sets a key's value and expiry. A TTL starts at the commit. */
+  public void put(byte[] key, byte[] value, Expiry expiry) {
+    if (requireNonNull(expiry, "expiry").equals(Expiry.keep())) {
+      write(() -> OperationFactory.putKeepingExpiry(key.clone(), value.clone()));
+      return;
+    }
+    put(key, value);
+    if (!expiry.equals(Expiry.never())) {
+      expire(key, expiry);
+    }
+  }
+
+  /** Sets the expiry of a key that this attempt has just written. */
+  void expire(byte[] key, Expiry expiry) {
+    if (!expiry.equals(Expiry.keep())) {
+      write(() -> OperationFactory.expire(key.clone(), expiry));
+    }
+  }
+
+  /** Sets a UTF-8 key to a UTF-8 value, with an expiry. */
+  public void put(String key, String value, Expiry expiry) {
+    put(key, Calls.utf8(value, "value"), expiry);
+  }
+
+  /** Sets a UTF-8 key to a binary value, with an expiry. */
+  public void put(String key, byte[] value, Expiry expiry) {
+    put(Calls.utf8(key, "key"), value, expiry);
+  }
+
+  /** Deletes a key if it exists. */
+  public void delete(byte[] key) {
+    write(() -> OperationFactory.delete(key.clone()));
+  }
+
+  /** Deletes a UTF-8 key if it exists. */
+  public void delete(String key) {
+    delete(Calls.utf8(key, "key"));
+  }
+
+  /**
+   * Appends to a value as {@link KvClient#append(byte[], byte[], If...)} does. That causes no retry
+   * unless the transaction also reads the key.
+   */
+  public void append(byte[] key, byte[] value) {
+    write(() -> OperationFactory.append(key.clone(), value.clone()));
+  }
+
+  /** Appends UTF-8 text to a UTF-8 key; see {@link #append(byte[], byte[])}. */
+  public void append(String key, String value) {
+    append(Calls.utf8(key, "key"), Calls.utf8(value, "value"));
+  }
+
+  /**
+   * Adds to a value as {@link KvClient#increment(byte[], long)} does. That causes no retry unless
+   * the transaction also reads the key. If the increment is impossible, the commit or a read of the
+   * key throws {@link RefusedException}.
+   */
+  public void increment(byte[] key, long delta) {
+    write(() -> OperationFactory.increment(key.clone(), delta));
+  }
+
+  /** Increments a UTF-8 key; see {@link #increment(byte[], long)}. */
+  public void increment(String key, long delta) {
+    increment(Calls.utf8(key, "key"), delta);
+  }
+
+  /**
+   * Lets the transaction take effect only while a lock, permit or leadership is held: {@code
+   * tx.fence(held.key(), held.token())}. Counts as a read of the key.
+   *
+   * @param token the version that the stored key must have
+   * @throws LeaseEndedException if the key is missing or has another version
+   */
+  public void fence(String key, long token) {
+    ByteString name = ByteString.copyFrom(Calls.utf8(key, "key"));
+    run(
+        () -> {
+          reads.load(List.of(name));
+          Entry holder = reads.get(name);
+          if (holder == null || holder.version() != token) {
+            String text = "\"" + key + "\" is no longer held with token " + token;
+            throw KvException.of("transact", new Failure(Failure.Kind.LEASE_ENDED, text), null);
+          }
+        });
+  }
+
+  private void write(Supplier<Operation> operation) {
+    run(() -> writes.add(operation.get()));
+  }
+
+  private void run(Runnable step) {
+    var unused =
+        call(
+            () -> {
+              step.run();
+              return this;
+            });
+  }
+
+  private <R> R call(Supplier<R> step) {
+    if (!Thread.currentThread().equals(owner)) {
+      throw new IllegalStateException(
+          "a Tx can be used only by the thread of its function, until that returns");
+    }
+    throwIfFailed();
+    try {
+      R result = step.get();
+      LimitExceededException.check(
+          LimitMessages.OPERATIONS,
+          (long) reads.size() + writes.size(),
+          Limits.MAX_BATCH_OPERATIONS);
+      return result;
+    } catch (KvException | TxConflict e) {
+      failure = e;
+      throw e;
+    }
+  }
+
+  void throwIfFailed() {
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  boolean hasConflict() {
+    return failure instanceof TxConflict;
+  }
+
+  void end() {
+    owner = null;
+  }
+}

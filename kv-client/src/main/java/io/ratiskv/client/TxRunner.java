@@ -1,0 +1,157 @@
+package io.ratiskv.client;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.ratiskv.client.CallListener.End;
+import io.ratiskv.client.CallListener.Kind;
+import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the attempts of one transaction, or of one update of a {@link KvMap}, until one has no
+ * conflict. Used once, by the caller's thread.
+ *
+ * <p>The first attempt reads without waiting. Retries, and commits that would abort a retry, take
+ * {@link Turns}, so a client has about one attempt in flight for a contended key. Between clients,
+ * the loser retries after a short random delay, and the winner leaves it a gap.
+ */
+final class TxRunner {
+  private static final long MAX_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
+
+  /** Pauses are measured in the duration of an attempt, which suits any network and disk. */
+  private static final int MAX_PAUSE_ATTEMPTS = 4;
+
+  /** A client that always wins cannot see its rivals, so one in this many turns ends with a gap. */
+  private static final int TURNS_PER_GAP = 32;
+
+  private final Calls calls;
+  private final TxDeadline deadline;
+  private final Function<WriteSet, Kind> commitKind;
+  private final Turns.Turn turn;
+  private boolean takesTurns;
+  private long attemptStartNanos = System.nanoTime();
+
+  /** The number of conflicts that a turn did not prevent. */
+  private int losses;
+
+  private long gapNanos;
+  private End end = End.NOT_APPLIED;
+
+  private TxRunner(Calls calls, TxDeadline deadline, Function<WriteSet, Kind> commitKind) {
+    this.calls = calls;
+    this.deadline = deadline;
+    this.commitKind = commitKind;
+    this.turn = calls.turns().new Turn();
+  }
+
+  /** Implements {@link KvClient#transact}. */
+  static <R extends @Nullable Object> R transact(
+      Calls calls, Function<? super Tx, ? extends R> function) {
+    TxDeadline deadline = new TxDeadline(calls, "transact", "the transaction did not complete");
+    TxRunner runner = new TxRunner(calls, deadline, writes -> Kind.TRANSACTION);
+    if (!calls.turns().transacting().add(Thread.currentThread())) {
+      throw new IllegalStateException("transactions cannot be nested; pass the Tx on instead");
+    }
+    CallReport report = calls.startReport(Kind.TRANSACT);
+    try {
+      return runner.run(function);
+    } finally {
+      calls.turns().transacting().remove(Thread.currentThread());
+      report.end(runner.end, deadline.startNanos());
+    }
+  }
+
+  /** Runs a function that reads and writes one key. Its commit is reported as a put or a delete. */
+  static <R> R update(Calls calls, byte[] key, Function<Tx, R> function) {
+    ByteString name = ByteString.copyFrom(key);
+    TxDeadline deadline =
+        new TxDeadline(calls, "update", "key \"" + name.toStringUtf8() + "\" was not updated");
+    return new TxRunner(calls, deadline, writes -> writes.deletes(name) ? Kind.DELETE : Kind.PUT)
+        .run(function);
+  }
+
+  private <R extends @Nullable Object> R run(Function<? super Tx, ? extends R> function) {
+    try {
+      for (boolean isRetry = false; ; isRetry = true) {
+        ReadSet reads = new ReadSet(deadline);
+        WriteSet writes = new WriteSet();
+        Tx tx = new Tx(reads, writes);
+        try {
+          R result = function.apply(tx);
+          tx.throwIfFailed();
+          if (writes.size() == 0 || commit(reads, writes)) {
+            end = End.DONE;
+            return result;
+          }
+        } catch (Exception e) {
+          // The function may have wrapped or replaced the signal, even with a checked exception.
+          if (!tx.hasConflict()) {
+            throw e;
+          }
+        } finally {
+          tx.end();
+        }
+        losses += isRetry ? 1 : 0;
+        // Most conflicts are at keys that are also written. Keys that are only read are often
+        // shared.
+        Footprint updated = reads.footprint().changedBy(writes.keys());
+        awaitTurn(isRetry || updated.isEmpty() ? reads.footprint() : updated);
+      }
+    } finally {
+      if (gapNanos > 0) {
+        var unused = calls.engine().runAt(System.nanoTime() + gapNanos, turn::release);
+      } else if (takesTurns) {
+        turn.release();
+      }
+    }
+  }
+
+  /** Returns false after a definite conflict. */
+  private boolean commit(ReadSet reads, WriteSet writes) {
+    if (!takesTurns && calls.turns().isBusy() && deadline.leftForRetriesNanos() > 0) {
+      Footprint updated = reads.footprint().changedBy(writes.keys());
+      if (calls.turns().isContended(updated)) {
+        awaitTurn(updated);
+        if (turn.overwrittenAt() > reads.version()) {
+          return false;
+        }
+      }
+    }
+    var parts = reads.conditions().addAllThen(writes.operations()).build();
+    long version;
+    try {
+      version = deadline.calls().commitInEpoch(commitKind.apply(writes), parts, reads.epoch());
+    } catch (KvException e) {
+      end = e.outcome() == Outcome.UNKNOWN ? End.UNKNOWN : End.NOT_APPLIED;
+      throw e;
+    }
+    if (version != 0 && takesTurns) {
+      turn.committed(writes.keys(), version);
+      boolean isDue = ThreadLocalRandom.current().nextInt(TURNS_PER_GAP) == 0;
+      gapNanos = pauseNanos(isDue ? MAX_PAUSE_ATTEMPTS : losses);
+    }
+    return version != 0;
+  }
+
+  private void awaitTurn(Footprint footprint) {
+    takesTurns = true;
+    try {
+      long pause = ThreadLocalRandom.current().nextLong(pauseNanos(losses) + 1);
+      NANOSECONDS.sleep(Math.min(pause, deadline.leftForRetriesNanos()));
+      if (!turn.await(footprint, deadline.leftForRetriesNanos())) {
+        throw deadline.timedOut("other writers kept changing the data");
+      }
+    } catch (InterruptedException e) {
+      throw deadline.interrupted(e);
+    }
+    attemptStartNanos = System.nanoTime();
+  }
+
+  private long pauseNanos(int attempts) {
+    long attemptNanos = System.nanoTime() - attemptStartNanos;
+    return Math.min(MAX_PAUSE_NANOS, attemptNanos * Math.min(attempts, MAX_PAUSE_ATTEMPTS));
+  }
+}

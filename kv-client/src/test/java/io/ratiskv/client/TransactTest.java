@@ -1,0 +1,252 @@
+package io.ratiskv.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.ratiskv.protocol.Limits;
+import io.ratiskv.testing.Slow;
+import io.ratiskv.testing.TestSeed;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Phaser;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the handle, limits, failures and turns of a transaction; see also the test of anomalies.
+ */
+class TransactTest {
+  @AutoClose private final FakeCluster cluster = new FakeCluster(2);
+
+  @AutoClose
+  private final KvClient kv =
+      KvClient.builder()
+          .endpoints(cluster.endpoints())
+          .timeout(Duration.ofMinutes(1))
+          .closeTimeout(Duration.ofMillis(1))
+          .build();
+
+  private final KvMap<String, Long> map = KvMap.of(kv, "n/", Codec.strings(), Codec.longs());
+  private final AtomicInteger attempts = new AtomicInteger();
+
+  private void run(Consumer<Tx> function) {
+    kv.transact(
+        tx -> {
+          attempts.incrementAndGet();
+          function.accept(tx);
+          return null;
+        });
+  }
+
+  private long addOne(Tx tx) {
+    long next = tx.map(map).getOrDefault("a", 0L) + 1;
+    tx.map(map).put("a", next);
+    return next;
+  }
+
+  private static <T> CompletableFuture<T> inThread(Supplier<T> task) {
+    return CompletableFuture.supplyAsync(task, each -> new Thread(each).start());
+  }
+
+  @Test
+  void readsOfOwnWritesShowWhatTheCommitStores() {
+    long seed = TestSeed.next();
+    Random random = new Random(seed);
+    List<String> keys = List.of("0", "1", "2", "3", "4");
+    for (int round = 0; round < 40; round++) {
+      Scan some = Scan.of(KeyRange.all()).limit(1L + random.nextInt(5));
+      Scan ordered = random.nextBoolean() ? some : some.descending();
+      Scan scan = random.nextInt(4) > 0 ? ordered : ordered.keysOnly();
+      String inside =
+          kv.transact(
+              tx -> {
+                for (int i = 0; i < 4; i++) {
+                  String key = keys.get(random.nextInt(keys.size()));
+                  switch (random.nextInt(5)) {
+                    case 0 -> tx.put(key, "1");
+                    case 1 -> tx.put(key, "2", Expiry.keep());
+                    case 2 -> tx.append(key, "3");
+                    case 3 -> tx.increment(key, 4);
+                    default -> tx.delete(key);
+                  }
+                }
+                return describe(tx.scan(scan), tx.getAll(keys));
+              });
+      try (Stream<Entry> stored = kv.scan(scan)) {
+        assertThat(inside)
+            .as("-Dseed=" + seed)
+            .isEqualTo(describe(stored.toList(), kv.getAll(keys)));
+      }
+    }
+  }
+
+  private static String describe(List<Entry> entries, List<GetResult> results) {
+    return entries.stream().map(each -> each.keyAsString() + "=" + each.valueAsString()).toList()
+        + " "
+        + results.stream().map(each -> each.valueAsString("-")).toList();
+  }
+
+  @Test
+  void aMapUsesItsCodecsAndItsExpiry() {
+    map.putAll(Map.of("a", 1L, "b", 2L));
+    run(
+        tx -> {
+          TxMap<String, Long> brief = tx.map(map.withExpiry(Expiry.after(Duration.ofMinutes(1))));
+          brief.delete("a");
+          brief.increment("b", 3);
+          brief.put("c", 7L);
+          tx.map(map.withExpiry(Expiry.keep())).append("c", 1L);
+          assertThat(brief.getAll(List.of("a", "c"))).containsExactly(Map.entry("c", 71L));
+          assertThat(brief.scan("a", "c")).containsExactly(Map.entry("b", 5L));
+        });
+    assertThat(map).containsOnly(Map.entry("b", 5L), Map.entry("c", 71L));
+    cluster.state().advance(Duration.ofMinutes(2));
+    assertThat(map).isEmpty();
+  }
+
+  @Test
+  void aReadOnlyTransactionWritesNoLogEntry() {
+    run(
+        tx -> {
+          tx.get("a");
+          tx.map(map).scan();
+          tx.get("b");
+        });
+    assertThat(cluster.state().entries()).isZero();
+  }
+
+  @Test
+  void aHandleWorksOnlyInItsOwnFunctionAndThread() {
+    TxMap<String, Long> escaped = kv.transact(tx -> tx.map(map));
+    assertThatThrownBy(() -> escaped.put("a", 1L)).isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(() -> run(tx -> inThread(() -> tx.get("a")).join()))
+        .hasCauseInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(() -> run(tx -> kv.withTimeout(Duration.ofHours(1)).transact(this::addOne)))
+        .hasMessageContaining("nested");
+    assertThat(map).isEmpty();
+  }
+
+  @Slow
+  @Test
+  void aLimitFailsAtOnceAndCatchingItCommitsNothing() {
+    IntStream.range(0, 200).forEach(i -> map.set("" + i, 0L));
+    kv.put("large", new byte[Limits.MAX_VALUE_BYTES]);
+    assertLimit("at most 1024, got 1025", (tx, i) -> tx.put("k" + i, ""));
+    assertLimit("request size", (tx, i) -> tx.put("k" + i, new byte[Limits.MAX_VALUE_BYTES]));
+    assertLimit("at most 100, got 101", (tx, i) -> tx.scan(KeyRange.prefix("none")));
+    assertLimit("at most 10000, got 10001", (tx, i) -> tx.scan(KeyRange.prefix("n/")));
+    assertLimit("at most 16777216", (tx, i) -> tx.scan(KeyRange.prefix("large")));
+  }
+
+  private void assertLimit(String message, BiConsumer<Tx, Integer> step) {
+    Consumer<Tx> catches =
+        tx -> {
+          tx.put("partial", "");
+          assertThatThrownBy(() -> IntStream.range(0, 2_000).forEach(i -> step.accept(tx, i)))
+              .hasMessageContaining(message);
+        };
+    assertThatThrownBy(() -> run(catches)).isInstanceOf(LimitExceededException.class);
+    assertThat(kv.get("partial").found()).isFalse();
+  }
+
+  @Test
+  void aScanIsRefusedIfTheServerCannotValidateIt() {
+    cluster.state().ignoreScanConditions();
+    assertThatThrownBy(() -> run(tx -> tx.map(map).scan()))
+        .isInstanceOf(RefusedException.class)
+        .hasMessageContaining("feature level 6");
+  }
+
+  @Test
+  void aCommitWithAnUnknownOutcomeIsNotRetriedAndCanBeResolved() {
+    Thread caller = Thread.currentThread();
+    cluster.rule(
+        message -> {
+          if (!message.hasBatch()) {
+            return null;
+          }
+          cluster.rule(next -> null);
+          var unusedReply = cluster.state().answer(message);
+          caller.interrupt();
+          return List.of();
+        });
+    KvException failure = catchThrowableOfType(KvException.class, () -> run(this::addOne));
+
+    assertThat(Thread.interrupted()).isTrue();
+    cluster.lead(1);
+    cluster.kill(0);
+    assertThat(kv.resolve(failure.requestId().orElseThrow()))
+        .isInstanceOf(Resolution.Applied.class);
+    assertThat(attempts).hasValue(1);
+    assertThat(map.get("a")).isOne();
+  }
+
+  @Test
+  void oneDeadlineCoversAllAttempts() {
+    KvClient hurried = kv.withTimeout(Duration.ofMillis(200));
+    assertThatThrownBy(() -> hurried.transact(tx -> addOne(tx) + map.merge("a", 0L, Long::sum)))
+        .isInstanceOf(DeadlineExceededException.class);
+    assertThat(map.getOrDefault("a", 0L)).isZero();
+  }
+
+  @Test
+  void threadsOnOneKeyTakeTurnsInsteadOfAbortingEachOther() {
+    int threads = 200;
+    Phaser allHaveRead = new Phaser(threads);
+    Runnable count =
+        () -> {
+          if (attempts.incrementAndGet() <= threads) {
+            allHaveRead.arriveAndAwaitAdvance();
+          }
+        };
+    map.set("a", 0L);
+    Supplier<Long> transact =
+        () ->
+            kv.transact(
+                tx -> {
+                  long next = addOne(tx);
+                  count.run();
+                  return next;
+                });
+    Supplier<Long> compute =
+        () ->
+            map.compute(
+                "a",
+                (key, old) -> {
+                  count.run();
+                  return old + 1;
+                });
+
+    var all =
+        IntStream.range(0, threads)
+            .mapToObj(i -> inThread(i % 2 == 0 ? transact : compute))
+            .toList();
+
+    assertThat(all.stream().map(CompletableFuture::join)).doesNotHaveDuplicates();
+    assertThat(map.get("a")).isEqualTo(threads);
+    assertThat(attempts).hasValueLessThan(4 * threads);
+  }
+
+  @Slow
+  @Test
+  void aFunctionThatBlocksDuringItsTurnDoesNotBlockOthersForGood() {
+    run(
+        tx -> {
+          addOne(tx);
+          if (attempts.get() <= 2) {
+            inThread(() -> map.merge("a", 10L, Long::sum)).join();
+          }
+        });
+    assertThat(map.get("a")).isEqualTo(21);
+  }
+}
