@@ -10,6 +10,7 @@ import io.ratiskv.client.Scan;
 import io.ratiskv.client.SelectedKey;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
+import io.ratiskv.client.Tx;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -40,6 +41,13 @@ final class JobClaims {
           .delete(key + JobKeys.TRIES)
           .delete(key);
       return closesInTransaction ? with.close(lease) : with;
+    }
+
+    void remove(Tx with) {
+      with.fence(key + JobKeys.CLAIM, token);
+      with.delete(key + JobKeys.CLAIM);
+      with.delete(key + JobKeys.TRIES);
+      with.delete(key);
     }
   }
 

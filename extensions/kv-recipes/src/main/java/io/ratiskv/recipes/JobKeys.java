@@ -4,9 +4,12 @@ import io.ratiskv.client.Expiry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KeySelector;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.client.Tx;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * The keys of one work queue.
@@ -64,13 +67,25 @@ final class JobKeys {
    * @param attempts how often it has already been attempted
    */
   Transaction add(Transaction to, byte[] payload, Duration delay, int attempts) {
+    add(delay, attempts, key -> to.put(key, payload), (claim, due) -> to.put(claim, "", due));
+    return to;
+  }
+
+  void add(Tx to, byte[] payload, Duration delay) {
+    add(delay, 0, key -> to.put(key, payload), (claim, due) -> to.put(claim, "", due));
+  }
+
+  private void add(
+      Duration delay, int attempts, Consumer<String> putJob, BiConsumer<String, Expiry> putDelay) {
     if (delay.compareTo(Duration.ofMillis(1)) < 0) {
-      return to.put(prefix + nextName(0, attempts), payload);
+      putJob.accept(prefix + nextName(0, attempts));
+      return;
     }
     // The cluster's clock ends the delay; the time in the key only orders the jobs.
     Expiry due = Expiry.after(delay);
     String key = prefix + nextName(delay.toMillis(), attempts);
-    return to.put(key, payload).put(key + CLAIM, "", due);
+    putJob.accept(key);
+    putDelay.accept(key + CLAIM, due);
   }
 
   private static synchronized String nextName(long delayMillis, int attempts) {

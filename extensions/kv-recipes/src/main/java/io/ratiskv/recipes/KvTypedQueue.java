@@ -6,6 +6,7 @@ import io.ratiskv.client.Codec;
 import io.ratiskv.client.DecodingException;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.client.Tx;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -44,6 +45,16 @@ public final class KvTypedQueue<T> {
   /** Adds a delayed job to a transaction. The delay starts when the transaction applies. */
   public Transaction add(Transaction to, T job, Duration delay) {
     return queue.addBytes(to, codec.encode(requireNonNull(job, "job")), delay);
+  }
+
+  /** Adds a job inside {@link KvClient#transact}. It is queued if and only if that commits. */
+  public void add(Tx to, T job) {
+    add(to, job, Duration.ZERO);
+  }
+
+  /** Adds a delayed job inside {@link KvClient#transact}. The delay starts at the commit. */
+  public void add(Tx to, T job, Duration delay) {
+    queue.addBytes(to, codec.encode(requireNonNull(job, "job")), delay);
   }
 
   /** Returns the number of unfinished jobs; see {@link KvWorkQueue#size}. */
@@ -108,6 +119,11 @@ public final class KvTypedQueue<T> {
     /** Atomically removes the job and applies its effects; see {@link KvWorkQueue.Job#finish}. */
     public boolean finish(Transaction effects) {
       return job.finish(effects);
+    }
+
+    /** Removes the job if the transaction commits; see {@link KvWorkQueue.Job#finish(Tx)}. */
+    public void finish(Tx in) {
+      job.finish(in);
     }
 
     /** Releases the job. Unless it was finished, it is retried or moved to the dead letters. */

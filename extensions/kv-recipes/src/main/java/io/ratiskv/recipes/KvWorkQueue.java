@@ -8,9 +8,11 @@ import io.ratiskv.client.Entry;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.KvInterruptedException;
+import io.ratiskv.client.LeaseEndedException;
 import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.client.Tx;
 import io.ratiskv.recipes.JobClaims.Attempt;
 import io.ratiskv.recipes.JobClaims.Claim;
 import java.time.Duration;
@@ -129,6 +131,20 @@ public final class KvWorkQueue {
   /** Adds a delayed job to a transaction. The delay starts when the transaction applies. */
   public Transaction add(Transaction to, String text, Duration delay) {
     return addBytes(to, Codec.strings().encode(requireNonNull(text, "text")), delay);
+  }
+
+  /** Adds a job inside {@link KvClient#transact}. It is queued if and only if that commits. */
+  public void add(Tx to, String text) {
+    add(to, text, Duration.ZERO);
+  }
+
+  /** Adds a delayed job inside {@link KvClient#transact}. The delay starts at the commit. */
+  public void add(Tx to, String text, Duration delay) {
+    addBytes(to, Codec.strings().encode(requireNonNull(text, "text")), delay);
+  }
+
+  void addBytes(Tx to, byte[] payload, Duration delay) {
+    keys.add(to, payload, delay);
   }
 
   Transaction addBytes(Transaction to, byte[] payload, Duration delay) {
@@ -273,6 +289,18 @@ public final class KvWorkQueue {
         isFinished = true;
       }
       return applied;
+    }
+
+    /**
+     * Removes the job from the queue if and only if {@link KvClient#transact} commits. The job must
+     * still be closed.
+     *
+     * @throws LeaseEndedException if the job is already finished or another worker may have it; the
+     *     transaction then cannot commit
+     */
+    public void finish(Tx in) {
+      // If the transaction commits, the claim is gone, so close() requeues nothing.
+      claim.remove(in);
     }
 
     /**

@@ -3,11 +3,11 @@ package io.ratiskv.recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import io.ratiskv.client.Entry;
 import io.ratiskv.client.Codec;
+import io.ratiskv.client.Entry;
 import io.ratiskv.client.If;
-import io.ratiskv.client.KeySelector;
 import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KeySelector;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.testing.Slow;

@@ -15,7 +15,10 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvFuture;
 import io.ratiskv.client.Lease;
+import io.ratiskv.client.LeaseEndedException;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.client.Tx;
+import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.service.config.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,12 +29,14 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -418,5 +423,92 @@ abstract class RecipeContract {
       }
     }
     return texts;
+  }
+
+  @Test
+  void aTransactionAddsAndFinishesJobsOnlyIfItCommits() throws Exception {
+    KvTypedQueue<Long> queue = new KvWorkQueue(kv, "tx/queue", TTL).typed(Codec.longs());
+    kv.transact(
+        tx -> {
+          queue.add(tx, 8L, TTL);
+          queue.add(tx, 7L);
+          return null;
+        });
+    try (KvTypedQueue.Job<Long> job = queue.take()) {
+      Function<Tx, Void> fails =
+          tx -> {
+            job.finish(tx);
+            queue.add(tx, 9L);
+            throw new ArithmeticException();
+          };
+      assertThatThrownBy(() -> kv.transact(fails)).isInstanceOf(ArithmeticException.class);
+    }
+    try (KvTypedQueue.Job<Long> job = queue.take()) {
+      Function<Tx, Void> work =
+          tx -> {
+            tx.increment("tx/sum", job.value());
+            job.finish(tx);
+            return null;
+          };
+      kv.transact(work);
+      assertThatThrownBy(() -> kv.transact(work)).isInstanceOf(LeaseEndedException.class);
+    }
+    assertThat(kv.get("tx/sum").valueAsString()).isEqualTo("7");
+    assertThat(queue.tryTake(Duration.ZERO)).isEmpty();
+    assertThat(queue.size()).as("the delayed job").isOne();
+  }
+
+  @Test
+  void aFencedTransactionCommitsOnlyWhileItsLockIsHeld() throws Exception {
+    KvLock.Held held = new KvLock(kv, "tx/lock", TTL).acquire();
+    Function<Tx, Tx> fenced =
+        tx -> {
+          tx.fence(held.key(), held.token());
+          tx.append("tx/report", "x");
+          return tx;
+        };
+    Function<Tx, Tx> earlierHolder =
+        tx -> {
+          tx.fence(held.key(), held.token() - 1);
+          return tx;
+        };
+    Function<Tx, Tx> losesLock =
+        tx -> {
+          held.close();
+          return tx;
+        };
+
+    kv.transact(fenced);
+    assertThatThrownBy(() -> kv.transact(earlierHolder)).isInstanceOf(LeaseEndedException.class);
+    assertThatThrownBy(() -> kv.transact(fenced.andThen(losesLock)))
+        .isInstanceOf(LeaseEndedException.class);
+    assertThat(kv.get("tx/report").valueAsString()).isEqualTo("x");
+  }
+
+  @Test
+  void concurrentTransactionsNeverOverbookARoom() throws Exception {
+    KeyRange room = KeyRange.prefix("tx/room/");
+    Function<Tx, Boolean> book =
+        tx -> {
+          int bookings = tx.scan(room).size();
+          if (bookings < 3) {
+            tx.put("tx/room/" + UUID.randomUUID(), "");
+          }
+          return bookings < 3;
+        };
+    if (featureLevel() < FeatureLevel.RANGE_CONDITION) {
+      assertThatThrownBy(() -> kv.transact(book)).hasMessageContaining("feature level 6");
+      return;
+    }
+    for (var guest :
+        Stream.generate(
+                () ->
+                    CompletableFuture.supplyAsync(
+                        () -> kv.transact(book), task -> new Thread(task).start()))
+            .limit(20)
+            .toList()) {
+      guest.get();
+    }
+    assertThat(kv.count(room)).isEqualTo(3);
   }
 }
