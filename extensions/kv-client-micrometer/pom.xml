@@ -14,7 +14,7 @@
   <artifactId>kv-client-micrometer</artifactId>
 
   <name>Ratis KV: client metrics</name>
-  <description>The calls of a client as Micrometer's timers</description>
+  <description>The calls of a client as Micrometer's timers and observations</description>
 
   <properties>
     <module.name>io.ratiskv.micrometer</module.name>

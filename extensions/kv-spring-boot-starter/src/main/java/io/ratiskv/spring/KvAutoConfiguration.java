@@ -1,10 +1,12 @@
 package io.ratiskv.spring;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.observation.ObservationRegistry;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.micrometer.MicrometerCallListener;
+import io.ratiskv.micrometer.MicrometerCallTracer;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -24,13 +26,20 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration
 @EnableConfigurationProperties(KvProperties.class)
 public class KvAutoConfiguration {
-  /** Provides a new builder for each injection, preconfigured with the settings and metrics. */
+  /**
+   * Provides a new builder for each injection, preconfigured with the settings, metrics and
+   * tracing.
+   */
   @Bean
   @Scope("prototype")
   @ConditionalOnMissingBean
-  KvClientBuilder kvClientBuilder(KvProperties properties, ObjectProvider<MeterRegistry> metrics) {
+  KvClientBuilder kvClientBuilder(
+      KvProperties properties,
+      ObjectProvider<MeterRegistry> metrics,
+      ObjectProvider<ObservationRegistry> observations) {
     KvClientBuilder builder = properties.builder();
     metrics.ifUnique(registry -> builder.callListener(new MicrometerCallListener(registry)));
+    observations.ifUnique(registry -> builder.callTracer(new MicrometerCallTracer(registry)));
     return builder;
   }
 
