@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
@@ -11,9 +13,15 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -116,6 +124,38 @@ class ExamplesTest {
     String run = "PYTHONPATH=%s:$PYTHONPATH " + python + " client.py %s";
     assertThat(shell((generate + " && " + run).formatted(generated, generated, endpoints[0])))
         .isEqualTo("bytes written: 17\nhello from Python\n");
+  }
+
+  @Slow
+  @Test
+  void theOrderServiceSellsExactlyItsStockWhileTheLeaderIsKilled(
+      TestCluster cluster, KvClient client) throws Exception {
+    assertThat(run("OrderService")).containsExactly("anna: true", "ben: false");
+    KvClient kv = client.withTimeout(Duration.ofMinutes(1));
+    kv.deleteRange(KeyRange.prefix("shop/"));
+    kv.put("shop/stock/plums", "150");
+    Object shop = Class.forName("OrderService").getConstructor(KvClient.class).newInstance(kv);
+    Method order = shop.getClass().getMethod("order", String.class, String.class);
+    ExecutorService threads = Executors.newCachedThreadPool();
+    CompletionService<Object> results = new ExecutorCompletionService<>(threads);
+    for (int i = 0; i < 200; i++) {
+      String id = "order-" + i;
+      var unused = results.submit(() -> order.invoke(shop, id, "plums"));
+    }
+    threads.shutdown();
+
+    int sold = 0;
+    for (int i = 0; i < 200; i++) {
+      sold += results.take().get().equals(true) ? 1 : 0;
+      if (i == 20) {
+        cluster.restart(cluster.killLeader());
+      }
+    }
+
+    assertThat(sold).isEqualTo(150);
+    assertThat(kv.get("shop/stock/plums").valueAsString()).isEqualTo("0");
+    assertThat(kv.count(KeyRange.prefix("shop/orders/"))).isEqualTo(150);
+    assertThat(kv.count(KeyRange.prefix("shop/shipments#"))).isEqualTo(150);
   }
 
   @Test
