@@ -29,6 +29,9 @@ import java.util.stream.Stream;
  * Three clients that transfer money between accounts, using conditional and unconditional
  * transactions. Before each transfer they read all accounts, with a scan or a multi-key get. A
  * missing account has a balance of 0 and money is only moved, so the balances always sum to 0.
+ *
+ * <p>After each transfer, a client runs one of the {@link TxWorkloads}, on these accounts or on
+ * lists.
  */
 final class Transfers implements AutoCloseable {
   private static final int CLIENTS = 3;
@@ -81,6 +84,13 @@ final class Transfers implements AutoCloseable {
           if (!history.commit(kv, transfer(seen, mark, random)).applied()) {
             coverage.count(Event.CONFLICT);
           }
+          String element = Token.of(client, number);
+          history.transact(
+              kv,
+              mark,
+              random.nextBoolean()
+                  ? tx -> TxWorkloads.bank(tx, ACCOUNTS, NAMES.size(), random)
+                  : tx -> TxWorkloads.listAppend(tx, ALL + "list/", element, random));
         } catch (KvException e) {
           var unused = ExpectedFailures.of(e);
         }

@@ -2,10 +2,12 @@ package io.ratiskv.it.check;
 
 import io.ratiskv.it.check.Operation.Status;
 import io.ratiskv.it.check.TransactionHistory.Answer;
+import io.ratiskv.it.check.TransactionHistory.Attempt;
 import io.ratiskv.it.check.TransactionHistory.Cell;
 import io.ratiskv.it.check.TransactionHistory.Commit;
 import io.ratiskv.it.check.TransactionHistory.Event;
 import io.ratiskv.it.check.TransactionHistory.Read;
+import io.ratiskv.it.check.TransactionHistory.Seen;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,6 +27,8 @@ import java.util.TreeMap;
  *   <li>every acknowledged transaction must have left its mark, and no failed one;
  *   <li>replaying them in version order on a sequential store must give the same results;
  *   <li>each read must show all its keys as of one version;
+ *   <li>so must all reads of an attempt of {@code transact}: if it has committed, as of the version
+ *       before its own;
  *   <li>no event may be ordered before one that had returned when it was called. A read gets its
  *       earliest possible position, which constrains later events the least.
  * </ul>
@@ -106,7 +110,14 @@ public final class TransactionChecker {
         latest = returned.version() > latest.version() ? returned : latest;
       }
       if (called instanceof Read read) {
-        inFlight.add(new Placed(read, place(read, latest)));
+        inFlight.add(
+            new Placed(read, place(read, List.of(new Seen(read.prefix(), read.cells())), latest)));
+      } else if (called instanceof Attempt attempt) {
+        inFlight.add(new Placed(attempt, place(attempt, attempt.seen(), latest)));
+        Cell mark = last.cells().get(attempt.mark());
+        if (mark != null && !matches(attempt.seen(), mark.version() - 1)) {
+          found.add("committed although its reads had changed: " + attempt);
+        }
       } else if (called instanceof Commit commit && last.cells().containsKey(commit.mark())) {
         long version = last.cells().get(commit.mark()).version();
         if (version <= latest.version()) {
@@ -118,9 +129,9 @@ public final class TransactionChecker {
   }
 
   /** Returns the first version, not before {@code latest}, at which the store matches the read. */
-  private long place(Read read, Placed latest) {
+  private long place(Event read, List<Seen> seen, Placed latest) {
     long version = latest.version();
-    while (!store.at(version, read.prefix()).equals(read.cells())) {
+    while (!matches(seen, version)) {
       Long next = order.higherKey(version);
       if (next == null) {
         found.add(
@@ -130,5 +141,9 @@ public final class TransactionChecker {
       version = next;
     }
     return version;
+  }
+
+  private boolean matches(List<Seen> seen, long version) {
+    return seen.stream().allMatch(each -> store.at(version, each.prefix()).equals(each.cells()));
   }
 }

@@ -7,10 +7,12 @@ import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionParts;
 import io.ratiskv.it.check.Operation.Status;
 import io.ratiskv.it.check.TransactionHistory.Answer;
+import io.ratiskv.it.check.TransactionHistory.Attempt;
 import io.ratiskv.it.check.TransactionHistory.Cell;
 import io.ratiskv.it.check.TransactionHistory.Commit;
 import io.ratiskv.it.check.TransactionHistory.Event;
 import io.ratiskv.it.check.TransactionHistory.Read;
+import io.ratiskv.it.check.TransactionHistory.Seen;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -181,5 +183,24 @@ class TransactionCheckerTest {
     nanos = 40;
     assertThat(check()).singleElement().asString().startsWith("came before what had returned");
     assertThat(second.returnNanos()).isLessThan(40);
+  }
+
+  @Test
+  void anAttemptWithTornOrOutdatedReadsIsDetected() {
+    transfer(1);
+    Seen old = new Seen("account/a", store.at(version, "account/a"));
+    transfer(2);
+    Seen current = new Seen("account/b", store.at(version, "account/b"));
+    String mark = transfer(3).mark();
+    history.add(new Attempt(List.of(old), "retried", 0, nanos));
+    history.add(new Attempt(List.of(current), mark, 0, nanos));
+    assertThat(check()).isEmpty();
+
+    history.add(new Attempt(List.of(old, current), "retried", 0, nanos));
+    history.add(new Attempt(List.of(old), mark, 0, nanos));
+    assertThat(check())
+        .satisfiesExactly(
+            torn -> assertThat(torn).startsWith("not how the keys were"),
+            outdated -> assertThat(outdated).startsWith("committed although"));
   }
 }

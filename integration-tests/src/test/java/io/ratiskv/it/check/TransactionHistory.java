@@ -11,6 +11,7 @@ import io.ratiskv.protocol.v1.Transaction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.TextFormat;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +47,7 @@ public final class TransactionHistory {
   /**
    * A transaction.
    *
-   * @param answer null unless the status is OK
+   * @param answer null unless the status is OK, and for the writes of an {@link Attempt}
    */
   record Commit(
       Transaction parts, long callNanos, long returnNanos, Status status, @Nullable Answer answer)
@@ -77,6 +78,16 @@ public final class TransactionHistory {
   record Read(String prefix, Map<String, Cell> cells, long callNanos, long returnNanos)
       implements Event {}
 
+  /** The existing keys with a prefix, as one read has shown them. */
+  record Seen(String prefix, Map<String, Cell> cells) {}
+
+  /**
+   * The reads of one attempt of {@code transact}, even if it was retried.
+   *
+   * @param mark the key that exists if the attempt has committed writes
+   */
+  record Attempt(List<Seen> seen, String mark, long callNanos, long returnNanos) implements Event {}
+
   private long nowNanos() {
     return System.nanoTime() - originNanos;
   }
@@ -102,6 +113,48 @@ public final class TransactionHistory {
       Status status = e.outcome() == Outcome.NOT_APPLIED ? Status.FAIL : Status.INFO;
       add(new Commit(parts, call, Operation.NEVER, status, null));
       throw e;
+    }
+  }
+
+  /**
+   * Runs {@code transact}. Each attempt that writes also puts a key that starts with {@code mark}.
+   */
+  public void transact(KvClient kv, String mark, Consumer<RecordedTx> function) {
+    long call = nowNanos();
+    List<Transaction> attempts = new ArrayList<>();
+    Status last = Status.OK;
+    try {
+      kv.transact(
+          tx -> {
+            int number = attempts.size();
+            attempts.add(Transaction.getDefaultInstance());
+            return attempts.set(number, attempt(new RecordedTx(tx), mark + "/" + number, function));
+          });
+    } catch (KvException e) {
+      last = e.outcome() == Outcome.NOT_APPLIED ? Status.FAIL : Status.INFO;
+      throw e;
+    } finally {
+      for (int i = 0; i < attempts.size(); i++) {
+        Status status = i == attempts.size() - 1 ? last : Status.FAIL;
+        long end = status == Status.OK ? nowNanos() : Operation.NEVER;
+        if (attempts.get(i).getThenCount() > 0) {
+          add(new Commit(attempts.get(i), call, end, status, null));
+        }
+      }
+    }
+  }
+
+  /** Records the reads of an attempt, and returns its writes. */
+  private Transaction attempt(RecordedTx tx, String mark, Consumer<RecordedTx> function) {
+    long call = nowNanos();
+    try {
+      function.accept(tx);
+      if (TransactionParts.of(tx.writes).getThenCount() > 0) {
+        tx.put(mark, "");
+      }
+      return TransactionParts.of(tx.writes);
+    } finally {
+      add(new Attempt(tx.seen, mark, call, nowNanos()));
     }
   }
 

@@ -55,6 +55,19 @@ enum CallKind {
       assertThat(c.kv().commit(copy).applied()).isTrue();
     }
   },
+  TRANSACT(Needs.LEADER, "", FeatureLevel.RANGE_CONDITION) {
+    @Override
+    void make(Caller c) {
+      c.kv()
+          .transact(
+              tx -> {
+                assertThat(tx.get(SECRET).found()).isTrue();
+                assertThat(tx.scan(KeyRange.prefix(c.key()))).isEmpty();
+                tx.put(c.key(), c.value());
+                return null;
+              });
+    }
+  },
   SELECT(Needs.LEADER, "SELECT", FeatureLevel.SELECTORS) {
     @Override
     void make(Caller c) {
