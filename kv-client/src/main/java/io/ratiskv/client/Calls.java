@@ -210,7 +210,8 @@ final class Calls {
           LimitMessages.TRANSACTION_READ, reserved, Limits.MAX_TRANSACTION_READ_BYTES);
     }
     List<LeaseStep> leases = transaction.leaseSteps();
-    PendingWrite call = pendingWrite(operation(parts));
+    ExecutionOrder order = transaction.executionOrder();
+    PendingWrite call = pendingWrite(operation(order.toSend(parts)));
     leases.forEach(step -> step.submitting(call));
     return submit(
         Kind.TRANSACTION,
@@ -218,13 +219,15 @@ final class Calls {
         response -> {
           int i = call.position();
           boolean applied = response.isApplied(i);
-          int executed = response.transaction(i).getNumbersCount();
+          var received = response.transaction(i);
+          var result = applied ? order.inCallOrder(received) : received;
+          int executed = result.getNumbersCount();
           leases.forEach(step -> step.onResponse(call, applied, executed));
           return new TransactionResult(
               applied,
               requireNonNull(call.id()).batch().epoch(),
               response.version(i),
-              response.transaction(i),
+              result,
               applied ? then : otherwise);
         });
   }

@@ -3,6 +3,7 @@ package io.ratiskv.client;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
@@ -24,10 +25,16 @@ public final class Transaction {
   private static final Set<Operation.Kind> NOT_SUFFIXED =
       Set.of(Operation.Kind.DELETE_RANGE, Operation.Kind.SELECT, Operation.Kind.CLOSE_LEASE);
 
+  private static final Set<Operation.Kind> INCLUDABLE =
+      Set.of(Operation.Kind.PUT, Operation.Kind.DELETE, Operation.Kind.EXPIRE);
+
   private final io.ratiskv.protocol.v1.Transaction.Builder parts =
       io.ratiskv.protocol.v1.Transaction.newBuilder();
 
   private final List<LeaseStep> leaseSteps = new ArrayList<>();
+
+  /** The positions of the operations from {@link #include}. */
+  private final BitSet included = new BitSet();
 
   private boolean otherwise;
 
@@ -209,8 +216,11 @@ public final class Transaction {
     }
     select(selector);
     Iterator<LeaseStep> leases = List.copyOf(suffixed.leaseSteps).iterator();
-    for (Operation operation : operations) {
-      if (operation.getKind() == Operation.Kind.OPEN_LEASE) {
+    for (int i = 0; i < operations.size(); i++) {
+      Operation operation = operations.get(i);
+      if (suffixed.included.get(i)) {
+        addIncluded(operation);
+      } else if (operation.getKind() == Operation.Kind.OPEN_LEASE) {
         open(leases.next().lease());
       } else {
         add(
@@ -260,12 +270,31 @@ public final class Transaction {
   }
 
   /**
-   * Returns whether an operation that is added now could be skipped although the transaction
-   * applies, because it would follow {@link #otherwise} or a selection.
+   * Adds writes that take effect if and only if all conditions hold, even after {@link #otherwise}
+   * or a selection that finds no key. This is for code that adds to its caller's transaction. The
+   * writes take the next positions before {@code otherwise}, and their keys are never suffixes.
+   *
+   * <p>A selection can still skip a write that must follow it: if the key has the selector's prefix,
+   * or an operation between the two uses the key.
+   *
+   * @param writes puts, deletes and TTLs, which are copied
+   * @throws IllegalArgumentException if {@code writes} has anything else
    */
-  public boolean hasBranched() {
-    return otherwise
-        || parts.getThenList().stream().anyMatch(each -> each.getKind() == Operation.Kind.SELECT);
+  public Transaction include(Transaction writes) {
+    List<Operation> operations = List.copyOf(writes.parts.getThenList());
+    if (writes.otherwise
+        || writes.parts.getWhenCount() > 0
+        || !operations.stream()
+            .allMatch(each -> INCLUDABLE.contains(each.getKind()) && each.getLease() == 0)) {
+      throw new IllegalArgumentException("only puts, deletes and TTLs can be included");
+    }
+    operations.forEach(this::addIncluded);
+    return this;
+  }
+
+  private void addIncluded(Operation operation) {
+    included.set(parts.getThenCount());
+    parts.addThen(operation);
   }
 
   private Transaction add(Operation operation) {
@@ -275,6 +304,10 @@ public final class Transaction {
       parts.addThen(operation);
     }
     return this;
+  }
+
+  ExecutionOrder executionOrder() {
+    return ExecutionOrder.of(parts.getThenList(), included);
   }
 
   List<LeaseStep> leaseSteps() {

@@ -37,9 +37,11 @@ final class JobClaims {
      */
     Transaction remove(Transaction with) {
       with.when(key + JobKeys.CLAIM, If.version(token))
-          .delete(key + JobKeys.CLAIM)
-          .delete(key + JobKeys.TRIES)
-          .delete(key);
+          .include(
+              new Transaction()
+                  .delete(key + JobKeys.CLAIM)
+                  .delete(key + JobKeys.TRIES)
+                  .delete(key));
       return closesInTransaction ? with.close(lease) : with;
     }
 

@@ -120,9 +120,9 @@ public final class KvWorkQueue {
   }
 
   /**
-   * Adds a job to a transaction, so that it is queued if and only if the transaction applies.
-   *
-   * @throws IllegalStateException after {@link Transaction#otherwise} or a selection
+   * Adds a job to a transaction, so that it is queued if and only if the transaction applies. Add
+   * it before any selection or range deletion that covers the queue's own keys; see {@link
+   * Transaction#include}.
    */
   public Transaction add(Transaction to, String text) {
     return add(to, text, Duration.ZERO);
@@ -148,10 +148,7 @@ public final class KvWorkQueue {
   }
 
   Transaction addBytes(Transaction to, byte[] payload, Duration delay) {
-    if (to.hasBranched()) {
-      throw new IllegalStateException("a job must be added before otherwise() and select()");
-    }
-    return keys.add(to, payload, delay, 0);
+    return to.include(keys.add(new Transaction(), payload, delay, 0));
   }
 
   /**
@@ -275,15 +272,12 @@ public final class KvWorkQueue {
     /**
      * Atomically removes the job from the queue and applies its effects.
      *
-     * @param effects this method adds to it
+     * @param effects this method {@linkplain Transaction#include includes} the removal in it
      * @return false if another worker may have the job, or a condition of {@code effects} failed
      * @throws KvException if the cluster is unavailable or rejects the request; see its outcome
-     * @throws IllegalStateException if the effects use {@link Transaction#otherwise} or a selection
+     * @throws IllegalStateException if the effects use {@link Transaction#otherwise}
      */
     public boolean finish(Transaction effects) {
-      if (effects.hasBranched()) {
-        throw new IllegalStateException("a job's effects must not use otherwise() or select()");
-      }
       boolean applied = queue.kv.commit(claim.remove(effects)).applied();
       if (applied) {
         isFinished = true;

@@ -1,7 +1,7 @@
 package io.ratiskv.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.ratiskv.client.Codec;
 import io.ratiskv.client.Entry;
@@ -10,6 +10,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KeySelector;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.client.TransactionResult;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
@@ -62,21 +63,47 @@ class KvWorkQueueTest {
   }
 
   @Test
-  void aTransactionThatCouldSkipTheJobIsRejected(KvClient kv) throws Exception {
+  void aJobIsAddedAndFinishedExactlyIfABranchedTransactionApplies(KvClient kv) throws Exception {
     KvWorkQueue queue = new KvWorkQueue(kv, "branched", Duration.ofMinutes(1));
-    Transaction once = queue.add(new Transaction().when("order", If.absent()), "7");
-    once.put("order", "pears").otherwise().get("order");
-    assertThat(kv.commit(once).applied()).isTrue();
-
-    try (KvWorkQueue.Job job = queue.take()) {
-      for (Transaction to : List.of(once, new Transaction().select(KeySelector.prefix("no/")))) {
-        assertThatIllegalStateException().isThrownBy(() -> queue.add(to, "8"));
-        assertThatIllegalStateException().isThrownBy(() -> queue.typed(Codec.longs()).add(to, 8L));
-        assertThatIllegalStateException().isThrownBy(() -> job.finish(to));
-        var unused = kv.commit(to);
-      }
+    for (int request = 0; request < 3; request++) {
+      Transaction once = new Transaction().when("once", If.absent()).put("once", "").otherwise();
+      assertThat(kv.commit(queue.add(once, "1")).applied()).isEqualTo(request == 0);
       assertThat(queue.size()).isOne();
     }
+    KeySelector none = KeySelector.prefix("no/");
+    Transaction skips = new Transaction().select(none).put("skipped", "");
+    assertThat(kv.commit(queue.typed(Codec.longs()).add(skips, 2L)).number(0)).isZero();
+    assertThat(kv.get("skipped").found()).isFalse();
+    Transaction suffixed = queue.add(new Transaction(), "3");
+    var unused = kv.commit(new Transaction().select(KeySelector.prefix("once"), suffixed));
+
+    for (String text : List.of("1", "2", "3")) {
+      try (KvWorkQueue.Job job = queue.tryTake(Duration.ZERO).orElseThrow()) {
+        assertThat(job.text()).isEqualTo(text);
+        assertThat(job.finish(new Transaction().select(none))).isTrue();
+      }
+    }
+    assertThat(queue.size()).isZero();
+    assertThatIllegalArgumentException().isThrownBy(() -> new Transaction().include(skips));
+  }
+
+  @Test
+  void aJobAfterASelectionKeepsItsPositionAndIsNotSeenByEarlierOperations(KvClient kv) {
+    KvWorkQueue queue = new KvWorkQueue(kv, "depot/jobs", Duration.ofMinutes(1));
+    long version = kv.put("depot/van", "free").version();
+    KeySelector van = KeySelector.prefix("depot/van");
+    for (KeySelector selector : List.of(KeySelector.prefix("depot/"), van)) {
+      Transaction load = queue.add(new Transaction().select(selector), "pears", Duration.ofDays(1));
+      TransactionResult result = kv.commit(load.get("depot/van"));
+      assertThat(result.number(0)).isEqualTo(version);
+      assertThat(result.number(1)).isEqualTo("pears".length());
+      assertThat(result.value(4).valueAsString()).isEqualTo("free");
+    }
+    assertThat(queue.size()).isEqualTo(2);
+
+    Transaction clear = new Transaction().select(van).deleteRange(KeyRange.prefix("depot/"));
+    var unused = kv.commit(queue.add(clear, "last"));
+    assertThat(queue.size()).isOne();
   }
 
   @Test
