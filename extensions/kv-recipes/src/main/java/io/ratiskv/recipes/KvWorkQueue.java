@@ -8,9 +8,11 @@ import io.ratiskv.client.Entry;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.KvInterruptedException;
+import io.ratiskv.client.LeaseEndedException;
 import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.client.Tx;
 import io.ratiskv.recipes.JobClaims.Attempt;
 import io.ratiskv.recipes.JobClaims.Claim;
 import java.time.Duration;
@@ -117,7 +119,11 @@ public final class KvWorkQueue {
     var unused = kv.commit(add(new Transaction(), text, delay));
   }
 
-  /** Adds a job to a transaction, so that it is queued if and only if the transaction applies. */
+  /**
+   * Adds a job to a transaction, so that it is queued if and only if the transaction applies. Add
+   * it before any selection or range deletion that covers the queue's own keys; see {@link
+   * Transaction#include}.
+   */
   public Transaction add(Transaction to, String text) {
     return add(to, text, Duration.ZERO);
   }
@@ -127,8 +133,22 @@ public final class KvWorkQueue {
     return addBytes(to, Codec.strings().encode(requireNonNull(text, "text")), delay);
   }
 
+  /** Adds a job inside {@link KvClient#transact}. It is queued if and only if that commits. */
+  public void add(Tx to, String text) {
+    add(to, text, Duration.ZERO);
+  }
+
+  /** Adds a delayed job inside {@link KvClient#transact}. The delay starts at the commit. */
+  public void add(Tx to, String text, Duration delay) {
+    addBytes(to, Codec.strings().encode(requireNonNull(text, "text")), delay);
+  }
+
+  void addBytes(Tx to, byte[] payload, Duration delay) {
+    keys.add(to, payload, delay);
+  }
+
   Transaction addBytes(Transaction to, byte[] payload, Duration delay) {
-    return keys.add(to, payload, delay, 0);
+    return to.include(keys.add(new Transaction(), payload, delay, 0));
   }
 
   /**
@@ -252,10 +272,10 @@ public final class KvWorkQueue {
     /**
      * Atomically removes the job from the queue and applies its effects.
      *
-     * @param effects must not use {@link Transaction#otherwise} or a selection; this method adds to
-     *     it
+     * @param effects this method {@linkplain Transaction#include includes} the removal in it
      * @return false if another worker may have the job, or a condition of {@code effects} failed
      * @throws KvException if the cluster is unavailable or rejects the request; see its outcome
+     * @throws IllegalStateException if the effects use {@link Transaction#otherwise}
      */
     public boolean finish(Transaction effects) {
       boolean applied = queue.kv.commit(claim.remove(effects)).applied();
@@ -263,6 +283,18 @@ public final class KvWorkQueue {
         isFinished = true;
       }
       return applied;
+    }
+
+    /**
+     * Removes the job from the queue if and only if {@link KvClient#transact} commits. The job must
+     * still be closed.
+     *
+     * @throws LeaseEndedException if the job is already finished or another worker may have it; the
+     *     transaction then cannot commit
+     */
+    public void finish(Tx in) {
+      // If the transaction commits, the claim is gone, so close() requeues nothing.
+      claim.remove(in);
     }
 
     /**

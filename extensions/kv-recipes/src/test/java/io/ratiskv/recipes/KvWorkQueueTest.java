@@ -1,12 +1,16 @@
 package io.ratiskv.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.ratiskv.client.Codec;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KeySelector;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.client.TransactionResult;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
@@ -56,6 +60,50 @@ class KvWorkQueueTest {
     Transaction order = queue.add(new Transaction().when("no", If.exists()), "never");
     assertThat(kv.commit(order).applied()).isFalse();
     assertThat(queue.tryTake(Duration.ZERO)).isEmpty();
+  }
+
+  @Test
+  void aJobIsAddedAndFinishedExactlyIfABranchedTransactionApplies(KvClient kv) throws Exception {
+    KvWorkQueue queue = new KvWorkQueue(kv, "branched", Duration.ofMinutes(1));
+    for (int request = 0; request < 3; request++) {
+      Transaction once = new Transaction().when("once", If.absent()).put("once", "").otherwise();
+      assertThat(kv.commit(queue.add(once, "1")).applied()).isEqualTo(request == 0);
+      assertThat(queue.size()).isOne();
+    }
+    KeySelector none = KeySelector.prefix("no/");
+    Transaction skips = new Transaction().select(none).put("skipped", "");
+    assertThat(kv.commit(queue.typed(Codec.longs()).add(skips, 2L)).number(0)).isZero();
+    assertThat(kv.get("skipped").found()).isFalse();
+    Transaction suffixed = queue.add(new Transaction(), "3");
+    var unused = kv.commit(new Transaction().select(KeySelector.prefix("once"), suffixed));
+
+    for (String text : List.of("1", "2", "3")) {
+      try (KvWorkQueue.Job job = queue.tryTake(Duration.ZERO).orElseThrow()) {
+        assertThat(job.text()).isEqualTo(text);
+        assertThat(job.finish(new Transaction().select(none))).isTrue();
+      }
+    }
+    assertThat(queue.size()).isZero();
+    assertThatIllegalArgumentException().isThrownBy(() -> new Transaction().include(skips));
+  }
+
+  @Test
+  void aJobAfterASelectionKeepsItsPositionAndIsNotSeenByEarlierOperations(KvClient kv) {
+    KvWorkQueue queue = new KvWorkQueue(kv, "depot/jobs", Duration.ofMinutes(1));
+    long version = kv.put("depot/van", "free").version();
+    KeySelector van = KeySelector.prefix("depot/van");
+    for (KeySelector selector : List.of(KeySelector.prefix("depot/"), van)) {
+      Transaction load = queue.add(new Transaction().select(selector), "pears", Duration.ofDays(1));
+      TransactionResult result = kv.commit(load.get("depot/van"));
+      assertThat(result.number(0)).isEqualTo(version);
+      assertThat(result.number(1)).isEqualTo("pears".length());
+      assertThat(result.value(4).valueAsString()).isEqualTo("free");
+    }
+    assertThat(queue.size()).isEqualTo(2);
+
+    Transaction clear = new Transaction().select(van).deleteRange(KeyRange.prefix("depot/"));
+    var unused = kv.commit(queue.add(clear, "last"));
+    assertThat(queue.size()).isOne();
   }
 
   @Test
