@@ -87,6 +87,7 @@ public final class DataDirectory implements AutoCloseable {
       DurableFiles.createDirectory(directory);
       // Check before locking, which would leave a lock file in an unrelated directory.
       rejectUnrelatedFiles(directory);
+      FileOwnership.warnIfUnreadable(directory);
       restrictToOwner(directory);
       DirectoryLock lock = DirectoryLock.take(directory);
       try {

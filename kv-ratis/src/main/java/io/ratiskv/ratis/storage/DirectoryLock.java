@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The lock on a data directory: an operating system lock on the file {@code lock}. It is released
@@ -30,14 +31,17 @@ final class DirectoryLock implements Closeable {
 
   private final Path directory;
   private final FileChannel channel;
+  private final @Nullable FileOwnership ownership;
 
-  private DirectoryLock(Path directory, FileChannel channel) {
+  private DirectoryLock(Path directory, FileChannel channel, @Nullable FileOwnership ownership) {
     this.directory = directory;
     this.channel = channel;
+    this.ownership = ownership;
   }
 
   /**
-   * Locks a directory, which must exist.
+   * Locks a directory, which must exist, for writing. Until the lock is released, new files go to
+   * the directory's owner: see {@link FileOwnership}.
    *
    * @throws DataDirectoryException if this process or another one has locked it
    * @throws IOException if the lock file can't be opened, or the file system has no locks
@@ -78,7 +82,8 @@ final class DirectoryLock implements Closeable {
         channel.truncate(0);
         channel.write(US_ASCII.encode(ProcessHandle.current().pid() + "\n"));
       }
-      return new DirectoryLock(realDirectory, channel);
+      return new DirectoryLock(
+          realDirectory, channel, isShared ? null : FileOwnership.keep(realDirectory));
     } catch (IOException | RuntimeException e) {
       if (channel != null) {
         channel.close();
@@ -111,6 +116,9 @@ final class DirectoryLock implements Closeable {
   @Override
   public synchronized void close() throws IOException {
     if (channel.isOpen()) {
+      if (ownership != null) {
+        ownership.close();
+      }
       channel.close();
       HELD.remove(directory);
     }
