@@ -98,6 +98,9 @@ final class BatchExecutor {
       }
       if (refusal != null) {
         result.addRefusals(refusal.setPosition(i));
+        if (refusal.getCode() == Code.DATA_TOO_LARGE) {
+          counts.rejectedByLimit(refusal.getActual() - store.dataBytes(), refusal.getLimit());
+        }
       }
     }
     return result.build();

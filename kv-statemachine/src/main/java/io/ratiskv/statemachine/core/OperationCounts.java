@@ -31,6 +31,8 @@ public final class OperationCounts {
   /** Two counters per kind: executed operations and rejected operations. */
   private final AtomicLongArray counts = new AtomicLongArray(2 * Kind.values().length);
 
+  private volatile long rejectedGrowth;
+
   void count(Kind kind, boolean wasRefused) {
     int index = index(kind, wasRefused);
     counts.lazySet(index, counts.getPlain(index) + 1);
@@ -49,6 +51,18 @@ public final class OperationCounts {
   /** Returns the number of operations that were rejected during execution. */
   public long refused(Kind kind) {
     return counts.get(index(kind, true));
+  }
+
+  /** Records that the data limit rejected an operation, unless no deletion could make it fit. */
+  void rejectedByLimit(long growthBytes, long limitBytes) {
+    if (growthBytes <= limitBytes) {
+      rejectedGrowth = growthBytes;
+    }
+  }
+
+  /** Returns the bytes that the last operation rejected by a full store needed; 0 if none was. */
+  public long rejectedGrowth() {
+    return rejectedGrowth;
   }
 
   public long all() {
