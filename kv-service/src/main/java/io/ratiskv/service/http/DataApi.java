@@ -155,7 +155,16 @@ public final class DataApi implements HttpData, AutoCloseable {
     } else {
       answer = new Answer(200, VALUE, found.value());
     }
-    return request.withMethods(answer).with("ETag", etag);
+    return request.withMethods(answer).with("ETag", etag).with("Kv-Expiry", expiry(found));
+  }
+
+  /** Returns "lease", "never", or the remaining TTL in seconds, rounded up. */
+  private static String expiry(GetResult key) {
+    return key.leased()
+        ? "lease"
+        : key.expiresAfter()
+            .map(ttl -> Long.toString(ttl.plusMillis(999).toSeconds()))
+            .orElse("never");
   }
 
   static String etag(long version) {

@@ -41,6 +41,7 @@ final class HttpWrite {
   private final HttpCall call;
   private final byte[] key;
   private final boolean isConditional;
+  private final boolean keepsTtl;
 
   /** The verb for the response body, such as "stored". */
   private String done = "";
@@ -50,6 +51,7 @@ final class HttpWrite {
     this.request = request;
     this.call = request.call;
     this.key = request.key;
+    this.keepsTtl = new String(request.bytes("ttl"), UTF_8).equals("keep");
     this.isConditional =
         call.header("If-Match") != null
             || call.header("If-None-Match") != null
@@ -75,7 +77,7 @@ final class HttpWrite {
     // The status (201 or 200) reports whether the key was created. An append's result does not show
     // that, and a put's result comes too late for the idempotency record. So these writes guess,
     // make the guess a condition, and retry if it was wrong.
-    boolean predicts = request.has("append") || (isPut && id != null);
+    boolean predicts = request.has("append") || (isPut && id != null) || keepsTtl;
     boolean creates =
         predicts && ("*".equals(call.header("If-None-Match")) || (isPut && !isConditional));
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
@@ -94,7 +96,11 @@ final class HttpWrite {
         return repeat(result.value(0), result.value(1).found());
       }
       // An unconditional write does not require read permission, so it must not read the key.
-      long version = isConditional ? kv.get(key).version() : 0;
+      GetResult present = isConditional ? kv.get(key) : null;
+      if (keepsTtl && present != null && present.leased()) {
+        throw new HttpError(409, "nothing was changed: the key has a lease, and may be a lock");
+      }
+      long version = present == null ? 0 : present.version();
       if (!predicts || (isConditional && creates == (version == 0))) {
         throw conditionFailed(version);
       }
@@ -134,17 +140,7 @@ final class HttpWrite {
       case "PUT" -> {
         request.allow("ttl");
         done = "stored";
-        // Reports whether the key existed (200 or 201) in the same log entry; a prior read would
-        // cost a round trip and could be stale. It has no other effect, as the put replaces the
-        // expiry.
-        write.expire(key, Expiry.never());
-
-        if (request.has("ttl")) {
-          Duration life = Duration.ofSeconds(request.number("ttl", 1, MAX_SECONDS));
-          write.put(key, request.body, Expiry.after(life));
-        } else {
-          write.put(key, request.body);
-        }
+        addPut(write);
       }
       case "POST" -> {
         if (request.has("increment")) {
@@ -171,6 +167,26 @@ final class HttpWrite {
                   Answer.text(405, "supported methods: GET, HEAD, PUT, POST, DELETE")));
     }
     return write;
+  }
+
+  private void addPut(Transaction write) {
+    if (keepsTtl) {
+      if (request.etags("If-Match").isEmpty()) {
+        throw new HttpError(400, "ttl=keep requires If-Match, with the key's ETag or *");
+      }
+      // Keeping a lease is not enough: a new version moves a lock's holder behind its waiters.
+      write.when(key, If.notLeased()).put(key, request.body, Expiry.keep());
+      return;
+    }
+    // Reports whether the key existed (200 or 201) in the same log entry; a prior read would cost a
+    // round trip and could be stale. It has no other effect, as the put replaces the expiry.
+    write.expire(key, Expiry.never());
+    if (request.has("ttl")) {
+      Duration life = Duration.ofSeconds(request.number("ttl", 1, MAX_SECONDS));
+      write.put(key, request.body, Expiry.after(life));
+    } else {
+      write.put(key, request.body);
+    }
   }
 
   private long signed(String parameter) {

@@ -113,6 +113,22 @@ class DataApiTest {
   }
 
   @Test
+  void aPutCanKeepTheTtlOfAnExistingKey(KvClient kv) {
+    HttpRequest.Builder keep = to(0, "kept?ttl=keep").PUT(BodyPublishers.ofString("new"));
+    assertThat(send(keep).statusCode()).isEqualTo(400);
+    assertThat(send(keep.header("If-Match", "*")).statusCode()).isEqualTo(412);
+
+    send(to(0, "kept?ttl=3600").PUT(BodyPublishers.ofString("old")));
+    assertThat(send(keep).statusCode()).isEqualTo(200);
+    assertThat(kv.get("kept").valueAsString()).isEqualTo("new");
+    assertThat(send(to(0, "kept")).headers().firstValueAsLong("Kv-Expiry").orElseThrow())
+        .isBetween(1L, 3_700L);
+
+    kv.put("kept", "permanent");
+    assertThat(send(to(0, "kept")).headers().firstValue("Kv-Expiry")).hasValue("never");
+  }
+
+  @Test
   void aFailedPreconditionReturnsTheCurrentVersion() {
     HttpRequest.Builder first = to(0, "seat").PUT(BodyPublishers.ofString("anna"));
     HttpResponse<String> anna = send(first.copy().header("If-None-Match", "*"));
