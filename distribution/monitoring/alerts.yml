@@ -77,6 +77,19 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: the store holds {{ $value }} bytes, over 80 % of max-data"
+      - alert: RatisKvStoreFull
+        expr: ratiskv_store_full == 1 and on (job, instance) ratiskv_role{role="leader"} == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.job }}: the store is full; writes beyond max-data are rejected"
+      - alert: RatisKvBackupOld
+        # For daily backups. The range covers a server that sent the last one and is now down or replaced.
+        expr: time() - max by (job) (max_over_time(ratiskv_backup_last_timestamp_seconds[25h])) > 25 * 3600
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: no backup in the last 26 hours"
       - alert: RatisKvSnapshotsFail
         expr: increase(ratiskv_snapshots_total{outcome="failed"}[1h]) > 0
         labels: {severity: ticket}

@@ -431,7 +431,8 @@ public final class KvAdmin implements AutoCloseable {
         status.getStep().isEmpty()
             ? null
             : new ServerStatus.Step(
-                status.getStep(), status.getStepDoneBytes(), status.getStepTotalBytes()));
+                status.getStep(), status.getStepDoneBytes(), status.getStepTotalBytes()),
+        status.getRelease());
   }
 
   private static ServerStatus.Role role(io.ratiskv.protocol.v1.ServerStatus.Role role) {

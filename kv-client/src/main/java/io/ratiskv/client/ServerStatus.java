@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param ready whether the server is a working leader, or a follower that keeps up with one
  * @param readiness a human-readable reason for {@code ready}; empty for release 0.1.0
  * @param step the long step in progress; null if there is none
+ * @param release the server's release, such as {@code 0.6.0}; empty for releases before 0.6.0
  */
 public record ServerStatus(
     String cluster,
@@ -27,7 +28,38 @@ public record ServerStatus(
     Data data,
     Sessions sessions,
     Storage storage,
-    @Nullable Step step) {
+    @Nullable Step step,
+    String release) {
+
+  /** Creates a status without a release, for compatibility with release 0.5.0. */
+  public ServerStatus(
+      String cluster,
+      long epoch,
+      int featureLevel,
+      String server,
+      Duration uptime,
+      boolean ready,
+      String readiness,
+      Raft raft,
+      Data data,
+      Sessions sessions,
+      Storage storage,
+      @Nullable Step step) {
+    this(
+        cluster,
+        epoch,
+        featureLevel,
+        server,
+        uptime,
+        ready,
+        readiness,
+        raft,
+        data,
+        sessions,
+        storage,
+        step,
+        "");
+  }
 
   /** Creates a status without storage details or a step, for compatibility with release 0.3.0. */
   public ServerStatus(

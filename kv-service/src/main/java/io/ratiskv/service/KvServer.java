@@ -19,6 +19,7 @@ import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.TestHooks;
 import io.ratiskv.service.http.HttpServer;
 import io.ratiskv.service.monitor.HttpData;
+import io.ratiskv.service.monitor.ServerRelease;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.storage.DataFolderException;
@@ -96,6 +97,7 @@ public final class KvServer implements AutoCloseable {
   public static KvServer start(
       ServerConfig config, Fatal fatal, Predicate<String> isReachable, Consumer<String> status)
       throws IOException {
+    ServerRelease.log("starting", config);
     // Validate before anything is written to disk.
     check(config);
     ServerContext context = ServerContext.open(config, fatal, TestHooks.of(isReachable), status);

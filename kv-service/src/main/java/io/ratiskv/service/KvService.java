@@ -31,6 +31,7 @@ import io.ratiskv.service.grpc.ClientPort;
 import io.ratiskv.service.grpc.ClusterCheck;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.monitor.DiskUsage;
+import io.ratiskv.service.monitor.LastBackup;
 import io.ratiskv.service.monitor.RecentLoad;
 import io.ratiskv.service.monitor.ServerGauges;
 import io.ratiskv.service.monitor.StatusReport;
@@ -144,9 +145,10 @@ public final class KvService implements AutoCloseable {
     UnreachablePeers silent = new UnreachablePeers(raft);
     RecentLoad recent =
         new RecentLoad(() -> raft.state().operations().all(), requests::writes, System::nanoTime);
+    LastBackup lastBackup = new LastBackup(raft.logDirectory().resolveSibling("last-backup"));
     status =
         new StatusReport(
-            identity, metrics, raft, committer, requests, disk, recent, silent, health);
+            identity, metrics, raft, committer, requests, disk, recent, silent, health, lastBackup);
     metrics.register(new ServerGauges(status, limits, sessions, scans, watches, security));
     metrics.register(RatisRegistries.of(raft.ratisMemberId()));
 

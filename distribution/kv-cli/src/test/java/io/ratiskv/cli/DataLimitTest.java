@@ -1,5 +1,6 @@
 package io.ratiskv.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,6 +23,9 @@ import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.testing.Slow;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,10 +44,11 @@ class DataLimitTest {
 
   private static LocalServers servers;
   private static String endpoint;
+  private static URI metrics;
 
   @BeforeAll
   static void start(@TempDir Path directory) {
-    List<Integer> ports = FreePorts.next(2);
+    List<Integer> ports = FreePorts.next(3);
     Member member =
         new Member(
             "n1",
@@ -60,9 +65,11 @@ class DataLimitTest {
             "kv");
     ServerConfig config =
         ServerConfig.builder("test", "n1", List.of(member), directory.resolve("n1"))
+            .http(new Member.Endpoint("127.0.0.1", ports.get(2)))
             .limits(ServiceLimits.DEFAULT.withDataBytes(LIMIT))
             .build();
     servers = LocalServers.start(shell, List.of(config));
+    metrics = URI.create("http://" + config.http() + "/metrics");
     endpoint = member.client().toString();
   }
 
@@ -129,5 +136,24 @@ class DataLimitTest {
     Map<String, String> environment = Map.of(Endpoints.VARIABLE, endpoint);
     assertThat(Run.kv(environment, new byte[0], "status").out())
         .contains("n1 is almost full: 900303 of 1000000 bytes");
+  }
+
+  @Test
+  void theStoreIsReportedFullWhileARejectedWriteWouldNotFit() throws IOException {
+    try (KvClient kv = KvClient.builder().endpoints(endpoint).build()) {
+      assertThatThrownBy(() -> kv.put("d", LARGE)).isInstanceOf(LimitExceededException.class);
+      assertThat(metrics()).contains("ratiskv_store_full 1.0");
+
+      kv.delete("a");
+      assertThatThrownBy(() -> kv.put("never fits", "x".repeat((int) LIMIT)))
+          .isInstanceOf(LimitExceededException.class);
+      assertThat(metrics()).contains("ratiskv_store_full 0.0");
+    }
+  }
+
+  private static String metrics() throws IOException {
+    try (InputStream in = metrics.toURL().openStream()) {
+      return new String(in.readAllBytes(), UTF_8);
+    }
   }
 }

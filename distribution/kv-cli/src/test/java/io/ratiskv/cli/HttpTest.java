@@ -8,6 +8,7 @@ import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.service.monitor.ServerRelease;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.URI;
@@ -73,6 +74,7 @@ class HttpTest {
     }
     writeAndRead();
     assertMetricsCountTheRequests();
+    assertMetricsShowABackup();
     assertStatusPageShowsTheCluster();
     assertDashboardAndAlertsUseExistingMetrics();
 
@@ -131,6 +133,8 @@ class HttpTest {
             "ratiskv_role{role=\"leader\"} 1.0\n",
             "ratiskv_operations_total{kind=\"put\",outcome=\"applied\"} 10.0\n",
             "ratiskv_operations_total{kind=\"append\",outcome=\"applied\"} 1.0\n",
+            "ratiskv_build_info{release=\"" + ServerRelease.NAME + "\"} 1\n",
+            "ratiskv_store_full 0.0\n",
             "ratiskv_pending_requests 0.0\n",
             "ratiskv_entries_in_flight_limit 32.0\n",
             "ratiskv_certificate_expires_timestamp_seconds{port=\"clients\"} +Inf\n",
@@ -143,6 +147,14 @@ class HttpTest {
         .contains(
             "ratiskv_operations_total{kind=\"put\",outcome=\"applied\"} 10.0\n",
             "ratiskv_lag_entries 0.0\n");
+  }
+
+  private void assertMetricsShowABackup() {
+    String never = "ratiskv_backup_last_timestamp_seconds 0.0\n";
+    assertThat(List.of(0, 1, 2)).allMatch(i -> body(i, "/metrics").contains(never));
+    assertThat(Run.kv("backup", "-", "--endpoints", members.get(0).client().toString()).exitCode())
+        .isZero();
+    assertThat(List.of(0, 1, 2)).anyMatch(i -> !body(i, "/metrics").contains(never));
   }
 
   private void assertStatusPageShowsTheCluster() {

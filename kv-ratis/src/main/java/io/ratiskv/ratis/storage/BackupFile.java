@@ -11,16 +11,19 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.SecureRandom;
 
 /**
  * Writes backups, which have the same format as a server's snapshots. A backup gets its final name
  * only after it was written to disk, read back and verified.
  */
 public final class BackupFile {
+  private static final SecureRandom RANDOM = new SecureRandom();
+
   private BackupFile() {}
 
   /**
-   * Writes a backup. If it fails, no file is left.
+   * Writes a backup. If it fails, or a signal such as SIGTERM stops the JVM, no file is left.
    *
    * @return a summary of the backup
    * @throws FileAlreadyExistsException if the file exists; it isn't changed
@@ -37,8 +40,10 @@ public final class BackupFile {
       throws IOException {
     Path target = file.toAbsolutePath();
     checkAbsent(target);
-    // Temporary files are readable by their owner only.
-    Path partial = Files.createTempFile(target.getParent(), target.getFileName() + ".", ".partial");
+    String unique = Long.toUnsignedString(RANDOM.nextLong());
+    Path partial = target.resolveSibling(target.getFileName() + "." + unique + ".partial");
+    // Registered before the file exists, so that a signal cannot come between the two.
+    partial.toFile().deleteOnExit();
     try {
       try (LongSteps.Step step = steps.begin("receiving the backup", 0)) {
         DurableFiles.write(partial, out -> content.writeTo(step.counting(out)));

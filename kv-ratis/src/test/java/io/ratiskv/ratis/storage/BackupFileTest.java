@@ -2,10 +2,12 @@ package io.ratiskv.ratis.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.testing.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,6 +15,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -114,5 +117,33 @@ class BackupFileTest {
         .isInstanceOf(CorruptSnapshotException.class)
         .hasMessageContaining(file.toString())
         .hasMessageContaining("expected version 1, found version 2, which is newer");
+  }
+
+  /** Starts a backup that never completes. */
+  public static void main(String[] arguments) throws IOException {
+    BackupFile.write(Path.of(arguments[0]), out -> System.in.transferTo(out));
+  }
+
+  @Test
+  @Slow
+  void aBackupThatSigtermStopsLeavesNoFile() throws Exception {
+    Process backup =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                getClass().getName(),
+                file.toString())
+            .start();
+    try {
+      await().atMost(1, TimeUnit.MINUTES).until(() -> directory.toFile().list().length > 0);
+      // Unlike Process.destroy, this leaves the input open.
+      backup.toHandle().destroy();
+      assertThat(backup.waitFor(1, TimeUnit.MINUTES)).isTrue();
+      assertThat(backup.exitValue()).isEqualTo(143);
+      assertThat(directory).isEmptyDirectory();
+    } finally {
+      backup.destroyForcibly();
+    }
   }
 }

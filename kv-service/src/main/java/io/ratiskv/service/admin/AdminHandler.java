@@ -127,6 +127,8 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
 
   @Override
   public void backup(BackupRequest request, StreamObserver<BackupPart> out) {
+    // The state of a server that is not ready can be of any age.
+    boolean isCurrent = !request.getStale() || status.now().getReady();
     // Unless a stale backup is requested, commit a log entry first, so that the snapshot includes
     // every write that was acknowledged before.
     backups.send(
@@ -134,7 +136,8 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
             (request.getStale() ? CompletableFuture.completedFuture(request) : parameters.current())
                 .thenComposeAsync(current -> snapshotForBackup(), Background.THREADS)
                 .<SnapshotContent.Source>thenApply(index -> status.raft()::openSnapshot),
-        (ServerCallStreamObserver<BackupPart>) out);
+        (ServerCallStreamObserver<BackupPart>) out,
+        isCurrent ? status.lastBackup()::record : () -> {});
   }
 
   @Override

@@ -40,10 +40,12 @@ final class Backups {
    * gRPC allows setting the stream's callbacks only there.
    *
    * @param source starts taking a snapshot, without blocking
+   * @param onSent runs after the last part, unless the receiver has cancelled; may block
    */
   void send(
       Supplier<CompletableFuture<SnapshotContent.Source>> source,
-      ServerCallStreamObserver<BackupPart> out) {
+      ServerCallStreamObserver<BackupPart> out,
+      Runnable onSent) {
     if (!busy.compareAndSet(false, true)) {
       out.onError(retryable("another backup is in progress"));
       return;
@@ -60,7 +62,7 @@ final class Backups {
         .newThread(
             () -> {
               try {
-                send(snapshot, out, changes);
+                send(snapshot, out, changes, onSent);
               } finally {
                 busy.set(false);
               }
@@ -71,11 +73,15 @@ final class Backups {
   private static void send(
       CompletableFuture<SnapshotContent.Source> snapshot,
       ServerCallStreamObserver<BackupPart> out,
-      Semaphore changes) {
+      Semaphore changes,
+      Runnable onSent) {
     try {
       try (SnapshotContent content =
           snapshot.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).open()) {
         sendParts(content, out, changes);
+      }
+      if (!out.isCancelled()) {
+        onSent.run();
       }
       out.onCompleted();
     } catch (CancellationException e) {

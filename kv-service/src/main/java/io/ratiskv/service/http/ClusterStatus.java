@@ -1,7 +1,5 @@
 package io.ratiskv.service.http;
 
-import static java.util.Objects.requireNonNullElse;
-
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.service.monitor.Json;
@@ -81,9 +79,7 @@ final class ClusterStatus {
         .put("cluster", own.getCluster())
         .put("server", own.getServer())
         .put("servers", servers)
-        .put(
-            "release",
-            requireNonNullElse(ClusterStatus.class.getPackage().getImplementationVersion(), ""))
+        .put("release", own.getRelease())
         .toString();
   }
 

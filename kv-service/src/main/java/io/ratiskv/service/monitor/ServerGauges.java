@@ -57,16 +57,15 @@ public record ServerGauges(
   @Override
   public MetricSnapshots collect() {
     Values out = new Values();
-    out.all.add(
-        new InfoSnapshot(
-            new MetricMetadata("ratiskv_server", "The cluster's name and the server's id."),
-            List.of(
-                new InfoDataPointSnapshot(
-                    Labels.of(
-                        "cluster",
-                        server.identity().cluster(),
-                        "server",
-                        server.identity().server())))));
+    out.addInfo(
+        "ratiskv_server",
+        "The cluster's name and the server's id.",
+        Labels.of("cluster", server.identity().cluster(), "server", server.identity().server()));
+    out.addInfo("ratiskv_build", "The server's release.", Labels.of("release", ServerRelease.NAME));
+    out.add(
+        "ratiskv_backup_last_timestamp_seconds",
+        "When this server last sent a complete backup, since the epoch; 0: never.",
+        server.lastBackup().millis() / 1e3);
     raft(out, server.raft().status());
     state(out, server.raft().state());
     requests(out, server.committer().load());
@@ -133,6 +132,10 @@ public record ServerGauges(
         "Size of the data in bytes, including the overhead per key.",
         state.dataBytes(),
         server.committer().dataLimit().configuredBytes());
+    out.add(
+        "ratiskv_store_full",
+        "1 if the data is at 99 % of max-data, or the last rejected write would still not fit.",
+        server.isStoreFull() ? 1 : 0);
     out.add(
         "ratiskv_feature_level",
         "The cluster's feature level. It rises when all servers run a newer version.",
@@ -266,6 +269,13 @@ public record ServerGauges(
 
     void add(String name, String help, Number value) {
       add(name, help, Map.of(Labels.EMPTY, value));
+    }
+
+    /** Adds a metric with the suffix "_info", whose content is its labels. */
+    void addInfo(String name, String help, Labels labels) {
+      all.add(
+          new InfoSnapshot(
+              new MetricMetadata(name, help), List.of(new InfoDataPointSnapshot(labels))));
     }
 
     /** Adds a gauge, and a second gauge for its limit. */

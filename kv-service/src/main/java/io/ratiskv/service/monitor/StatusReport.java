@@ -26,7 +26,8 @@ public record StatusReport(
     DiskUsage disk,
     RecentLoad recent,
     UnreachablePeers silent,
-    RaftHealth health) {
+    RaftHealth health,
+    LastBackup lastBackup) {
   public ServerStatus now() {
     RaftStatus raftStatus = raft.status();
     KvState state = raft.state();
@@ -38,6 +39,7 @@ public record StatusReport(
         ServerStatus.newBuilder()
             .setCluster(identity.cluster())
             .setServer(identity.server())
+            .setRelease(ServerRelease.NAME)
             .setRole(raftStatus.role())
             .setTerm(raftStatus.term())
             .setCommitIndex(raftStatus.committed())
@@ -60,6 +62,7 @@ public record StatusReport(
             .setExpiringKeys(state.expiringKeys())
             .setDataBytes(state.dataBytes())
             .setDataBytesLimit(committer.dataLimit().configuredBytes())
+            .setStoreFull(isStoreFull())
             .setOperations(state.operations().all())
             .setKeysRead(requests.keysRead())
             .setPendingRequests(committer.load().requests())
@@ -89,6 +92,16 @@ public record StatusReport(
           .setLeaderEndpoint(raftStatus.leader().getEndpoint());
     }
     return status.build();
+  }
+
+  /**
+   * Returns whether the data has reached 99 % of {@code max-data}, or the last write that the limit
+   * rejected would still not fit. The size alone cannot tell, because it stays below the limit.
+   */
+  boolean isStoreFull() {
+    KvState state = raft.state();
+    long limit = committer.dataLimit().configuredBytes();
+    return limit - state.dataBytes() < Math.max(limit / 100, state.operations().rejectedGrowth());
   }
 
   /** Determines whether this server is ready; see {@link Readiness#of}. */

@@ -6,6 +6,7 @@ import io.ratiskv.protocol.v1.BackupPart;
 import io.ratiskv.statemachine.SnapshotContent;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.junit.jupiter.api.Test;
@@ -15,18 +16,20 @@ class BackupsTest {
   private final CompletableFuture<SnapshotContent.Source> snapshot = new CompletableFuture<>();
 
   private final Backups backups = new Backups();
+  private final AtomicInteger sent = new AtomicInteger();
 
   @Test
   void aBackupThatIsCancelledStopsWaitingForItsSnapshot() throws Exception {
     Call call = new Call();
-    backups.send(() -> snapshot, call);
+    backups.send(() -> snapshot, call, sent::incrementAndGet);
     Call second = new Call();
-    backups.send(() -> snapshot, second);
+    backups.send(() -> snapshot, second, sent::incrementAndGet);
     assertThat(second.failure.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.ABORTED);
 
     call.cancel();
     assertThat(call.failure.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.CANCELLED);
     assertThat(snapshot).isCancelled();
+    assertThat(sent).hasValue(0);
   }
 
   private static final class Call extends ServerCallStreamObserver<BackupPart> {

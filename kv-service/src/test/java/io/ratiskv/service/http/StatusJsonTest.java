@@ -34,6 +34,7 @@ class StatusJsonTest {
                 + "\"ready\":true,\"readiness\":\"leads\",\"lastIndex\":0,"
                 + "\"engine\":\"\",\"diskBytes\":0,\"diskFreeBytes\":0,\"diskLow\":false,"
                 + "\"cacheHits\":0,\"cacheMisses\":0,\"writeStallMillis\":0,"
-                + "\"step\":\"\",\"stepDoneBytes\":0,\"stepTotalBytes\":0}");
+                + "\"step\":\"\",\"stepDoneBytes\":0,\"stepTotalBytes\":0,"
+                + "\"release\":\"\",\"storeFull\":false}");
   }
 }

@@ -11,6 +11,7 @@ import io.ratiskv.cli.console.Shell;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.ratis.storage.BackupFile;
+import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -29,13 +31,20 @@ import picocli.CommandLine.Parameters;
     description = {
       "The backup contains every write that was acknowledged before the command started. The file"
           + " appears only after it is on disk and verified. An existing file is not overwritten.",
+      "With - as FILE, the backup goes to standard output and the summary to standard error."
+          + " Discard the output unless the exit code is 0.",
       "'kv offline verify FILE' verifies it again; 'kv restore' creates a new cluster from it."
     },
-    footer = {"", "Example:", "  kv backup /backups/kv-monday"})
+    footer = {
+      "",
+      "Examples:",
+      "  kv backup /backups/kv-monday",
+      "  kv backup - | gzip > kv-monday.gz"
+    })
 public final class BackupCommand implements Callable<Integer> {
   private final Shell shell;
 
-  @Parameters(paramLabel = "FILE", description = "The file to write.")
+  @Parameters(paramLabel = "FILE", description = "The file to write; - for standard output.")
   private Path file = Path.of("");
 
   @Mixin private ConnectionOptions connection = new ConnectionOptions();
@@ -64,10 +73,16 @@ public final class BackupCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try (LeaderCalls leader = new LeaderCalls(connection.endpoints(), timeout, connection.tls())) {
-      BackupFile.checkAbsent(file);
+      if (!isPiped()) {
+        BackupFile.checkAbsent(file);
+      } else if (shell.outputIsTerminal()) {
+        throw new CommandException(
+            ExitCode.USAGE, "a backup is binary: redirect standard output, or specify a file");
+      }
       SnapshotSummary summary =
           stale ? leader.callFirst(this::writeStale) : leader.call(this::write);
-      shell.say(
+      Consumer<String> report = isPiped() ? shell::note : shell::say;
+      report.accept(
           json
               ? OfflineReport.json(file, summary).toString()
               : file + ": " + OfflineReport.words(summary));
@@ -81,6 +96,10 @@ public final class BackupCommand implements Callable<Integer> {
       throw new CommandException(
           ExitCode.NOT_APPLIED, "no backup was created: " + CommandException.reason(e), e);
     }
+  }
+
+  private boolean isPiped() {
+    return file.toString().equals("-");
   }
 
   private SnapshotSummary writeStale(KvAdmin admin, String endpoint) {
@@ -98,15 +117,32 @@ public final class BackupCommand implements Callable<Integer> {
   }
 
   private SnapshotSummary write(KvAdmin admin, String endpoint) {
+    DurableFiles.Content content =
+        out -> {
+          var unused = stale ? admin.staleBackup(endpoint, out) : admin.backup(endpoint, out);
+        };
     try {
-      return BackupFile.write(
-          file,
-          out -> {
-            var unused = stale ? admin.staleBackup(endpoint, out) : admin.backup(endpoint, out);
-          },
-          new LongSteps(shell::note));
+      return isPiped()
+          ? pipe(content)
+          : BackupFile.write(file, content, new LongSteps(shell::note));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  private SnapshotSummary pipe(DurableFiles.Content content) throws IOException {
+    BackupStream stream = new BackupStream(shell.out());
+    try {
+      return stream.write(content);
+    } catch (KvException e) {
+      if (stream.writtenBytes() == 0) {
+        throw e;
+      }
+      // A retry would append a second backup to the part that was written.
+      throw new IOException(
+          "the output is incomplete after %d bytes; discard it: %s"
+              .formatted(stream.writtenBytes(), CommandException.reason(e)),
+          e);
     }
   }
 }

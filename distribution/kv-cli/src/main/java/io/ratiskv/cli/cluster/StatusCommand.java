@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
           + " enough. --json and the exit code cover only the servers of --endpoints: the exit code"
           + " is 0 if a majority of them responds and agrees on a leader that is ready, and all"
           + " have one epoch.",
-      "In the summary, 'ID leads' names the leader.",
+      "Below the table, 'releases:' shows what each server runs, and 'ID leads' names the leader.",
       "With --wait, --json and the exit code cover all members. The exit code is 0 if all follow one leader that"
           + " accepts writes, and none lags far behind or is still being added.",
       "",
@@ -268,6 +268,8 @@ public final class StatusCommand implements Callable<Integer> {
     } else {
       StatusResponse.table(responses).forEach(shell.out()::println);
       shell.out().println();
+      // Scripts rely on the columns of the table, and on the summary at the end.
+      shell.out().println(StatusResponse.releases(responses));
       view.lines().forEach(shell.out()::println);
       if (!footer.isEmpty()) {
         shell.out().println(footer.stripTrailing());

@@ -10,8 +10,11 @@ import io.ratiskv.service.monitor.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,7 +116,28 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
         .put("writeStallMillis", storage.writeStalls().toMillis())
         .put("step", step.name())
         .put("stepDoneBytes", step.doneBytes())
-        .put("stepTotalBytes", step.totalBytes());
+        .put("stepTotalBytes", step.totalBytes())
+        .put("release", status.release());
+  }
+
+  /** Lists the servers by release, as one line. */
+  static String releases(List<StatusResponse> responses) {
+    Map<String, List<String>> servers = new TreeMap<>();
+    for (StatusResponse response : responses) {
+      servers
+          .computeIfAbsent(response.release(), release -> new ArrayList<>())
+          .add(response.id.equals("?") ? response.endpoint : response.id);
+    }
+    return servers.entrySet().stream()
+        .map(each -> each.getKey() + " (" + String.join(", ", each.getValue()) + ")")
+        .collect(Collectors.joining(", ", "releases: ", ""));
+  }
+
+  private String release() {
+    if (status == null) {
+      return "unknown";
+    }
+    return status.release().isEmpty() ? "0.5.0 or older" : status.release();
   }
 
   /** Formats the responses as a table with a header and one row per server. */

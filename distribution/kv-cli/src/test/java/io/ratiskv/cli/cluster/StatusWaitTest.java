@@ -95,6 +95,19 @@ class StatusWaitTest {
     assertThat(run.out()).contains("n1 " + stall);
   }
 
+  @Test
+  void statusNamesEachReleaseAndStillEndsItsTableWithTheDigest() throws InterruptedException {
+    String both = leaderAt + "," + followerAt;
+    assertThat(Run.kv("status", "--endpoints", both).out())
+        .contains("0000000000000000\n\nreleases: 0.5.0 or older (n2), 1.2.3 (n1)\ncluster ");
+    assertThat(Run.kv("status", "--endpoints", leaderAt, "--json").out())
+        .endsWith("\"release\":\"1.2.3\"}\n");
+
+    follower.shutdownNow().awaitTermination();
+    assertThat(Run.kv("status", "--endpoints", both).out())
+        .contains("releases: 1.2.3 (n1), unknown (" + followerAt + ")");
+  }
+
   private final class Admin extends AdminGrpc.AdminImplBase {
     private final String id;
 
@@ -107,6 +120,7 @@ class StatusWaitTest {
       response.onNext(
           ServerStatus.newBuilder()
               .setServer(id)
+              .setRelease(id.equals("n1") ? "1.2.3" : "")
               .setRole(id.equals("n1") ? ServerStatus.Role.LEADER : ServerStatus.Role.FOLLOWER)
               .setLeader("n1")
               .setLeaderEndpoint(leaderAt)
