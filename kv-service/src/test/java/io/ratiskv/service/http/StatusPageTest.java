@@ -1,25 +1,32 @@
 package io.ratiskv.service.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.assertj.core.api.Assertions.fail;
 
 import com.sun.net.httpserver.HttpServer;
+import io.ratiskv.client.Expiry;
+import io.ratiskv.client.GetResult;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Lease;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.service.KvServer;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.monitor.Answer;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,22 +34,31 @@ import org.junit.jupiter.api.io.TempDir;
 /** Renders the status page in a headless Chromium, and is skipped without one. */
 @Slow
 class StatusPageTest {
-  private static final List<Path> BROWSERS =
-      List.of(Path.of("/usr/bin/chromium"), Path.of("/usr/bin/chromium-browser"));
-  private static Path browser = Path.of("");
+  private static Browser browser;
 
   private final AtomicInteger asked = new AtomicInteger();
-  private String keys = "{\"entries\":[]}";
-
-  @TempDir private Path directory;
+  private volatile String keys = "{\"entries\":[]}";
+  private volatile Supplier<String> responses;
+  private volatile boolean hangs;
+  private HttpServer server;
 
   @BeforeAll
-  static void find() {
-    Optional<Path> found = BROWSERS.stream().filter(Files::isExecutable).findFirst();
-    assumeTrue(
-        found.isPresent() || "true".equals(System.getenv("CI")),
-        "skipped: no Chromium in " + BROWSERS);
-    browser = found.get();
+  static void startBrowser(@TempDir Path profile) throws IOException {
+    browser = new Browser(profile);
+  }
+
+  @AfterAll
+  static void stopBrowser() {
+    if (browser != null) {
+      browser.close();
+    }
+  }
+
+  @AfterEach
+  void stopServer() {
+    if (server != null) {
+      server.stop(0);
+    }
   }
 
   @Test
@@ -57,24 +73,27 @@ class StatusPageTest {
                   null);
             });
 
-    assertThat(text(page, "cluster")).isEqualTo("Cluster shop <1>");
-    assertThat(text(page, "words"))
+    assertThat(browser.text("cluster")).isEqualTo("Cluster shop <1>");
+    assertThat(browser.text("words"))
         .isEqualTo(
             "n1 is the leader; 2 of 3 servers respond; digests agree, last compared at index 77.");
     assertThat(page).contains("role=\"status\" class=\"warn\"").doesNotContain("<td class=\"bad\"");
-    assertThat(text(page, "writes")).as("500 in half a second").isEqualTo("1,000");
-    assertThat(text(page, "reads")).isEqualTo("0");
-    assertThat(text(page, "rates-top")).isEqualTo("2,000/s");
-    assertThat(text(page, "times-top")).isEqualTo("1.5 ms");
-    assertThat(text(page, "sessions")).isEqualTo("12");
-    assertThat(text(page, "bytes")).isEqualTo("5.0 MiB");
-    assertThat(text(page, "limit")).isEqualTo("25 % of 20.0 MiB");
-    assertThat(text(page, "product")).isEqualTo("Ratis KV 1.2.3");
-    assertThat(text(page, "version")).isEqualTo("1,234,567");
+    // 500 in half a second.
+    browser.awaitText("writes", "1,000");
+    assertThat(browser.text("reads")).isEqualTo("0");
+    assertThat(browser.text("rates-top")).isEqualTo("2,000/s");
+    assertThat(browser.text("times-top")).isEqualTo("1.5 ms");
+    assertThat(browser.text("sessions")).isEqualTo("12");
+    assertThat(browser.text("bytes")).isEqualTo("5.0 MiB");
+    assertThat(browser.text("limit")).isEqualTo("25 % of 20.0 MiB");
+    assertThat(browser.text("product")).isEqualTo("Ratis KV 1.2.3");
+    assertThat(browser.text("version")).isEqualTo("1,234,567");
     assertThat(page)
-        .contains("<td class=\"word leader\">leader</td>", "<td class=\"word\">follower</td>")
-        .contains("<td>200</td>")
-        .contains("<code>0000000000000abc @ 77</code>")
+        .contains(
+            "<td class=\"word leader\">leader<small>3</small></td>",
+            "<td class=\"word\">follower<small>3</small></td>")
+        .contains(">200</td>", ">1.2.3<small>", ">0.5.0 or older<small>")
+        .contains("<code>0000000000000abc</code><small>77</small>")
         .contains("does not respond</td>");
   }
 
@@ -101,7 +120,7 @@ class StatusPageTest {
                     follower("n2", 5).setDigest(0xdefL).build(),
                     follower("n3", 5).build()));
 
-    assertThat(text(page, "words")).startsWith("DIGESTS DIFFER: n2 and n1 at index 77");
+    assertThat(browser.text("words")).startsWith("DIGESTS DIFFER: n2 and n1 at index 77");
     assertThat(page).contains("role=\"status\" class=\"bad\"");
   }
 
@@ -109,17 +128,137 @@ class StatusPageTest {
   void thePageShowsThatThereIsNoLeaderAndWhy() throws Exception {
     ServerStatus alone =
         follower("n2", 5).clearLeader().setReadiness("knows no leader, and can't reach n1").build();
-    String page = render(() -> cluster(null, alone, null));
+    render(() -> cluster(null, alone, null));
 
-    assertThat(text(page, "words"))
+    assertThat(browser.text("words"))
         .isEqualTo(
             "No leader with a quorum; 1 of 3 servers respond."
                 + " n2 knows no leader, and can't reach n1.");
   }
 
+  @Test
+  void aServerThatHangsTurnsThePageRedUntilItRespondsAgain() throws Exception {
+    render(() -> cluster(leader(1).build()));
+    awaitVerdict("good", "n1 is the leader");
+    browser.evaluate("AbortSignal.timeout = AbortSignal.timeout.bind(AbortSignal, 1000)");
+
+    hangs = true;
+    awaitVerdict("bad", "This server is not responding");
+    assertThat(browser.evaluate("document.title")).contains("(!)");
+
+    hangs = false;
+    awaitVerdict("good", "n1 is the leader");
+  }
+
+  @Test
+  void aFullStoreOrDiskIsNeverGreen() throws Exception {
+    String leads = "n1 is the leader; 1 of 1 servers respond. ";
+    render(() -> cluster(leader(1).setDataBytes(17 << 20).build()));
+    awaitVerdict("warn", leads + "The store is almost full");
+    responses = () -> cluster(leader(1).setStoreFull(true).build());
+    awaitVerdict("bad", leads + "The store is full");
+    responses = () -> cluster(leader(1).setDiskLow(true).build());
+    awaitVerdict("bad", leads + "n1 has a nearly full disk");
+  }
+
+  @Test
+  void digestsFromBeforeAResetRaiseNoAlarmButTwoEpochsAtOnceDo() throws Exception {
+    render(() -> cluster(leader(5).build()));
+
+    responses = () -> cluster(leader(6).setEpoch(2).setDigest(0xdefL).build());
+    browser.awaitText("servers", "0000def");
+    awaitVerdict("good", "n1 is the leader");
+
+    // A copy of the data directory has the same epoch.
+    responses = () -> cluster(leader(1).setEpoch(2).setDigest(0xfedL).build());
+    browser.awaitText("servers", "0000fed");
+    awaitVerdict("good", "n1 is the leader");
+
+    responses = () -> cluster(leader(2).setEpoch(2).build(), follower("n2", 5).build());
+    awaitVerdict("bad", "EPOCHS DIFFER: n1 has 2, n2 has 1");
+  }
+
+  @Test
+  void theTableFits1280PixelsWithLongNamesAndLargeNumbers() throws Exception {
+    long large = 88_888_888_888L;
+    ServerStatus busy =
+        leader(1)
+            .setRelease("10.10.0-SNAPSHOT")
+            .setEngine("rocksdb")
+            .setCommitIndex(large)
+            .setAppliedIndex(large)
+            .setSnapshotIndex(large)
+            .setDigestIndex(large)
+            .setDuplicates(88_888_888)
+            .setDiskBytes(large)
+            .setDiskFreeBytes(large)
+            .setWriteStallMillis(88_888_888)
+            .build();
+    render(() -> cluster(busy, follower("n2", 5).build(), null));
+
+    assertThat(browser.evaluate("innerWidth")).isEqualTo("1280");
+    assertThat(
+            browser.evaluate(
+                "[...document.querySelectorAll('html, section')].some(box => box.scrollWidth > box.clientWidth)"))
+        .isEqualTo("false");
+  }
+
+  @Test
+  void savingKeepsATtlAndNeverRewritesALeasedKey(@TempDir Path data) throws Exception {
+    List<Member.Endpoint> ports =
+        FreePorts.next(3).stream().map(port -> new Member.Endpoint("127.0.0.1", port)).toList();
+    Member self = new Member("n1", ports.get(0), ports.get(1));
+    ServerConfig config =
+        ServerConfig.builder("test", "n1", List.of(self), data).http(ports.get(2)).build();
+    String endpoint = self.client().toString();
+    try (KvServer real = KvServer.start(config, (reason, message, cause) -> fail(message, cause));
+        DataApi api = new DataApi(KvClient.builder().endpoints(endpoint));
+        KvClient kv = KvClient.builder().endpoints(endpoint).build();
+        Lease lease = kv.lease(Duration.ofMinutes(5))) {
+      real.serve(api);
+      kv.put("token", "old", Expiry.after(Duration.ofHours(1)));
+      browser.open(ports.get(2).port());
+
+      openTheKey("expires in");
+      save("new", "stored");
+      GetResult saved = kv.get("token");
+      assertThat(saved.valueAsString()).isEqualTo("new");
+      assertThat(saved.expiresAfter()).isPresent();
+
+      // The key gets a lease while the editor is open, which does not change its version.
+      kv.expire("token", Expiry.never());
+      openTheKey("version " + saved.version());
+      kv.expire("token", lease);
+      save("newer", "nothing was changed: the key has a lease");
+      assertThat(kv.get("token").version()).isEqualTo(saved.version());
+      assertThat(kv.get("token").leased()).isTrue();
+
+      openTheKey("has a lease");
+      assertThat(browser.evaluate("place('save').hidden && place('value').readOnly"))
+          .isEqualTo("true");
+    }
+  }
+
+  private static void openTheKey(String about) {
+    browser.awaitText("found", "token");
+    browser.evaluate("document.querySelector('#found button').click()");
+    browser.awaitText("about", about);
+  }
+
+  private static void save(String value, String note) {
+    browser.evaluate("place('value').value = '" + value + "', place('save').click()");
+    browser.awaitText("note", note);
+  }
+
+  private static void awaitVerdict(String style, String start) {
+    browser.awaitValue(
+        "place('words').className + ': ' + place('words').textContent", style + ": " + start);
+  }
+
   private static ServerStatus.Builder leader(int time) {
     return follower("n1", 1_000_700)
         .setRole(ServerStatus.Role.LEADER)
+        .setRelease("1.2.3")
         .setOperations(500L * time)
         .addAllRecentWrites(List.of(10L, 2000L))
         .addAllRecentWriteMicros(List.of(1500L, 700L))
@@ -133,6 +272,7 @@ class StatusPageTest {
         .setRole(ServerStatus.Role.FOLLOWER)
         .setLeader("n1")
         .setTerm(3)
+        .setEpoch(1)
         .setAppliedIndex(applied)
         .setSnapshotIndex(-1)
         .setSessions(12)
@@ -146,7 +286,10 @@ class StatusPageTest {
   private static String cluster(ServerStatus... statuses) {
     List<Json> servers = new ArrayList<>();
     for (int i = 0; i < statuses.length; i++) {
-      Json server = new Json().put("server", "n" + (i + 1)).put("endpoint", "h" + i + ":7001");
+      Json server =
+          new Json()
+              .put("server", "n" + (i + 1))
+              .put("endpoint", "kv-" + i + ".ratis-kv.production.svc.cluster.local:7001");
       servers.add(
           statuses[i] == null
               ? server.put("error", "does not respond")
@@ -160,25 +303,30 @@ class StatusPageTest {
         .toString();
   }
 
-  /** Returns the page after five seconds of virtual time. */
-  private String render(Supplier<String> cluster) throws Exception {
-    HttpServer server =
-        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    serve(server, "/", () -> io.ratiskv.service.http.HttpServer.HTML);
-    serve(server, "/cluster", () -> Answer.json(cluster.get()));
-    serve(server, "/kv/", () -> Answer.json(keys));
+  /** Returns the page once it shows a status and the keys. */
+  private String render(Supplier<String> cluster) throws IOException {
+    responses = cluster;
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    serve("/", () -> io.ratiskv.service.http.HttpServer.HTML);
+    serve("/cluster", () -> Answer.json(responses.get()));
+    serve("/kv/", () -> Answer.json(keys));
     server.start();
-    try {
-      return dump("http://127.0.0.1:" + server.getAddress().getPort() + "/");
-    } finally {
-      server.stop(0);
-    }
+    browser.open(server.getAddress().getPort());
+    browser.awaitText("seen", "n1");
+    browser.awaitValue(
+        "(place('found').textContent + place('note').textContent).length > 0", "true");
+    // Poll faster from now on.
+    browser.evaluate("setTimeout = (real => task => real(task, 100))(setTimeout)");
+    return browser.evaluate("document.querySelector('main').outerHTML");
   }
 
-  private static void serve(HttpServer server, String path, Supplier<Answer> answers) {
+  private void serve(String path, Supplier<Answer> answers) {
     server.createContext(
         path,
         exchange -> {
+          if (hangs) {
+            return;
+          }
           Answer answer = answers.get();
           answer
               .headers()
@@ -188,43 +336,5 @@ class StatusPageTest {
           exchange.getResponseBody().write(answer.body());
           exchange.close();
         });
-  }
-
-  private String dump(String address) throws IOException, InterruptedException {
-    Path out = directory.resolve("page.html");
-    Process process =
-        new ProcessBuilder(
-                browser.toString(),
-                "--headless",
-                "--no-sandbox",
-                "--disable-gpu",
-                "--disable-quic",
-                "--disable-dev-shm-usage",
-                "--no-first-run",
-                "--disable-background-networking",
-                "--disable-component-update",
-                "--disable-sync",
-                "--user-data-dir=" + directory.resolve("profile"),
-                "--virtual-time-budget=5000",
-                "--dump-dom",
-                address)
-            .redirectOutput(out.toFile())
-            .redirectError(ProcessBuilder.Redirect.DISCARD)
-            .start();
-    try {
-      assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("Chromium is done in time").isTrue();
-    } finally {
-      process.descendants().forEach(ProcessHandle::destroyForcibly);
-      process.destroyForcibly();
-    }
-    return Files.readString(out, StandardCharsets.UTF_8);
-  }
-
-  private static String text(String page, String id) {
-    int begin = page.indexOf('>', page.indexOf("id=\"" + id + "\"")) + 1;
-    return page.substring(begin, page.indexOf('<', begin))
-        .replace("&lt;", "<")
-        .replace("&gt;", ">")
-        .replace("&amp;", "&");
   }
 }
