@@ -19,6 +19,7 @@ import io.ratiskv.cli.data.LockCommand;
 import io.ratiskv.cli.data.ReadCommands.GetCommand;
 import io.ratiskv.cli.data.ReadCommands.ScanCommand;
 import io.ratiskv.cli.data.ReadCommands.WatchCommand;
+import io.ratiskv.cli.data.ResolveCommand;
 import io.ratiskv.cli.data.TxnCommand;
 import io.ratiskv.cli.data.WriteCommands.AppendCommand;
 import io.ratiskv.cli.data.WriteCommands.DeleteCommand;
@@ -42,6 +43,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +61,7 @@ import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IParameterExceptionHandler;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
@@ -93,40 +96,50 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
   private final Shell shell;
   private final Settings settings;
   private final Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+  private final Map<String, CommandGroup> groups = new HashMap<>();
 
   /** Creates the command tree for a single invocation. */
   Kv(Shell shell, Clients clients) {
     this.shell = shell;
     settings = new Settings(shell.environment());
-    commands.put("get", () -> new GetCommand().in(shell, clients));
-    commands.put("put", () -> new PutCommand().in(shell, clients));
-    commands.put("append", () -> new AppendCommand().in(shell, clients));
-    commands.put("delete", () -> new DeleteCommand().in(shell, clients));
-    commands.put("increment", () -> new IncrementCommand().in(shell, clients));
-    commands.put("expire", () -> new ExpireCommand().in(shell, clients));
-    commands.put("scan", () -> new ScanCommand().in(shell, clients));
-    commands.put("watch", () -> new WatchCommand().in(shell, clients));
-    commands.put("txn", () -> new TxnCommand().in(shell, clients));
-    commands.put("lock", () -> new LockCommand().in(shell, clients));
-    commands.put("export", () -> new ExportCommand().in(shell, clients));
-    commands.put("import", () -> new ImportCommand().in(shell, clients));
-    commands.put("shell", () -> new InteractiveCommand().in(shell, clients));
-    commands.put("status", () -> new StatusCommand(shell));
-    commands.put("snapshot", () -> new SnapshotCommand(shell));
-    commands.put("member", () -> new MemberCommand(shell));
-    commands.put("backup", () -> new BackupCommand(shell));
-    commands.put("restore", () -> new RestoreCommand(shell));
-    commands.put("offline", () -> new OfflineCommand(shell));
-    commands.put("bench", () -> new BenchCommand(shell));
-    commands.put("dev", () -> new DevCommand(shell));
-    commands.put("server", () -> new ServerCommand(shell));
-    commands.put("redis", () -> new RedisCommand(shell));
-    commands.put("config", () -> new ConfigCommand(shell, settings));
-    commands.put("completion", () -> new CompletionCommand(shell));
-    commands.put("certificate", () -> new CertificateCommand(shell));
-    commands.put("selftest", () -> new SelfTestCommand(shell));
-    commands.put("rejoin", () -> new RejoinCommand(shell));
-    commands.put("help", HelpCommand::new);
+    add(CommandGroup.DATA, "get", () -> new GetCommand().in(shell, clients));
+    add(CommandGroup.DATA, "put", () -> new PutCommand().in(shell, clients));
+    add(CommandGroup.DATA, "append", () -> new AppendCommand().in(shell, clients));
+    add(CommandGroup.DATA, "delete", () -> new DeleteCommand().in(shell, clients));
+    add(CommandGroup.DATA, "increment", () -> new IncrementCommand().in(shell, clients));
+    add(CommandGroup.DATA, "expire", () -> new ExpireCommand().in(shell, clients));
+    add(CommandGroup.DATA, "scan", () -> new ScanCommand().in(shell, clients));
+    add(CommandGroup.DATA, "watch", () -> new WatchCommand().in(shell, clients));
+    add(CommandGroup.DATA, "txn", () -> new TxnCommand().in(shell, clients));
+    add(CommandGroup.DATA, "resolve", () -> new ResolveCommand().in(shell, clients));
+    add(CommandGroup.DATA, "lock", () -> new LockCommand().in(shell, clients));
+    add(CommandGroup.DATA, "export", () -> new ExportCommand().in(shell, clients));
+    add(CommandGroup.DATA, "import", () -> new ImportCommand().in(shell, clients));
+    add(CommandGroup.DATA, "shell", () -> new InteractiveCommand().in(shell, clients));
+
+    add(CommandGroup.CLUSTER, "status", () -> new StatusCommand(shell));
+    add(CommandGroup.CLUSTER, "snapshot", () -> new SnapshotCommand(shell));
+    add(CommandGroup.CLUSTER, "member", () -> new MemberCommand(shell));
+    add(CommandGroup.CLUSTER, "backup", () -> new BackupCommand(shell));
+    add(CommandGroup.CLUSTER, "restore", () -> new RestoreCommand(shell));
+    add(CommandGroup.CLUSTER, "offline", () -> new OfflineCommand(shell));
+
+    add(CommandGroup.SERVERS, "dev", () -> new DevCommand(shell));
+    add(CommandGroup.SERVERS, "server", () -> new ServerCommand(shell));
+    add(CommandGroup.SERVERS, "rejoin", () -> new RejoinCommand(shell));
+    add(CommandGroup.SERVERS, "redis", () -> new RedisCommand(shell));
+
+    add(CommandGroup.TOOLS, "bench", () -> new BenchCommand(shell));
+    add(CommandGroup.TOOLS, "config", () -> new ConfigCommand(shell, settings));
+    add(CommandGroup.TOOLS, "completion", () -> new CompletionCommand(shell));
+    add(CommandGroup.TOOLS, "certificate", () -> new CertificateCommand(shell));
+    add(CommandGroup.TOOLS, "selftest", () -> new SelfTestCommand(shell));
+    add(CommandGroup.TOOLS, "help", HelpCommand::new);
+  }
+
+  private void add(CommandGroup group, String name, Supplier<Object> command) {
+    commands.put(name, command);
+    groups.put(name, group);
   }
 
   /** Runs a command and exits with its exit code. */
@@ -204,7 +217,10 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
   }
 
   CommandLine withAllCommands() {
-    return with(commands.values());
+    CommandLine kv = with(commands.values());
+    kv.getHelpSectionMap()
+        .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, help -> CommandGroup.list(help, groups));
+    return kv;
   }
 
   private CommandLine with(Collection<Supplier<Object>> called) {
@@ -266,6 +282,11 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     if (failure instanceof CommandException known) {
       if (known.exitCode() != ExitCode.DONE) {
         shell.note("error: " + known.getMessage());
+      }
+      if (known.getCause() instanceof KvException call) {
+        call.requestId()
+            .ifPresent(
+                id -> shell.note("To determine the outcome: " + shell.kv() + " resolve " + id));
       }
       return known.exitCode();
     }

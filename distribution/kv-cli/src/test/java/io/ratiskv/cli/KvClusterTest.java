@@ -7,6 +7,11 @@ import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import io.ratiskv.cli.connection.Endpoints;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.server.LocalServers;
+import io.ratiskv.client.AsyncKvClient;
+import io.ratiskv.client.If;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvFuture;
+import io.ratiskv.client.RequestId;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.service.config.Member;
@@ -251,6 +256,48 @@ class KvClusterTest {
             "200ms");
     assertThat(unreached.exitCode()).isEqualTo(3);
     assertThat(directory.resolve("b")).doesNotExist();
+  }
+
+  @Test
+  void resolveReportsEachOutcomeByItsExitCode() {
+    RequestId applied;
+    RequestId failed;
+    try (AsyncKvClient client =
+        KvClient.builder()
+            .endpoints(environment.get(Endpoints.VARIABLE).split(",", -1))
+            .buildAsync()) {
+      applied = idOf(client.put("resolved", "first"));
+      failed = idOf(client.put("resolved", "second", If.absent()));
+    }
+    Result done = kv("resolve", applied.toString());
+    assertThat(done.exitCode()).as(done.err()).isZero();
+    assertThat(done.out()).startsWith("applied");
+    assertThat(kv("resolve", failed.toString())).isEqualTo(new Result(3, "not applied\n", ""));
+    Result lost = kv("resolve", new RequestId(applied.epoch() + 1, 1, 1, 0).toString());
+    assertThat(lost.exitCode()).isEqualTo(4);
+    assertThat(lost.out()).startsWith("unknown: ");
+    assertThat(kv("resolve", "17").exitCode()).isEqualTo(2);
+
+    Result rejected = kv("resolve", applied.toString(), "--cluster", "other");
+    assertThat(rejected.exitCode()).as("a failed call is no verdict").isEqualTo(4);
+    assertThat(rejected.err()).contains("still unknown", "kv resolve " + applied);
+  }
+
+  private static RequestId idOf(KvFuture<?> write) {
+    write.join();
+    return write.requestId().orElseThrow();
+  }
+
+  @Test
+  void theHelpExamplesOfTheDataCommandsRun() throws IOException {
+    for (String command :
+        List.of("put", "get", "append", "increment", "expire", "txn", "scan", "export", "delete")) {
+      for (String[] example : HelpExamples.of(command)) {
+        Result result = kv(example);
+        // A key may be missing, or a condition may fail.
+        assertThat(result.exitCode()).as("%s: %s", List.of(example), result.err()).isIn(0, 1, 9);
+      }
+    }
   }
 
   @Test

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.data.DataCommand.Clients;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 class KvTest {
   @Test
@@ -60,6 +64,37 @@ class KvTest {
     Run run = Run.kv((command + " --help").split(" ", -1));
     assertThat(run.exitCode()).isZero();
     assertThat(run.out()).contains("Usage: kv " + command);
+  }
+
+  @Test
+  void helpListsEveryCommandOnceInItsGroup() {
+    String help = Run.kv("--help").out();
+    assertThat(help)
+        .containsSubsequence(
+            "Read and write data:\n  get ",
+            "Operate a cluster:\n  status ",
+            "Run servers:\n",
+            "  rejoin ",
+            "Tools:\n");
+    assertThat(parser().getSubcommands().keySet())
+        .allSatisfy(name -> assertThat(help).containsOnlyOnce("\n  " + name + " "));
+  }
+
+  @Test
+  @Slow
+  void everyExampleInTheHelpIsAValidCommandLine() throws IOException {
+    CommandLine parser = parser();
+    List<String[]> examples = new ArrayList<>();
+    for (String command : parser.getSubcommands().keySet()) {
+      examples.addAll(HelpExamples.of(command));
+    }
+    assertThat(examples)
+        .hasSizeGreaterThan(60)
+        .allSatisfy(example -> assertThat(parser.parseArgs(example).hasSubcommand()).isTrue());
+  }
+
+  private static CommandLine parser() {
+    return new Kv(Shell.ofProcess(), new Clients()).withAllCommands();
   }
 
   @Test

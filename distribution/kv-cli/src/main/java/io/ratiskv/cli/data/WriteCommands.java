@@ -213,7 +213,7 @@ public final class WriteCommands {
       footer = {
         "",
         "Examples:",
-        "  kv append visits \"$(date) $USER\"$'\\n'",
+        "  kv append logins \"$(date) $USER\"$'\\n'",
         "  kv append events --lines < events.log"
       })
   public static final class AppendCommand extends ValueCommand {

@@ -9,6 +9,7 @@ import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.service.bootstrap.MemberDataLostException;
 import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.service.monitor.ServerRelease;
 import io.ratiskv.service.security.Security;
 import java.io.IOException;
 import java.time.Duration;
@@ -40,7 +41,9 @@ import picocli.CommandLine.Option;
       "",
       "Example, on the host of n1:",
       "  kv rejoin --id n1 --data /var/lib/kv \\",
-      "    --servers n1=h1:7001/h1:7101,n2=h2:7001/h2:7101,n3=h3:7001/h3:7101"
+      "    --servers n1=h1:7001/h1:7101,n2=h2:7001/h2:7101,n3=h3:7001/h3:7101 \\",
+      "    --tls-cert peer-n1.crt --tls-key peer-n1.key --tls-ca ca.crt \\",
+      "    --peer-tls-cert peer-n1.crt --peer-tls-key peer-n1.key --peer-tls-ca ca.crt"
     })
 public final class RejoinCommand implements Callable<Integer> {
   private static final Pattern NUMBERED = Pattern.compile("(.*)-(\\d{1,9})");
@@ -72,6 +75,7 @@ public final class RejoinCommand implements Callable<Integer> {
   public Integer call() {
     options.configureLog();
     ServerConfig old = options.config(true);
+    ServerRelease.log("rejoining", old);
     ServerConfig config = renamed(old);
     LocalServers server = rejoin(old, config);
     shell.say(

@@ -1,13 +1,20 @@
 package io.ratiskv.cli.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.ratiskv.cli.HelpExamples;
 import io.ratiskv.cli.config.Settings;
+import io.ratiskv.service.config.PlainText;
 import io.ratiskv.service.config.ServerConfig;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -65,6 +72,21 @@ class ServerOptionsTest {
                     "KV_TLS_KEY", "n1.key")));
     assertThat(shared.words()).containsExactly("--auto-rejoin", "--max-connections", "77");
     assertThat(shared.perHost()).containsExactly("--http", "--tls-key");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"server", "rejoin"})
+  void theFirstExampleInTheHelpIsAllowedOnANetwork(String command) throws IOException {
+    // Addresses need no name lookup, and the check opens no socket.
+    List<String> arguments =
+        Stream.of(HelpExamples.of(command).get(0))
+            .skip(1)
+            .map(word -> word.replaceAll("h(\\d):", "192.0.2.$1:"))
+            .toList();
+    ServerConfig config = parse(arguments).config(false);
+
+    assertThat(config.security().plainTextAllowed()).isFalse();
+    assertThatCode(() -> PlainText.check(config)).doesNotThrowAnyException();
   }
 
   private static ServerOptions parse(List<String> arguments) {
