@@ -10,6 +10,7 @@ import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.service.bootstrap.MemberDataLostException;
 import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.service.monitor.ServerRelease;
 import io.ratiskv.service.security.Security;
 import java.io.IOException;
 import java.time.Duration;
@@ -39,7 +40,9 @@ import picocli.CommandLine.Option;
       "",
       "Example, on the host of n1:",
       "  kv rejoin --id n1 --data /var/lib/kv \\",
-      "    --servers n1=h1:7001/h1:7101,n2=h2:7001/h2:7101,n3=h3:7001/h3:7101"
+      "    --servers n1=h1:7001/h1:7101,n2=h2:7001/h2:7101,n3=h3:7001/h3:7101 \\",
+      "    --tls-cert peer-n1.crt --tls-key peer-n1.key --tls-ca ca.crt \\",
+      "    --peer-tls-cert peer-n1.crt --peer-tls-key peer-n1.key --peer-tls-ca ca.crt"
     })
 public final class RejoinCommand implements Callable<Integer> {
   private final Shell shell;
@@ -69,6 +72,7 @@ public final class RejoinCommand implements Callable<Integer> {
   public Integer call() {
     options.configureLog();
     ServerConfig old = options.config(true);
+    ServerRelease.log("rejoining", old);
     return Foreground.run(shell, rejoin(old, newId == null ? null : renamed(old, newId)));
   }
 
