@@ -148,10 +148,13 @@ final class FileOwnership implements AutoCloseable {
             : parent.getFileAttributeView(
                 name, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
     PosixFileAttributes found = view.readAttributes();
+    if (found.isSymbolicLink() && Files.isDirectory(file)) {
+      warnOnce(file, "symbolic links are not followed", file.toRealPath());
+    }
     if (found.isSymbolicLink() || found.isOther() || name.endsWith(OF_FILE_SYSTEM)) {
       return;
     }
-    if (found.owner().equals(root)) {
+    if (found.owner().equals(root) && (found.isDirectory() || hasOneName(file))) {
       view.setOwner(wanted.owner());
       view.setGroup(wanted.group());
     }
@@ -163,15 +166,24 @@ final class FileOwnership implements AutoCloseable {
     }
   }
 
-  private synchronized void warnOnce(Path file, Exception failure) {
+  /** Returns false for a hard link, whose other name may be outside the data directory. */
+  private static boolean hasOneName(Path file) throws IOException {
+    return (Integer) Files.getAttribute(file, "unix:nlink", LinkOption.NOFOLLOW_LINKS) <= 1;
+  }
+
+  private void warnOnce(Path file, Exception failure) {
+    warnOnce(file, failure.toString(), directory);
+  }
+
+  private synchronized void warnOnce(Path file, String reason, Path toRepair) {
     if (!hasWarned) {
       hasWarned = true;
       LOG.warn(
           "cannot give {} to {}: {}. Run 'chown -R' on {} before that user starts the server",
           file,
           wanted.owner(),
-          failure,
-          directory);
+          reason,
+          toRepair);
     }
   }
 

@@ -64,6 +64,7 @@ class FileOwnershipTest {
     try (DataDirectory directory = DataDirectory.open(data, SERVER)) {
       Files.createSymbolicLink(directory.raft().resolve("directory"), elsewhere);
       Files.createSymbolicLink(directory.raft().resolve("LOCK"), file);
+      Files.createLink(directory.raft().resolve("hard"), file);
     }
     assertThat(owner(elsewhere)).isZero();
     assertThat(owner(file)).isZero();
