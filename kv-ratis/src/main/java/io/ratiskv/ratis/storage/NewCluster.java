@@ -14,7 +14,9 @@ import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
@@ -109,7 +111,8 @@ public final class NewCluster {
   /**
    * Atomically creates a data directory {@code into/ID} with the given data for each member. The
    * cluster gets a new epoch, and with it another Raft group. Sessions of earlier epochs don't
-   * exist in it, and servers of earlier epochs can't take part.
+   * exist in it, and servers of earlier epochs can't take part. A failure, or a signal such as
+   * SIGTERM, leaves no partial copy of the data.
    *
    * @param into an absent or empty directory
    * @throws DataDirectoryException if it is neither
@@ -131,7 +134,9 @@ public final class NewCluster {
     long epoch = servers.get(0).asInitialMember(numbers).epoch();
     DurableFiles.createDirectory(parent);
     Path partial = Files.createTempDirectory(parent, target.getFileName() + ".partial-");
+    Thread atExit = new Thread(() -> discard(partial), "kv-discard");
     try {
+      Runtime.getRuntime().addShutdownHook(atExit);
       List<Path> snapshots = new ArrayList<>();
       for (Incarnation server : servers) {
         Incarnation member = server.asInitialMember(numbers);
@@ -149,6 +154,25 @@ public final class NewCluster {
     } catch (IOException | RuntimeException e) {
       DurableFiles.deleteTree(partial);
       throw e;
+    } finally {
+      try {
+        Runtime.getRuntime().removeShutdownHook(atExit);
+      } catch (IllegalStateException e) {
+        // The JVM is shutting down, and has started the hook.
+      }
+    }
+  }
+
+  /** Deletes a directory that another thread may still write, or give its final name. */
+  private static void discard(Path partial) {
+    Path discarded = partial.resolveSibling(partial.getFileName() + "-discarded");
+    try {
+      // Only one of the two renames succeeds, so the target is never partly deleted.
+      DurableFiles.deleteTree(Files.move(partial, discarded, StandardCopyOption.ATOMIC_MOVE));
+    } catch (NoSuchFileException e) {
+      // The other thread has completed or deleted it.
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
