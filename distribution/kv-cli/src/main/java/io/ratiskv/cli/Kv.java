@@ -286,7 +286,9 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
       if (known.getCause() instanceof KvException call) {
         call.requestId()
             .ifPresent(
-                id -> shell.note("To determine the outcome: " + shell.kv() + " resolve " + id));
+                id ->
+                    shell.note(
+                        "For the outcome of this one write: " + shell.kv() + " resolve " + id));
       }
       return known.exitCode();
     }

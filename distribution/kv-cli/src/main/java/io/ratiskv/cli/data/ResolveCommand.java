@@ -15,6 +15,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Exits with 0 if the write was applied, with 3 if it was not and never will be, and with 4 if"
           + " the outcome is still unknown. A transaction counts as applied if its 'else' branch ran.",
+      "An id names one write: an import or a range deletion may be incomplete even if it was applied.",
       "Servers remember an outcome for ten minutes by default. With TLS, use a certificate with the"
           + " writer's role and name."
     },
