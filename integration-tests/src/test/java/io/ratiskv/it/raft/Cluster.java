@@ -2,6 +2,7 @@ package io.ratiskv.it.raft;
 
 import io.ratiskv.it.raft.Invariants.Members;
 import io.ratiskv.it.raft.Trace.State;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
@@ -14,19 +15,25 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.util.LifeCycle;
 
 /** Complete servers in this JVM, each with a thread that restarts it after a crash. Thread-safe. */
 final class Cluster implements AutoCloseable {
+  static final String NAME = "raft";
   static final Duration ELECTION_TIMEOUT = Duration.ofMillis(200);
 
   final Map<String, Node> nodes = new ConcurrentSkipListMap<>();
@@ -35,7 +42,7 @@ final class Cluster implements AutoCloseable {
 
   private final Map<String, Semaphore> crashes = new ConcurrentSkipListMap<>();
   private final ExecutorService supervisors = Executors.newCachedThreadPool();
-  private final Path directory;
+  final Path directory;
   private final Trace trace;
   private final Random random;
   private volatile boolean isClosed;
@@ -53,7 +60,10 @@ final class Cluster implements AutoCloseable {
       create();
     }
     List<Member> members = nodes.values().stream().map(node -> node.member).toList();
-    nodes.values().forEach(node -> supervisors.execute(() -> supervise(node, members, false)));
+    for (Node node : nodes.values()) {
+      node.servers = members;
+      node.supervisor = supervisors.submit(() -> supervise(node, false));
+    }
     trace.await(
         "the cluster has started",
         () ->
@@ -62,19 +72,58 @@ final class Cluster implements AutoCloseable {
   }
 
   /** Starts a server that waits to be added. */
-  synchronized Node startJoiner() {
-    Node joiner = create();
-    List<Member> members = new ArrayList<>(List.of(joiner.member));
-    invariants.committedMembers().current().forEach(id -> members.add(nodes.get(id).member));
-    supervisors.execute(() -> supervise(joiner, members, true));
-    return joiner;
+  void startJoiner(Node joiner) {
+    joiner.servers =
+        Stream.concat(Stream.of(joiner), members().stream()).map(node -> node.member).toList();
+    joiner.supervisor = supervisors.submit(() -> supervise(joiner, true));
   }
 
-  private Node create() {
-    Node node = new Node("n" + (nodes.size() + 1));
+  /** Creates a server with new addresses, but does not start it. */
+  Node create() {
+    return create("127.0.0.1:" + FreePorts.next(), "127.0.0.1:" + FreePorts.next());
+  }
+
+  synchronized Node create(String clientAddress, String peerAddress) {
+    Node node = new Node(Member.of("n" + (nodes.size() + 1), clientAddress, peerAddress));
     crashes.put(node.id, new Semaphore(0));
     nodes.put(node.id, node);
     return node;
+  }
+
+  /** Returns the servers that are not retired. */
+  List<Node> existing() {
+    return nodes.values().stream().filter(node -> !node.isRetired).toList();
+  }
+
+  /** Returns the members of the committed configuration, except one that has lost its disk. */
+  List<Node> members() {
+    Members members = invariants.committedMembers();
+    return existing().stream().filter(node -> members.current().contains(node.id)).toList();
+  }
+
+  /** Returns the state of each server, one per line. */
+  String describe() {
+    return nodes.values().stream().map(RaftState::describe).collect(Collectors.joining("\n"));
+  }
+
+  List<Node> leaders() {
+    return nodes.values().stream().filter(Node::isLeader).toList();
+  }
+
+  /** Returns a random minimal superset that is a quorum of every configuration in force. */
+  Set<String> quorumWith(Set<String> chosen) {
+    List<Members> inForce = invariants.inForce();
+    List<String> ids = new ArrayList<>(existing().stream().map(node -> node.id).toList());
+    Collections.shuffle(ids, random);
+    Set<String> quorum = new TreeSet<>(ids);
+    for (String id : ids) {
+      quorum.remove(id);
+      if (chosen.contains(id)
+          || !inForce.stream().allMatch(each -> each.isQuorum(quorum::contains))) {
+        quorum.add(id);
+      }
+    }
+    return quorum;
   }
 
   List<Node> running() {
@@ -95,15 +144,21 @@ final class Cluster implements AutoCloseable {
     crashes.get(node.id).release();
   }
 
-  private void supervise(Node node, List<Member> members, boolean joins) {
+  /** Stops a server permanently, and waits until its ports are free. */
+  void retire(Node node) {
+    node.isRetired = true;
+    trace.await(node + " has stopped", node.supervisor::isDone);
+  }
+
+  private void supervise(Node node, boolean joins) {
     try {
       while (!isClosed && !node.isRetired) {
-        KvServer server = start(node, members, joins);
+        KvServer server = start(node, joins);
         node.server = server;
         try {
           while (!crashes.get(node.id).tryAcquire(50, TimeUnit.MILLISECONDS)) {
-            if (isClosed || !node.raft.getInfo().isAlive()) {
-              exited(node);
+            if (isClosed || node.isRetired) {
+              crash(node);
             }
           }
         } finally {
@@ -116,23 +171,24 @@ final class Cluster implements AutoCloseable {
         loseUnsyncedData(node);
       }
     } catch (IOException | RuntimeException | InterruptedException e) {
-      if (!isClosed && isMember(node)) {
+      if (!isClosed) {
         trace.fail(node.id + " does not start or stop", e);
       }
       node.isRetired = true;
     }
   }
 
-  private KvServer start(Node node, List<Member> members, boolean joins) throws IOException {
+  private KvServer start(Node node, boolean joins) throws IOException {
     Engine engine = random.nextInt(3) == 0 ? Engine.ROCKSDB : Engine.MEMORY;
     trace.count(engine == Engine.MEMORY ? State.START_IN_MEMORY : State.START_ON_ROCKSDB);
     trace.add(node.id, "starts on " + engine);
     node.raft = null;
     node.installed = Lineage.ROOT;
     node.isInstalling = false;
+    node.installer = null;
     node.hasCrashed = false;
     return KvServer.start(
-        ServerConfig.builder("raft", node.id, members, directory.resolve(node.id))
+        ServerConfig.builder(NAME, node.id, node.servers, directory.resolve(node.id))
             .joins(joins)
             .electionTimeout(ELECTION_TIMEOUT)
             .storage(new StorageConfig(engine, 1 << 20))
@@ -142,21 +198,24 @@ final class Cluster implements AutoCloseable {
         peer -> scheduler.connects(peer, node.id));
   }
 
-  /** Nothing here justifies a halt, except that Ratis stops a server that is being removed. */
+  /** Only a committed removal justifies a halt. Some supervisors restart even such a server. */
   private void halted(Node node, Fatal.Reason reason, String message, Throwable cause) {
-    if (!node.hasCrashed && !isClosed && !node.mayBeRemoved) {
+    if (node.hasCrashed || isClosed) {
+      return;
+    }
+    if (reason != Fatal.Reason.REMOVED) {
       trace.fail(node.id + " halts with " + reason + ": " + message, cause);
+    } else if (!invariants.isRemoved(node.id)) {
+      trace.fail(
+          node.id + " exits before its removal is committed: " + invariants.inForce(), cause);
+    }
+    trace.add(node.id, "exits");
+    if (random.nextInt(8) == 0) {
+      trace.count(State.REMOVED_SERVER_RESTARTED);
+    } else {
+      node.isRetired = true;
     }
     crash(node);
-  }
-
-  private void exited(Node node) {
-    halted(node, Fatal.Reason.DIVISION_CLOSED, "Ratis has stopped", null);
-  }
-
-  private boolean isMember(Node node) {
-    Members members = invariants.committedMembers();
-    return members == null || members.current().contains(node.id);
   }
 
   /**

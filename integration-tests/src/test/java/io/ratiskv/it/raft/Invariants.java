@@ -35,6 +35,15 @@ final class Invariants {
       return isMajority(current, counts) && (old.isEmpty() || isMajority(old, counts));
     }
 
+    boolean lists(String server) {
+      return current.contains(server) || old.contains(server);
+    }
+
+    /** Returns whether a single member is adding a second one. Every quorum then includes it. */
+    boolean growsFrom(String server) {
+      return old.equals(Set.of(server)) && current.size() == 2 && current.contains(server);
+    }
+
     private static boolean isMajority(Set<String> servers, Predicate<String> counts) {
       return 2 * servers.stream().filter(counts).count() > servers.size();
     }
@@ -58,6 +67,9 @@ final class Invariants {
 
   /** The last entry on each server's disk. */
   private final Map<String, TermIndex> synced = new HashMap<>();
+
+  /** The highest index that a leader has begun to commit. */
+  private long leaderCommit;
 
   @SuppressWarnings("AnnotateFormatMethod") // The annotation is not on the class path.
   static void check(boolean holds, String format, Object... values) {
@@ -84,7 +96,8 @@ final class Invariants {
     check(earlier == null, "term %s has the leaders %s and %s", term, earlier, server);
     voted(server, term, server);
     check(
-        members.isQuorum(voter -> server.equals(votes.get(new Ballot(voter, term)))),
+        members.growsFrom(server)
+            || members.isQuorum(voter -> server.equals(votes.get(new Ballot(voter, term)))),
         "%s leads term %s without the votes of a quorum of %s",
         server,
         term,
@@ -251,6 +264,17 @@ final class Invariants {
     synced(server, last);
   }
 
+  /** Records a leader's commit before any follower can learn of it. */
+  synchronized void leaderCommitting(long index) {
+    leaderCommit = Math.max(leaderCommit, index);
+  }
+
+  /** A follower commits only what a leader has committed. */
+  synchronized void committedByFollower(String server, long term, TermIndex entry) {
+    check(entry.getIndex() <= leaderCommit, "%s has committed %s before any leader", server, entry);
+    committed(server, term, entry);
+  }
+
   /** A leader commits only an entry of its own term that a quorum has on disk. */
   synchronized void committedByLeader(String server, long term, TermIndex entry, Members members) {
     check(entry.getTerm() == term, "%s has committed %s in term %s", server, entry, term);
@@ -264,7 +288,7 @@ final class Invariants {
   }
 
   /** All servers commit the same entries, each from its own disk, and later leaders have them. */
-  synchronized void committed(String server, long term, TermIndex entry) {
+  private void committed(String server, long term, TermIndex entry) {
     TermIndex last = lastCommitted();
     check(
         lineage.contains(last, entry) || lineage.contains(entry, last),
@@ -290,6 +314,24 @@ final class Invariants {
   synchronized Members committedMembers() {
     Map.Entry<TermIndex, Members> latest = latestConfiguration(lastCommitted());
     return latest == null ? null : latest.getValue();
+  }
+
+  /** Returns the latest committed configuration, and all that can still be committed. */
+  synchronized List<Members> inForce() {
+    TermIndex first = latestConfiguration(lastCommitted()).getKey();
+    return List.copyOf(configurations.tailMap(first).values());
+  }
+
+  synchronized boolean isChanging() {
+    return inForce().stream().anyMatch(each -> !each.old().isEmpty());
+  }
+
+  /** Returns whether a committed configuration has listed a server, and the latest one does not. */
+  synchronized boolean isRemoved(String server) {
+    return configurations.entrySet().stream()
+            .filter(each -> each.getValue().lists(server))
+            .anyMatch(each -> lineage.contains(lastCommitted(), each.getKey()))
+        && !committedMembers().lists(server);
   }
 
   synchronized long latestLeaderTerm() {

@@ -1,21 +1,18 @@
 package io.ratiskv.it.raft;
 
-import io.ratiskv.it.raft.Invariants.Members;
-import io.ratiskv.it.raft.Trace.State;
 import io.ratiskv.protocol.v1.LogEntry;
-import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.service.KvServer;
-import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.readindex.ReadIndex;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.core.EntryListener;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -23,13 +20,15 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.ProtoUtils;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses faults at random. No choice aims at a known bug: each episode combines delays, a state of
  * the network, and actions, some of which run while a thread is delayed.
  */
-final class Nemesis implements AutoCloseable {
+final class Nemesis implements Scheduler.Faults, AutoCloseable {
+  /** After how long a site counts as rare, in an episode without other faults. */
+  private static final int RARE_MILLIS = 1_000;
+
   private final Cluster cluster;
   private final Scheduler scheduler;
   private final Trace trace;
@@ -50,31 +49,69 @@ final class Nemesis implements AutoCloseable {
           this::disconnect,
           this::append,
           this::isolate,
-          this::crash);
+          this::mayCrash);
 
   /** The last committed entry when the episode began. A cluster without progress shows little. */
   private TermIndex committedBefore = Lineage.ROOT;
 
-  /** Whether this episode has no faults but a partition, so that the cluster makes progress. */
+  /** Whether this episode has no delays and few faults, so that the cluster makes progress. */
   private boolean isCalm;
 
   /** How many entries a leader appends at once in this episode. */
   private volatile int maxBurst = 1;
 
-  /** A server that is not a member yet. Written only under this lock. */
-  private volatile @Nullable Node joiner;
+  private final Administrator administrator;
 
-  Nemesis(Cluster cluster, Trace trace, long seed) {
+  /** Whether the last fault has happened. Later ones could repair what it has broken. */
+  private volatile boolean isDone;
+
+  Nemesis(Cluster cluster, Administrator administrator, Trace trace, long seed) {
     this.cluster = cluster;
+    this.administrator = administrator;
     this.scheduler = cluster.scheduler;
     this.trace = trace;
     this.random = new Random(seed);
-    scheduler.meanwhile =
-        node -> {
-          if (random.nextInt(3) > 0) {
-            run(pick(menu), node);
-          }
-        };
+    scheduler.faults = this;
+  }
+
+  boolean isDone() {
+    return isDone;
+  }
+
+  @Override
+  public void meanwhile(Node node) {
+    if (random.nextInt(3) > 0) {
+      run(pick(menu), node);
+    }
+  }
+
+  @Override
+  public void struck() {
+    if (random.nextInt(scheduler.island.isEmpty() ? 4 : 1) == 0) {
+      isDone = true;
+      scheduler.calm();
+    }
+  }
+
+  /** Changes the members, with no faults but those that strike at a site. */
+  void beginChange() {
+    scheduler.heal();
+    scheduler.rareMillis = RARE_MILLIS;
+    isCalm = true;
+    administrator.changeMembers();
+  }
+
+  /**
+   * Leaves only a minimal quorum connected, in which every message matters. The first fault that
+   * strikes at a site is the last.
+   */
+  void beginLastEpisode() {
+    Set<String> quorum = cluster.quorumWith(Set.of());
+    trace.add("all", "are cut off except " + quorum);
+    scheduler.healOnly(quorum);
+    scheduler.rareMillis = RARE_MILLIS;
+    isCalm = true;
+    run(this::elect, cluster.nodes.get(pick(List.copyOf(quorum))));
   }
 
   /** Replaces the delays and the state of the network. */
@@ -90,6 +127,7 @@ final class Nemesis implements AutoCloseable {
     isCalm = random.nextInt(3) == 0;
     scheduler.lossChance = isCalm ? 0 : pick(List.of(0.0, 0.01, 0.05));
     scheduler.delayEveryMillis = isCalm ? 0 : pick(List.of(5_000, 15_000, 40_000));
+    scheduler.rareMillis = pick(List.of(0, 0, 3 * RARE_MILLIS));
     if (!isCalm && random.nextInt(3) == 0) {
       Node from = anyServer();
       scheduler.held.add(from.id + ">" + otherThan(from).id);
@@ -97,7 +135,15 @@ final class Nemesis implements AutoCloseable {
     trace.add(
         "all", "holds " + scheduler.held + ", cuts " + scheduler.cut + (isCalm ? ", calm" : ""));
     if (random.nextInt(3) == 0) {
-      leaders().stream().findAny().ifPresent(leader -> run(this::depose, leader));
+      cluster.leaders().stream().findAny().ifPresent(leader -> run(this::depose, leader));
+    }
+  }
+
+  /** Often ends the faults while a membership change is incomplete, with or without crashes. */
+  void endEpisode() {
+    if (cluster.invariants.isChanging() && random.nextInt(3) > 0) {
+      isDone = true;
+      active().stream().filter(node -> random.nextInt(3) == 0).forEach(this::crash);
     }
   }
 
@@ -107,24 +153,28 @@ final class Nemesis implements AutoCloseable {
     if (choice < 20) {
       run(this::append, anyServer());
     } else if (choice < 50) {
-      leaders().forEach(leader -> run(this::read, leader));
+      cluster.leaders().forEach(leader -> run(this::read, leader));
     } else if (choice < 53) {
-      run(this::changeMembers, anyServer());
+      administrator.changeMembers();
     } else if (choice < 58 && !isCalm) {
       run(pick(menu), anyServer());
     }
   }
 
   private void run(Consumer<Node> action, Node node) {
-    if (!actions.isShutdown()) {
+    try {
       actions.execute(
           () -> {
             try {
-              action.accept(node);
+              if (!isDone) {
+                action.accept(node);
+              }
             } catch (IllegalStateException e) {
               trace.add(node.id, "has stopped before an action: " + e);
             }
           });
+    } catch (RejectedExecutionException e) {
+      // The faults have ended.
     }
   }
 
@@ -156,7 +206,7 @@ final class Nemesis implements AutoCloseable {
 
   /** Appends empty entries on every server that considers itself the leader. */
   private void append(Node any) {
-    leaders().forEach(leader -> append(leader, 1 + random.nextInt(maxBurst)));
+    cluster.leaders().forEach(leader -> append(leader, 1 + random.nextInt(maxBurst)));
   }
 
   private void append(Node leader, int count) {
@@ -190,7 +240,8 @@ final class Nemesis implements AutoCloseable {
   }
 
   /** Partitions a server in both directions or in one. Replaces any earlier partition. */
-  private void isolate(Node node) {
+  @Override
+  public void isolate(Node node) {
     int directions = random.nextInt(6);
     scheduler.cut.clear();
     for (String other : cluster.nodes.keySet()) {
@@ -204,85 +255,47 @@ final class Nemesis implements AutoCloseable {
     trace.add(node.id, "is cut off" + (directions < 2 ? " in one direction" : ""));
   }
 
-  /** May crash a server, the more likely the fewer are down. */
-  private void crash(Node node) {
-    if (cluster.nodes.values().stream()
-            .filter(each -> !each.isRetired && each != joiner && each.running() == null)
-            .count()
-        < pick(List.of(0, 1, 1, 2))) {
-      cluster.crash(node);
+  @Override
+  public void crash(Node node) {
+    cluster.crash(node);
+  }
+
+  /** May crash a server, the more likely the fewer members are down. */
+  private void mayCrash(Node node) {
+    long down = cluster.members().stream().filter(each -> each.running() == null).count();
+    if (down < pick(List.of(0, 1, 1, 2))) {
+      crash(node);
     }
   }
 
-  /** Adds, removes or replaces a member. A removed server keeps running for a while. */
-  private synchronized void changeMembers(Node victim) {
-    Members members = cluster.invariants.committedMembers();
-    if (joiner == null || joiner.isRetired || members.current().contains(joiner.id)) {
-      joiner = cluster.startJoiner();
-    }
-    if (!members.old().isEmpty()) {
-      return;
-    }
-    for (Node node : cluster.nodes.values()) {
-      if (node != joiner
-          && node.mayBeRemoved
-          && !members.current().contains(node.id)
-          && random.nextBoolean()) {
-        node.isRetired = true;
-        cluster.crash(node);
-      }
-    }
-    for (Node leader : leaders()) {
-      RatisRaft raft = new RatisRaft(leader.raft);
-      List<Peer> from = raft.members();
-      List<Peer> to = new ArrayList<>(from);
-      if (from.size() < 5 && joiner.running() != null && random.nextInt(4) > 0) {
-        to.add(RatisMapping.peer(joiner.member));
-      }
-      if (to.size() > 3 && victim != joiner && victim != leader && random.nextInt(3) > 0) {
-        victim.mayBeRemoved |= to.removeIf(peer -> peer.id().equals(victim.id));
-      }
-      if (!to.equals(from) && to.stream().distinct().count() == to.size()) {
-        trace.add(leader.id, "is asked for the members " + to.stream().map(Peer::id).toList());
-        var unused = raft.change(from, to).thenRun(() -> trace.count(State.MEMBERSHIP_CHANGE));
-      }
-    }
-  }
-
-  private List<Node> leaders() {
-    return cluster.nodes.values().stream()
-        .filter(
-            node -> {
-              RaftServer.Division raft = node.running();
-              return raft != null && raft.getInfo().isLeader();
-            })
+  /** Returns the servers that have taken part in a term. */
+  private List<Node> active() {
+    List<Node> members = cluster.members();
+    return cluster.existing().stream()
+        .filter(node -> node.writtenVote.getTerm() > 0 || members.contains(node))
         .toList();
   }
 
   private Node anyServer() {
-    return pick(cluster.nodes.values().stream().filter(this::isActive).toList());
+    return pick(active());
   }
 
+  /** Returns another server, or the only one. */
   private Node otherThan(Node one) {
-    return pick(
-        cluster.nodes.values().stream().filter(node -> node != one && isActive(node)).toList());
-  }
-
-  /** Returns false for a retired server, and for one that no leader has contacted yet. */
-  private boolean isActive(Node node) {
-    return !node.isRetired && (node.writtenVote.getTerm() > 0 || node != joiner);
+    List<Node> others = active().stream().filter(node -> node != one).toList();
+    return others.isEmpty() ? one : pick(others);
   }
 
   private <T> T pick(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  /** Ends all faults, and waits for the actions that have started. */
+  /** Waits for the actions that have started. Leaves the links as they are. */
   @Override
   public void close() {
-    scheduler.heal();
+    isDone = true;
+    scheduler.calm();
     actions.shutdown();
     trace.await("the actions have ended", actions::isTerminated);
-    scheduler.heal();
   }
 }

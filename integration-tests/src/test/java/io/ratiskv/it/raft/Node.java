@@ -1,10 +1,15 @@
 package io.ratiskv.it.raft;
 
-import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
+import java.util.List;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
@@ -28,10 +33,16 @@ final class Node {
   /** While this is set, the server's messages are lost and its disk accepts no write. */
   volatile boolean hasCrashed;
 
-  /** Whether a membership change without the server has been requested. */
-  volatile boolean mayBeRemoved;
+  /** How often the server has run its periodic checks. */
+  final AtomicLong ticks = new AtomicLong();
 
-  /** Whether the server was removed from the cluster, and is not restarted. */
+  /** The task that starts and restarts the server. */
+  volatile Future<?> supervisor = CompletableFuture.completedFuture(null);
+
+  /** Its {@code servers} setting. */
+  volatile List<Member> servers = List.of();
+
+  /** Whether the server has exited as removed or has lost its disk, and is not restarted. */
   volatile boolean isRetired;
 
   /** The last entry that was written to the log but not synced; null if there is none. */
@@ -49,9 +60,25 @@ final class Node {
   /** The vote that a power failure would leave. */
   volatile RaftStorageMetadata syncedVote = writtenVote;
 
-  Node(String id) {
-    this.id = id;
-    this.member = Member.of(id, "127.0.0.1:" + FreePorts.next(), "127.0.0.1:" + FreePorts.next());
+  /** The last entries of the received snapshots whose files were synced. */
+  final Set<TermIndex> syncedSnapshots = ConcurrentHashMap.newKeySet();
+
+  /** The thread that has installed a snapshot whose rename is not synced; null if there is none. */
+  volatile @Nullable Thread installer;
+
+  Node(Member member) {
+    this.id = member.id();
+    this.member = member;
+  }
+
+  boolean isReadyLeader() {
+    RaftServer.Division now = running();
+    return now != null && now.getInfo().isLeaderReady();
+  }
+
+  boolean isLeader() {
+    RaftServer.Division now = running();
+    return now != null && now.getInfo().isLeader();
   }
 
   /** Returns Ratis while the server is up; otherwise null. */
@@ -71,6 +98,11 @@ final class Node {
   TermIndex lastEntry() {
     TermIndex last = raft.getRaftLog().getLastEntryTermIndex();
     return last == null ? snapshot() : last;
+  }
+
+  @Override
+  public String toString() {
+    return id;
   }
 
   long term() {

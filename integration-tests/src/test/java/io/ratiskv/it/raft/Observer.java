@@ -5,6 +5,7 @@ import static io.ratiskv.it.raft.Invariants.check;
 import io.ratiskv.it.raft.Invariants.Members;
 import io.ratiskv.it.raft.Probes.Call;
 import io.ratiskv.it.raft.Trace.State;
+import io.ratiskv.statemachine.SnapshotFile;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -18,6 +19,7 @@ import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
@@ -72,7 +74,21 @@ final class Observer {
       case QUEUE_TRUNCATION -> node.truncations.add((Long) call.arguments[1]);
       case TRUNCATE_FILES -> invariants.truncating(node.id, node.truncations.element());
       case READ -> call.arguments[0] = reading((LongConsumer) first, node);
-      case INSTALL -> node.installed = (TermIndex) first;
+      case COMMIT -> {
+        TermIndex entry = TermIndex.valueOf((Long) call.arguments[1], (Long) first);
+        if ((Boolean) call.arguments[2] && node.raft.getRaftLog().contains(entry)) {
+          invariants.leaderCommitting(entry.getIndex());
+        }
+      }
+      case INSTALL -> {
+        node.installed = (TermIndex) first;
+        node.installer = Thread.currentThread();
+        check(
+            node.syncedSnapshots.contains(node.installed),
+            "%s installs the snapshot %s before it is on its disk",
+            node.id,
+            first);
+      }
       default -> {}
     }
   }
@@ -110,7 +126,15 @@ final class Observer {
       case LOAD -> node.isInstalling = false;
       case WRITE_ENTRY -> node.unsynced = TermIndex.valueOf((LogEntryProto) first);
       case SYNC_LOG -> synced(node);
-      case SYNC_DIRECTORY -> node.syncedVote = node.writtenVote;
+      case SYNC_SNAPSHOT -> {
+        SnapshotFile file = (SnapshotFile) first;
+        node.syncedSnapshots.add(TermIndex.valueOf(file.term(), file.index()));
+      }
+      case SYNC_DIRECTORY -> {
+        node.syncedVote = node.writtenVote;
+        node.installer = null;
+      }
+      case TICK -> node.ticks.incrementAndGet();
       case TRUNCATE_FILES ->
           trace.add(node.id, "has truncated its disk at " + node.truncations.remove());
       default -> {}
@@ -165,6 +189,12 @@ final class Observer {
   }
 
   private void replying(Object message, Object stream, Node node) {
+    check(
+        !(message instanceof InstallSnapshotReplyProto)
+            || node.hasCrashed
+            || !Thread.currentThread().equals(node.installer),
+        "%s acknowledges a snapshot before its rename is on its disk",
+        node.id);
     if (message instanceof AppendEntriesReplyProto reply && !reply.getIsHearbeat()) {
       TermIndex last =
           unanswered
@@ -222,7 +252,9 @@ final class Observer {
     TermIndex position = TermIndex.valueOf(entry);
     invariants.appended(node.id, node.lastEntry(), position, entry.toByteString().hashCode());
     if (entry.hasConfigurationEntry()) {
-      invariants.configured(position, members(LogProtoUtils.toRaftConfiguration(entry)));
+      Members members = members(LogProtoUtils.toRaftConfiguration(entry));
+      trace.add(node.id, "appends " + members);
+      invariants.configured(position, members);
     }
   }
 
@@ -257,7 +289,7 @@ final class Observer {
       trace.count(State.COMMIT);
       invariants.committedByLeader(node.id, term, entry, members(node.raft.getRaftConf()));
     } else {
-      invariants.committed(node.id, node.term(), entry);
+      invariants.committedByFollower(node.id, node.term(), entry);
     }
   }
 
@@ -295,7 +327,7 @@ final class Observer {
     }
   }
 
-  private static Members members(RaftConfiguration configuration) {
+  static Members members(RaftConfiguration configuration) {
     return new Members(
         configuration.getLogEntryIndex(),
         ids(configuration.getCurrentPeers()),

@@ -1,5 +1,6 @@
 package io.ratiskv.it.raft;
 
+
 /** The methods at whose entry and exit a thread is observed, and may be delayed. */
 enum Point {
   // Messages
@@ -15,6 +16,7 @@ enum Point {
   DECIDE_VOTE(Kind.STEP, Types.SERVER, "requestVote", 1),
   ELECTION_ROUND(Kind.STEP, "server.impl.LeaderElection", "askForVotes", 2),
   RAISE_TERM(Kind.STEP, Types.STATE, "initElection", 1),
+  TICK(Kind.OBSERVED, "io.ratiskv.service.KvService", "check", 0),
 
   // The log in memory
   APPEND(Kind.STEP, Types.LOG, "append", 1),
@@ -23,6 +25,7 @@ enum Point {
   PURGE(Kind.STEP, Types.LOG, "purge", 1),
   COMMIT(Kind.STEP, Types.STATE, "updateCommitIndex", 3),
   APPLY(Kind.STEP, Types.SERVER, "applyLogToStateMachine", 1),
+  READ_LOG(Kind.STEP, Types.SEGMENTS, "getEntryWithData", 1),
   SEND(Kind.STEP, "grpc.server.GrpcLogAppender", "sendRequest", 2),
   READ(Kind.STEP, "io.ratiskv.service.readindex.ReadIndex", "begin", 1),
 
@@ -39,6 +42,8 @@ enum Point {
   TRUNCATE_FILES(Kind.DISK, Types.WORKER + "$TruncateLog", "execute", 0),
   RENAME(Kind.DISK, Types.FILES, "move", 3),
   DELETE(Kind.DISK, Types.FILES, "delete", 1),
+  DELETE_TREE(Kind.DISK, Types.DURABLE, "deleteTree", 1),
+  SYNC_SNAPSHOT(Kind.DISK, "io.ratiskv.statemachine.SnapshotFiles", "force", 1),
   WRITE_FILE(Kind.DISK, Types.DURABLE, "open", 2),
   SYNC_DIRECTORY(Kind.DISK, Types.DURABLE, "forceDirectory", 1),
 

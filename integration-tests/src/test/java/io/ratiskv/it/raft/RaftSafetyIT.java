@@ -7,42 +7,68 @@ import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Explores schedules, and checks Raft's invariants throughout. A seed fixes the choices of faults,
- * but not the timing of threads, so a violation also lists the events that led to it.
+ * Explores schedules, and checks Raft's invariants throughout, and that a quorum always recovers. A
+ * seed fixes the choices of faults, but not the timing of threads, so a violation also lists the
+ * events that led to it.
  */
 @Slow
 class RaftSafetyIT {
   private static final Duration ROUND = Duration.ofSeconds(20);
 
+  /** How much longer a slow machine may take to reach the common states. */
+  private static final int EXTRA_SECONDS = 120;
+
   private final Trace trace = new Trace();
 
   @TempDir Path directory;
 
-  /** {@code -Draft.seconds} and {@code -Dseed} choose a longer or another exploration. */
+  /**
+   * {@code -Draft.seconds} and {@code -Dseed} choose a longer or another exploration. It ends early
+   * after {@code -Draft.violations} seeds with a violation.
+   */
   @Test
   void noScheduleViolatesAnInvariantOfRaft() throws Exception {
-    long rounds = Math.max(1, Long.getLong("raft.seconds", 60) / ROUND.toSeconds());
-    long firstSeed = Long.getLong("seed", 1);
+    long limit = Long.getLong("raft.seconds", 60);
+    int maxViolations = Integer.getInteger("raft.violations", 1);
+    List<String> violations = new ArrayList<>();
     long startNanos = System.nanoTime();
+    long seconds = 0;
     try (Probes probes = new Probes()) {
-      for (long seed = firstSeed; seed < firstSeed + rounds; seed++) {
+      for (long seed = Long.getLong("seed", 1);
+          violations.size() < maxViolations
+              && seconds < limit + (unreached().isEmpty() ? 0 : EXTRA_SECONDS);
+          seed++) {
         Path data = directory.resolve("seed-" + seed);
         Exploration.run(seed, ROUND, data, probes, trace);
-        long seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
-        System.out.println("seed " + seed + ", after " + seconds + " s: " + trace.counts());
-        if (trace.violation() != null) {
-          throw new AssertionError("a violation with seed " + seed, trace.violation());
+        seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
+        String round = "seed " + seed + ", after " + seconds + " s: ";
+        System.out.println(round + trace.counts());
+        AssertionError violation = trace.violation();
+        if (violation == null) {
+          DurableFiles.deleteTree(data);
+        } else {
+          violation.printStackTrace(System.out);
+          violations.add(round + violation.getMessage());
         }
-        DurableFiles.deleteTree(data);
       }
     }
-    for (State common : List.of(State.COMMIT, State.READ, State.CRASH, State.SNAPSHOT_INSTALLED)) {
-      assertThat(trace.counts().get(common)).as("how often %s was reached", common).isPositive();
+    if (!violations.isEmpty()) {
+      throw new AssertionError(String.join("\n\n", violations));
     }
+    assertThat(unreached()).as("the common states that were never reached").isEmpty();
+  }
+
+  private List<State> unreached() {
+    return Stream.of(
+            State.COMMIT, State.READ, State.CRASH, State.SNAPSHOT_INSTALLED, State.CLIENT_RESULT)
+        .filter(state -> trace.counts().get(state) == 0)
+        .toList();
   }
 }

@@ -1,6 +1,7 @@
 package io.ratiskv.it.raft;
 
 import io.ratiskv.it.raft.Probes.Call;
+import io.ratiskv.it.raft.Trace.State;
 import io.ratiskv.ratis.server.RatisRaft;
 import java.io.IOException;
 import java.util.Collections;
@@ -16,7 +17,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,6 +25,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
@@ -32,23 +33,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides what happens to a thread at each {@link Point}: it may be delayed, its message may be
- * held or lost, and its disk fails if its server has crashed. Thread-safe.
+ * held, lost or late, its read of the log may fail, and its server may crash or be cut off.
+ * Thread-safe.
  */
 final class Scheduler implements Probes.Listener {
   /** Finds a server's id in the name of a thread of Ratis, or in a path. */
   private static final Pattern ID = Pattern.compile("(?:^|/)(n\\d+)(?:[@/-]|$)");
 
-  private static final double MAX_DELAY_CHANCE = 0.5;
-
   /** A little more than the longest election timeout. */
   private static final int MAX_DELAY_MILLIS = 350;
 
-  /** The entry or the exit of a point. */
-  record Site(Point point, boolean isExit) {
-    @Override
-    public String toString() {
-      return (isExit ? "after " : "before ") + point;
-    }
+  /** Long enough for a leader to repeat a snapshot transfer on a new stream. */
+  private static final int MAX_LATE_MILLIS = 900;
+
+  /** The faults that affect more than one thread. No method may block. */
+  interface Faults {
+    /** Called with the server of a delayed thread. */
+    void meanwhile(Node node);
+
+    void crash(Node node);
+
+    void isolate(Node node);
+
+    /** Called at each fault that strikes at a site. */
+    void struck();
   }
 
   /**
@@ -57,8 +65,14 @@ final class Scheduler implements Probes.Listener {
    */
   volatile int delayEveryMillis;
 
-  /** Called with the server of a delayed thread; must not block. */
-  volatile Consumer<Node> meanwhile = node -> {};
+  /** Faults strike mostly at sites that were not reached for about this long; 0 for no faults. */
+  volatile int rareMillis;
+
+  /** Set before the first delay or fault. */
+  volatile Faults faults;
+
+  /** Unless this is empty, only these servers can communicate. */
+  volatile Set<String> island = Set.of();
 
   /** The links, as {@code FROM>TO}, that lose all messages. */
   final Set<String> cut = ConcurrentHashMap.newKeySet();
@@ -69,7 +83,8 @@ final class Scheduler implements Probes.Listener {
   /** The probability with which a message breaks its stream. */
   volatile double lossChance;
 
-  private final Map<Site, Long> lastVisitNanos = new ConcurrentHashMap<>();
+  private final Rarity delays = new Rarity();
+  private final Rarity strikes = new Rarity();
 
   /** The streams on which each server receives requests. */
   private final Map<Object, Node> streams = Collections.synchronizedMap(new WeakHashMap<>());
@@ -86,15 +101,31 @@ final class Scheduler implements Probes.Listener {
     this.random = new Random(seed);
   }
 
-  void heal() {
+  /** Starts no further faults, and leaves the links as they are. */
+  void calm() {
     delayEveryMillis = 0;
-    cut.clear();
-    held.clear();
+    rareMillis = 0;
     lossChance = 0;
   }
 
+  /** Ends all faults among these servers, and silences the others. An empty set stands for all. */
+  void healOnly(Set<String> servers) {
+    calm();
+    island = Set.copyOf(servers);
+    cut.clear();
+    held.clear();
+  }
+
+  void heal() {
+    healOnly(Set.of());
+  }
+
   boolean connects(String from, String to) {
-    return !cut.contains(from + ">" + to) && !hasCrashed(from) && !hasCrashed(to);
+    Set<String> inside = island;
+    return (inside.isEmpty() || (inside.contains(from) && inside.contains(to)))
+        && !cut.contains(from + ">" + to)
+        && !hasCrashed(from)
+        && !hasCrashed(to);
   }
 
   private boolean hasCrashed(String id) {
@@ -112,7 +143,8 @@ final class Scheduler implements Probes.Listener {
     if (call.point.kind == Point.Kind.MESSAGE) {
       transmit(call, node);
     }
-    delay(new Site(call.point, false), node);
+    strike(call, false, node);
+    delay(new Site(call.point, false, ""), node);
     if (node.hasCrashed && call.point.kind == Point.Kind.DISK) {
       throw new IOException(node.id + " has crashed");
     }
@@ -120,11 +152,12 @@ final class Scheduler implements Probes.Listener {
   }
 
   @Override
-  public void after(Call call) {
+  public void after(Call call) throws IOException {
     Node node = nodeOf(call);
     if (node != null) {
       observe(node, call, () -> observer.after(call, node));
-      delay(new Site(call.point, true), node);
+      strike(call, true, node);
+      delay(new Site(call.point, true, ""), node);
     }
   }
 
@@ -202,19 +235,47 @@ final class Scheduler implements Probes.Listener {
     }
   }
 
+  /** May inject a fault at exactly this step of a thread. */
+  private void strike(Call call, boolean isExit, Node node) throws RaftLogIOException {
+    double weight = node.hasCrashed ? 0 : Site.weight(call, isExit, node);
+    if (weight == 0) {
+      return;
+    }
+    Site site = Site.of(call, isExit, node);
+    if (random.nextDouble() >= weight * strikes.steep(site, rareMillis)) {
+      return;
+    }
+    trace.add(node.id, "has a fault " + site);
+    if (call.point.kind == Point.Kind.DISK) {
+      faults.crash(node);
+      faults.struck();
+    } else if (call.point == Point.READ_LOG) {
+      trace.count(State.LOG_READ_ERROR);
+      faults.struck();
+      throw new RaftLogIOException(node.id + " cannot read its log");
+    } else if (call.point == Point.APPEND_ENTRY || random.nextInt(3) == 0) {
+      faults.isolate(node);
+      faults.struck();
+    } else {
+      close(call.target);
+      faults.struck();
+      if (random.nextBoolean()) {
+        pause(random.nextInt(MAX_LATE_MILLIS), () -> true, node);
+        trace.count(State.LATE_REQUEST);
+        trace.add(node.id, "gets a late request " + site.subject());
+      }
+    }
+  }
+
   private void delay(Site site, Node node) {
     int everyMillis = delayEveryMillis;
     if (everyMillis == 0 || site.point().kind == Point.Kind.OBSERVED || node.hasCrashed) {
       return;
     }
-    // The time since the site was last reached is the weight of this visit.
-    long now = System.nanoTime();
-    Long last = lastVisitNanos.put(site, now);
-    double chance = last == null ? 1 : (now - last) / 1e6 / everyMillis;
-    if (random.nextDouble() < Math.min(MAX_DELAY_CHANCE, chance)) {
+    if (random.nextDouble() < delays.even(site, everyMillis)) {
       int millis = random.nextInt(random.nextInt(3) == 0 ? 30 : MAX_DELAY_MILLIS);
       trace.add(node.id, "is delayed " + site + " for " + millis + " ms");
-      meanwhile.accept(node);
+      faults.meanwhile(node);
       pause(millis, () -> true, node);
     }
   }
@@ -243,10 +304,11 @@ final class Scheduler implements Probes.Listener {
     }
     Object name =
         switch (call.point) {
-          case RENAME, DELETE, WRITE_FILE, SYNC_DIRECTORY -> call.arguments[0];
+          case RENAME, DELETE, DELETE_TREE, WRITE_FILE, SYNC_SNAPSHOT, SYNC_DIRECTORY ->
+              call.arguments[0];
           case SAVE_VOTE -> call.arguments[1];
           case QUEUE_TRUNCATION -> call.target;
-          case READ -> ((RatisRaft) Probes.field(call.target, "raft")).id();
+          case READ, TICK -> ((RatisRaft) Probes.field(call.target, "raft")).id();
           case REPLY ->
               ((Supplier<?>) Probes.field(Probes.field(call.target, "this$0"), "idSupplier")).get();
           case APPEND, APPEND_ENTRY, TRUNCATE, PURGE, COMMIT, INSTALL, RAISE_TERM ->

@@ -27,7 +27,16 @@ final class Trace {
     SNAPSHOT_INSTALLED,
     SNAPSHOT_CONTRADICTS_LOG,
     SNAPSHOT_MATCHES_LOG,
-    MEMBERSHIP_CHANGE,
+    MEMBER_ADDED,
+    MEMBER_REMOVED,
+    LEADER_REMOVED,
+    MEMBER_REPLACED,
+    REMOVED_SERVER_RESTARTED,
+    LOG_READ_ERROR,
+    LATE_REQUEST,
+    FREEZE,
+    FREEZE_DURING_A_MEMBERSHIP_CHANGE,
+    CLIENT_RESULT,
     READ,
     READ_AT_A_DEPOSED_LEADER,
     CRASH,
@@ -71,7 +80,8 @@ final class Trace {
   /** Records a violation with the events that led to it, unless there is one already. */
   synchronized void fail(String what, @Nullable Throwable cause) {
     if (violation == null) {
-      violation = new AssertionError(what + ", after:\n" + String.join("\n", events), cause);
+      violation =
+          new AssertionError(what + "\nafter these events:\n" + String.join("\n", events), cause);
     }
   }
 
@@ -82,10 +92,21 @@ final class Trace {
     try {
       Eventually.until(what, condition);
     } catch (ConditionTimeoutException e) {
-      Thread.getAllStackTraces()
-          .forEach((thread, stack) -> System.out.println(thread + " " + Arrays.toString(stack)));
+      printThreads();
       fail("timed out waiting until " + what, e);
     }
+  }
+
+  static void printThreads() {
+    Thread.getAllStackTraces()
+        .forEach((thread, stack) -> System.out.println(thread + " " + Arrays.toString(stack)));
+  }
+
+  /** Forgets the events and the violation of the previous cluster. */
+  synchronized void begin(long seed) {
+    events.clear();
+    violation = null;
+    add("all", "start with seed " + seed);
   }
 
   @Nullable AssertionError violation() {
