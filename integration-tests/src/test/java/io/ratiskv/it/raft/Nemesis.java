@@ -111,7 +111,11 @@ final class Nemesis implements Scheduler.Faults, AutoCloseable {
     scheduler.healOnly(quorum);
     scheduler.rareMillis = RARE_MILLIS;
     isCalm = true;
-    run(this::elect, cluster.nodes.get(pick(List.copyOf(quorum))));
+    List<Node> followers =
+        quorum.stream().map(cluster.nodes::get).filter(node -> !node.isLeader()).toList();
+    if (!followers.isEmpty()) {
+      run(this::elect, pick(followers));
+    }
   }
 
   /** Replaces the delays and the state of the network. */

@@ -174,7 +174,10 @@ final class Observer {
       trace.countIf(install.getLeaderTerm() < node.term(), State.REQUEST_OF_A_FORMER_TERM);
       trace.countIf(last.equals(own), State.SNAPSHOT_MATCHES_LOG);
       trace.countIf(own != null && !last.equals(own), State.SNAPSHOT_CONTRADICTS_LOG);
-      node.isInstalling |= !last.equals(own) && install.getLeaderTerm() >= node.term();
+      node.isInstalling |=
+          !last.equals(own)
+              && last.getIndex() > node.snapshot().getIndex()
+              && install.getLeaderTerm() >= node.term();
     }
   }
 
@@ -249,6 +252,10 @@ final class Observer {
   }
 
   private void appending(LogEntryProto entry, Node node) {
+    if (node.hasCrashed && node.syncedVote.getTerm() < entry.getTerm()) {
+      // The entry reaches neither a disk nor a peer, and the server may win this term again.
+      return;
+    }
     TermIndex position = TermIndex.valueOf(entry);
     invariants.appended(node.id, node.lastEntry(), position, entry.toByteString().hashCode());
     if (entry.hasConfigurationEntry()) {

@@ -1,6 +1,5 @@
 package io.ratiskv.it.raft;
 
-
 /** The methods at whose entry and exit a thread is observed, and may be delayed. */
 enum Point {
   // Messages
