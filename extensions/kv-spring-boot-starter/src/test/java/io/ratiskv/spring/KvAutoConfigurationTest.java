@@ -240,7 +240,11 @@ class KvAutoConfigurationTest {
         .run(context -> assertThat(context).getFailure().hasMessageContaining("disk-cache must"));
     member
         .withPropertyValues("ratiskv.member.watch-history=1TB")
-        .run(context -> assertThat(context).getFailure().hasStackTraceContaining("watch-history is 1099511627776 bytes, the limit is"));
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .hasStackTraceContaining("watch-history is 1099511627776 bytes, the limit is"));
   }
 
   @Test

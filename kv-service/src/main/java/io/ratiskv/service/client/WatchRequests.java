@@ -8,8 +8,8 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the requests of a paced watch: the first starts it, the others grant credit, and their end closes it. Called
- * by one thread at a time, on a gRPC event loop.
+ * Receives the requests of a paced watch: the first starts it, the others grant credit, and their
+ * end closes it. Called by one thread at a time, on a gRPC event loop.
  */
 final class WatchRequests implements StreamObserver<WatchRequest> {
   private final Watches watches;

@@ -127,7 +127,8 @@ public final class Engine implements Connection.Owner {
   /**
    * Starts a watch.
    *
-   * @param mustStartInTime whether it fails without a reply within the timeout, because its caller waits for the start. Otherwise it misses no write that is submitted later
+   * @param mustStartInTime whether it fails without a reply within the timeout, because its caller
+   *     waits for the start. Otherwise it misses no write that is submitted later
    */
   public WatchCall watch(WatchRequest.Builder request, long timeoutNanos, boolean mustStartInTime) {
     WatchCall watch =

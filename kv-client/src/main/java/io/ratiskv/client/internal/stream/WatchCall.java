@@ -48,7 +48,8 @@ public final class WatchCall extends StreamCall<WatchReply> {
    * Creates a watch that has not started yet.
    *
    * @param timeoutNanos the timeout for the first reply
-   * @param mustStartInTime whether that timeout ends the watch; otherwise it is only logged. Writes do not wait for such a watch
+   * @param mustStartInTime whether that timeout ends the watch; otherwise it is only logged. Writes
+   *     do not wait for such a watch
    * @param onStart runs without the lock when {@link #isStarting} has turned false
    */
   public WatchCall(

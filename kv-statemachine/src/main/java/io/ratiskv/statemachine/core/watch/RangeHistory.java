@@ -185,7 +185,8 @@ final class RangeHistory {
   }
 
   /**
-   * Discards the operations that all cursors have taken, except those that a client may request again.
+   * Discards the operations that all cursors have taken, except those that a client may request
+   * again.
    */
   void trim(long maxLag) {
     long slowest = slowest();

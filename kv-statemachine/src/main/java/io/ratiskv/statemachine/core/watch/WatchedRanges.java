@@ -21,7 +21,8 @@ import java.util.function.Predicate;
  * slowest of the range that holds the most when the heap limit is reached, or if {@code OldBases}
  * revokes a value that it needs.
  *
- * <p>A closed watch keeps nothing. One whose stream ends otherwise is <em>suspended</em>: its range keeps the changes for a while, as long as no open watch needs the memory.
+ * <p>A closed watch keeps nothing. One whose stream ends otherwise is <em>suspended</em>: its range
+ * keeps the changes for a while, as long as no open watch needs the memory.
  *
  * <p>One thread calls all methods but {@link #open}. Times are nanoseconds of its monotonic clock.
  */
@@ -180,9 +181,9 @@ public final class WatchedRanges {
   }
 
   /**
-   * Enforces the heap limit: discards sent changes first, then what is kept for suspended watches, and then the largest backlogs. An
-   * operation that is half sorted stays whole, because no cursor has passed any of it, and a range
-   * without cursors is removed altogether.
+   * Enforces the heap limit: discards sent changes first, then what is kept for suspended watches,
+   * and then the largest backlogs. An operation that is half sorted stays whole, because no cursor
+   * has passed any of it, and a range without cursors is removed altogether.
    */
   private void shrinkTo(long maxBytes) {
     if (usage.bytes <= maxBytes) {
@@ -193,7 +194,8 @@ public final class WatchedRanges {
     long target = maxBytes - maxBytes / 16;
     Comparator<RangeHistory> bySize = Comparator.comparingLong(RangeHistory::bytes).reversed();
     PriorityQueue<RangeHistory> spare =
-        new PriorityQueue<>(Comparator.comparing((RangeHistory range) -> range.isSuspended).thenComparing(bySize));
+        new PriorityQueue<>(
+            Comparator.comparing((RangeHistory range) -> range.isSuspended).thenComparing(bySize));
     spare.addAll(ranges.values());
     while (usage.bytes > target && !spare.isEmpty()) {
       discardSent(spare.remove());
@@ -284,8 +286,8 @@ public final class WatchedRanges {
   }
 
   /**
-   * Frees what the open watches no longer need, and what was kept for suspended watches since before
-   * a time. It must be called every second or two.
+   * Frees what the open watches no longer need, and what was kept for suspended watches since
+   * before a time. It must be called every second or two.
    */
   public void expire(long before) {
     long sentBefore = usage.bytes > RELAXED_BYTES ? dispatchedNanos - BRIEF_NANOS : before;

@@ -173,9 +173,7 @@ class WatchModelTest {
         watched.close(cursor, 0, true);
         write();
         dispatch();
-        assertThat(open() || maxBytes < NO_LIMIT)
-            .as("a suspended watch resumes")
-            .isTrue();
+        assertThat(open() || maxBytes < NO_LIMIT).as("a suspended watch resumes").isTrue();
       }
 
       void close() {
