@@ -235,15 +235,18 @@ final class Calls {
   /**
    * Commits a transaction whose conditions name versions of an epoch, and waits for the result.
    *
+   * @param onQueued runs once all later calls of this client are ordered after the transaction
    * @return its version; 0 if a condition failed or the cluster has another epoch
    */
-  long commitInEpoch(Kind kind, Transaction parts, long epoch) {
+  long commitInEpoch(Kind kind, Transaction parts, long epoch, Runnable onQueued) {
     PendingWrite call = pendingWrite(operation(parts));
     if (parts.getWhenCount() > 0) {
       call.requireEpoch(epoch);
     }
     try {
-      BatchResponse response = submit(kind, call, Function.identity()).await();
+      KvFuture<BatchResponse> future = submit(kind, call, Function.identity());
+      onQueued.run();
+      BatchResponse response = future.await();
       return response.isApplied(call.position()) ? response.version(call.position()) : 0;
     } catch (WrongClusterException e) {
       if (PendingWrite.OTHER_EPOCH.equals(call.failure())) {

@@ -164,7 +164,7 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
 
   @Override
   public @Nullable V put(K key, V value) {
-    return setIf(key, old -> true, requireNonNull(value, "value")).before();
+    return store.put(key, requireNonNull(value, "value"), expiry);
   }
 
   @Override

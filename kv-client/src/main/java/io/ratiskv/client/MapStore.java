@@ -136,9 +136,24 @@ final class MapStore<K, V> {
       Predicate<@Nullable V> condition,
       Function<@Nullable V, ? extends @Nullable V> function,
       Expiry expiry) {
+    return run(name, /* isPut= */ false, condition, function, expiry);
+  }
+
+  /** Sets a value, and returns the previous one; null if there was none. */
+  @Nullable V put(K key, V value, Expiry expiry) {
+    return run(encodeKey(key), /* isPut= */ true, old -> true, old -> value, expiry).before();
+  }
+
+  private Update<V> run(
+      byte[] name,
+      boolean isPut,
+      Predicate<@Nullable V> condition,
+      Function<@Nullable V, ? extends @Nullable V> function,
+      Expiry expiry) {
     return TxRunner.update(
         kv.async().calls().direct(),
         name,
+        isPut,
         tx -> {
           V before = decodeValue(name, tx.get(name));
           if (!condition.test(before)) {

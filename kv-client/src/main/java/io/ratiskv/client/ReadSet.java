@@ -51,8 +51,21 @@ final class ReadSet {
   /** 0 also if the server is too old to report it. */
   private long version;
 
-  ReadSet(TxDeadline deadline) {
+  private final Turns.@Nullable Expected expected;
+
+  /**
+   * Starts an attempt.
+   *
+   * @param expected replaces the read of its key, and is validated only by the commit. So it must be
+   *     null unless the attempt reads nothing else, and always writes
+   */
+  ReadSet(TxDeadline deadline, Turns.@Nullable Expected expected) {
     this.deadline = deadline;
+    this.expected = expected;
+    if (expected != null) {
+      keys.put(expected.key(), GetResult.of(new Entry(expected.key(), expected.value(), 0)));
+      epoch = expected.epoch();
+    }
   }
 
   /** Reads those of the keys that were not read before. */
@@ -220,6 +233,9 @@ final class ReadSet {
   /** Returns a transaction that applies only if all reads are still current. */
   Transaction.Builder conditions() {
     Transaction.Builder all = rangeConditions();
+    if (expected != null) {
+      return all.addWhen(If.value(expected.value().toByteArray()).of(expected.key()));
+    }
     keys.forEach((key, result) -> all.addWhen(If.version(result.version()).of(key)));
     return all;
   }

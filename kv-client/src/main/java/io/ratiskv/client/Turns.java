@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 final class Turns {
   private static final long LAPSE_NANOS = Duration.ofSeconds(1).toNanos();
 
+  /** The value that a key will have if a write in flight succeeds. */
+  record Expected(ByteString key, ByteString value, long epoch) {}
+
   private final ReentrantLock lock = new ReentrantLock();
   private final AtomicLong tickets = new AtomicLong();
   private final Set<Thread> transacting = ConcurrentHashMap.newKeySet();
@@ -93,6 +96,7 @@ final class Turns {
     private Footprint footprint = Footprint.NONE;
     private long grantedNanos;
     private volatile long overwrittenAt;
+    private volatile @Nullable Expected expected;
 
     /**
      * Gives up the current turn, if any, and waits for one. Returns false if the time has run out.
@@ -141,6 +145,32 @@ final class Turns {
       } finally {
         lock.unlock();
       }
+    }
+
+    /** Ends the turn while its write is in flight, and tells the next holder what to expect. */
+    void handOver(Expected written) {
+      lock.lock();
+      try {
+        release();
+        for (Turn next : holders) {
+          if (next.footprint.keys().contains(written.key())) {
+            next.expected = written;
+          }
+        }
+      } finally {
+        lock.unlock();
+      }
+    }
+
+    boolean hasExpected() {
+      return expected != null;
+    }
+
+    /** Returns and forgets what was last {@linkplain #handOver handed over}; null if nothing. */
+    @Nullable Expected takeExpected() {
+      Expected taken = expected;
+      expected = null;
+      return taken;
     }
 
     void release() {

@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.ratiskv.client.CallListener.End;
 import io.ratiskv.client.CallListener.Kind;
+import io.ratiskv.protocol.v1.Operation;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The first attempt reads without waiting. Retries, and commits that would abort a retry, take
  * {@link Turns}, so a client has about one attempt in flight for a contended key. Between clients,
  * the loser retries after a short random delay, and the winner leaves it a gap.
+ *
+ * <p>A {@link KvMap#put} shows the old value to no function, so it need not wait for the put before
+ * it: it commits on condition that the key has that put's value. Such a chain shares round trips.
  */
 final class TxRunner {
   private static final long MAX_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
@@ -27,10 +31,14 @@ final class TxRunner {
   /** A client that always wins cannot see its rivals, so one in this many turns ends with a gap. */
   private static final int TURNS_PER_GAP = 32;
 
+  /** A request has room for a condition on a value of this size, besides the largest write. */
+  private static final int MAX_EXPECTED_BYTES = 32 << 10;
+
   private final Calls calls;
   private final TxDeadline deadline;
   private final Function<WriteSet, Kind> commitKind;
   private final Turns.Turn turn;
+  private final boolean isPut;
   private boolean takesTurns;
   private long attemptStartNanos = System.nanoTime();
 
@@ -40,7 +48,8 @@ final class TxRunner {
   private long gapNanos;
   private End end = End.NOT_APPLIED;
 
-  private TxRunner(Calls calls, TxDeadline deadline, Function<WriteSet, Kind> commitKind) {
+  private TxRunner(Calls calls, TxDeadline deadline, Function<WriteSet, Kind> commitKind, boolean isPut) {
+    this.isPut = isPut;
     this.calls = calls;
     this.deadline = deadline;
     this.commitKind = commitKind;
@@ -51,7 +60,7 @@ final class TxRunner {
   static <R extends @Nullable Object> R transact(
       Calls calls, Function<? super Tx, ? extends R> function) {
     TxDeadline deadline = new TxDeadline(calls, "transact", "the transaction did not complete");
-    TxRunner runner = new TxRunner(calls, deadline, writes -> Kind.TRANSACTION);
+    TxRunner runner = new TxRunner(calls, deadline, writes -> Kind.TRANSACTION, false);
     if (!calls.turns().transacting().add(Thread.currentThread())) {
       throw new IllegalStateException("transactions cannot be nested; pass the Tx on instead");
     }
@@ -64,19 +73,24 @@ final class TxRunner {
     }
   }
 
-  /** Runs a function that reads and writes one key. Its commit is reported as a put or a delete. */
-  static <R> R update(Calls calls, byte[] key, Function<Tx, R> function) {
+  /**
+   * Runs a function that reads and writes one key. Its commit is reported as a put or a delete.
+   *
+   * @param isPut whether the function only decodes the old value, and then always puts a new one
+   */
+  static <R> R update(Calls calls, byte[] key, boolean isPut, Function<Tx, R> function) {
     ByteString name = ByteString.copyFrom(key);
     TxDeadline deadline =
         new TxDeadline(calls, "update", "key \"" + name.toStringUtf8() + "\" was not updated");
-    return new TxRunner(calls, deadline, writes -> writes.deletes(name) ? Kind.DELETE : Kind.PUT)
-        .run(function);
+    Function<WriteSet, Kind> kind = writes -> writes.deletes(name) ? Kind.DELETE : Kind.PUT;
+    return new TxRunner(calls, deadline, kind, isPut).run(function);
   }
 
   private <R extends @Nullable Object> R run(Function<? super Tx, ? extends R> function) {
     try {
       for (boolean isRetry = false; ; isRetry = true) {
-        ReadSet reads = new ReadSet(deadline);
+        Turns.Expected expected = chains() ? turn.takeExpected() : null;
+        ReadSet reads = new ReadSet(deadline, expected);
         WriteSet writes = new WriteSet();
         Tx tx = new Tx(reads, writes);
         try {
@@ -88,13 +102,14 @@ final class TxRunner {
           }
         } catch (Exception e) {
           // The function may have wrapped or replaced the signal, even with a checked exception.
-          if (!tx.hasConflict()) {
+          // An expected value that the codec rejects may never be stored, so read the real one.
+          if (!tx.hasConflict() && (expected == null || writes.size() > 0)) {
             throw e;
           }
         } finally {
           tx.end();
         }
-        losses += isRetry ? 1 : 0;
+        losses += isRetry && expected == null ? 1 : 0;
         // Most conflicts are at keys that are also written. Keys that are only read are often
         // shared.
         Footprint updated = reads.footprint().changedBy(writes.keys());
@@ -115,25 +130,38 @@ final class TxRunner {
       Footprint updated = reads.footprint().changedBy(writes.keys());
       if (calls.turns().isContended(updated)) {
         awaitTurn(updated);
-        if (turn.overwrittenAt() > reads.version()) {
+        if (turn.overwrittenAt() > reads.version() || (chains() && turn.hasExpected())) {
           return false;
         }
       }
     }
     var parts = reads.conditions().addAllThen(writes.operations()).build();
+    boolean isGapDue = takesTurns && ThreadLocalRandom.current().nextInt(TURNS_PER_GAP) == 0;
+    Runnable onQueued =
+        chains() && !isGapDue ? () -> handOver(parts.getThen(0), reads.epoch()) : () -> {};
     long version;
     try {
-      version = deadline.calls().commitInEpoch(commitKind.apply(writes), parts, reads.epoch());
+      version = deadline.calls().commitInEpoch(commitKind.apply(writes), parts, reads.epoch(), onQueued);
     } catch (KvException e) {
       end = e.outcome() == Outcome.UNKNOWN ? End.UNKNOWN : End.NOT_APPLIED;
       throw e;
     }
     if (version != 0 && takesTurns) {
       turn.committed(writes.keys(), version);
-      boolean isDue = ThreadLocalRandom.current().nextInt(TURNS_PER_GAP) == 0;
-      gapNanos = pauseNanos(isDue ? MAX_PAUSE_ATTEMPTS : losses);
+      gapNanos = pauseNanos(isGapDue ? MAX_PAUSE_ATTEMPTS : losses);
     }
     return version != 0;
+  }
+
+  /** Returns whether this is a put in a chain. After a loss to another client, it goes alone. */
+  private boolean chains() {
+    return isPut && takesTurns && losses == 0;
+  }
+
+  private void handOver(Operation put, long epoch) {
+    if (put.getValue().size() <= MAX_EXPECTED_BYTES) {
+      turn.handOver(new Turns.Expected(put.getKey(), put.getValue(), epoch));
+    }
   }
 
   private void awaitTurn(Footprint footprint) {

@@ -8,6 +8,7 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -18,6 +19,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -235,6 +237,45 @@ class TransactTest {
     assertThat(all.stream().map(CompletableFuture::join)).doesNotHaveDuplicates();
     assertThat(map.get("a")).isEqualTo(threads);
     assertThat(attempts).hasValueLessThan(4 * threads);
+  }
+
+  @Test
+  void putsOnOneKeyShareRoundTripsAndReturnEachValueOnceDespiteARival() {
+    int threads = 200;
+    Phaser allHaveRead = new Phaser(threads);
+    AtomicInteger reads = new AtomicInteger();
+    List<Long> replaced = new ArrayList<>();
+    Codec<Long> codec =
+        Codec.of(
+            Long.class,
+            value -> {
+              int attempt = attempts.incrementAndGet();
+              if (attempt <= threads) {
+                allHaveRead.arriveAndAwaitAdvance();
+              } else if (attempt == threads + 1) {
+                // Another client breaks the chain at its head.
+                replaced.add(map.put("a", -1L));
+              }
+              return Codec.longs().encode(value);
+            },
+            Codec.longs()::decode);
+    map.set("a", -2L);
+    try (KvClient counted =
+        KvClient.builder()
+            .endpoints(cluster.endpoints())
+            .timeout(Duration.ofMinutes(1))
+            .callListener(
+                (kind, end, nanos) -> reads.addAndGet(kind == CallListener.Kind.GET ? 1 : 0))
+            .build()) {
+      KvMap<String, Long> hot = KvMap.of(counted, "n/", Codec.strings(), codec);
+      var all = LongStream.range(0, threads).mapToObj(i -> inThread(() -> hot.put("a", i)));
+      replaced.addAll(all.toList().stream().map(CompletableFuture::join).toList());
+    }
+
+    replaced.add(map.get("a"));
+    assertThat(replaced)
+        .containsExactlyInAnyOrderElementsOf(LongStream.range(-2, threads).boxed().toList());
+    assertThat(reads).hasValueLessThan(2 * threads - 1);
   }
 
   @Slow
