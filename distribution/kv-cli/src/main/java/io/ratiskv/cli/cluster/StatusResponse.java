@@ -10,9 +10,7 @@ import io.ratiskv.service.monitor.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -120,17 +118,14 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
         .put("release", status.release());
   }
 
-  /** Lists the servers by release, as one line. */
+  /**
+   * Lists the servers' releases in the order of the table. It names no server, because scripts find
+   * a server's row by its name.
+   */
   static String releases(List<StatusResponse> responses) {
-    Map<String, List<String>> servers = new TreeMap<>();
-    for (StatusResponse response : responses) {
-      servers
-          .computeIfAbsent(response.release(), release -> new ArrayList<>())
-          .add(response.id.equals("?") ? response.endpoint : response.id);
-    }
-    return servers.entrySet().stream()
-        .map(each -> each.getKey() + " (" + String.join(", ", each.getValue()) + ")")
-        .collect(Collectors.joining(", ", "releases: ", ""));
+    return responses.stream()
+        .map(StatusResponse::release)
+        .collect(Collectors.joining(", ", "releases, by row: ", ""));
   }
 
   private String release() {

@@ -99,13 +99,13 @@ class StatusWaitTest {
   void statusNamesEachReleaseAndStillEndsItsTableWithTheDigest() throws InterruptedException {
     String both = leaderAt + "," + followerAt;
     assertThat(Run.kv("status", "--endpoints", both).out())
-        .contains("0000000000000000\n\nreleases: 0.5.0 or older (n2), 1.2.3 (n1)\ncluster ");
+        .contains("0000000000000000\n\nreleases, by row: 1.2.3, 0.5.0 or older\ncluster ");
     assertThat(Run.kv("status", "--endpoints", leaderAt, "--json").out())
         .endsWith("\"release\":\"1.2.3\"}\n");
 
     follower.shutdownNow().awaitTermination();
     assertThat(Run.kv("status", "--endpoints", both).out())
-        .contains("releases: 1.2.3 (n1), unknown (" + followerAt + ")");
+        .contains("releases, by row: 1.2.3, unknown");
   }
 
   private final class Admin extends AdminGrpc.AdminImplBase {
