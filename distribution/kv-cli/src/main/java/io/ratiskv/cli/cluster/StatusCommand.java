@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
           + " enough. --json and the exit code cover only the servers of --endpoints: the exit code"
           + " is 0 if a majority of them responds and agrees on a leader that is ready, and all"
           + " have one epoch.",
-      "Below the table, 'releases:' shows what each server runs, and 'ID leads' names the leader.",
+      "Below the table, 'releases' shows what each server runs, and 'ID leads' names the leader.",
       "With --wait, --json and the exit code cover all members. The exit code is 0 if all follow one leader that"
           + " accepts writes, and none lags far behind or is still being added.",
       "",
