@@ -106,6 +106,13 @@ final class Cluster implements AutoCloseable {
     return nodes.values().stream().map(RaftState::describe).collect(Collectors.joining("\n"));
   }
 
+  /** Returns whether a leader waits for a new server to catch up. */
+  boolean isStaging() {
+    return leaders().stream()
+        .map(Node::running)
+        .anyMatch(raft -> raft != null && RaftState.isStaging(raft));
+  }
+
   List<Node> leaders() {
     return nodes.values().stream().filter(Node::isLeader).toList();
   }
@@ -115,6 +122,10 @@ final class Cluster implements AutoCloseable {
     List<Members> inForce = invariants.inForce();
     List<String> ids = new ArrayList<>(existing().stream().map(node -> node.id).toList());
     Collections.shuffle(ids, random);
+    if (random.nextBoolean()) {
+      // Leaders are dropped last, because an election repairs whatever is wrong with one.
+      leaders().stream().map(node -> node.id).filter(ids::remove).forEach(ids::add);
+    }
     Set<String> quorum = new TreeSet<>(ids);
     for (String id : ids) {
       quorum.remove(id);

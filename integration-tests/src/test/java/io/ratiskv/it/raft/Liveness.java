@@ -58,9 +58,7 @@ final class Liveness {
   void checkAll(Administrator administrator) throws IOException {
     trace.add("all", "heal");
     quorum = Set.of();
-    await(
-        "a server that is being added does not catch up",
-        () -> cluster.leaders().stream().noneMatch(node -> runs(node, RaftState::isStaging)));
+    await("a server that is being added does not catch up", () -> !cluster.isStaging());
     await(
         "a membership change does not complete",
         () -> administrator.isIdle() && !cluster.invariants.isChanging());

@@ -145,9 +145,10 @@ final class Nemesis implements Scheduler.Faults, AutoCloseable {
 
   /** Often ends the faults while a membership change is incomplete, with or without crashes. */
   void endEpisode() {
-    if (cluster.invariants.isChanging() && random.nextInt(3) > 0) {
+    boolean isJoint = cluster.invariants.isChanging();
+    if ((isJoint || cluster.isStaging()) && random.nextInt(3) > 0) {
       isDone = true;
-      active().stream().filter(node -> random.nextInt(3) == 0).forEach(this::crash);
+      active().stream().filter(node -> isJoint && random.nextInt(3) == 0).forEach(this::crash);
     }
   }
 

@@ -24,7 +24,7 @@ record Site(Point point, boolean isExit, String subject) {
     return new Site(call.point, isExit, subject(call, node));
   }
 
-  /** Returns the share of its faults that a site gets; 0 if no fault strikes there. */
+  /** Returns the relative frequency of faults at a site; 0 if no fault strikes there. */
   static double weight(Call call, boolean isExit, Node node) {
     if (call.point.kind == Point.Kind.DISK) {
       // An install has dozens of sites, and a crash should reach the last one too.
@@ -34,7 +34,8 @@ record Site(Point point, boolean isExit, String subject) {
       return 0;
     }
     return switch (call.point) {
-      case REQUEST, READ_LOG -> 1;
+      case REQUEST -> 1;
+      case READ_LOG -> 1.5;
       case APPEND_ENTRY ->
           ((LogEntryProto) call.arguments[0]).hasConfigurationEntry() && node.isReadyLeader()
               ? 0.4
