@@ -56,8 +56,8 @@ final class ReadSet {
   /**
    * Starts an attempt.
    *
-   * @param expected replaces the read of its key, and is validated only by the commit. So it must be
-   *     null unless the attempt reads nothing else, and always writes
+   * @param expected replaces the read of its key, and is validated only by the commit. So it must
+   *     be null unless the attempt reads nothing else, and always writes
    */
   ReadSet(TxDeadline deadline, Turns.@Nullable Expected expected) {
     this.deadline = deadline;

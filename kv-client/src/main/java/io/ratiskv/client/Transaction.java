@@ -274,8 +274,8 @@ public final class Transaction {
    * or a selection that finds no key. This is for code that adds to its caller's transaction. The
    * writes take the next positions before {@code otherwise}, and their keys are never suffixes.
    *
-   * <p>A selection can still skip a write that must follow it: if the key has the selector's prefix,
-   * or an operation between the two uses the key.
+   * <p>A selection can still skip a write that must follow it: if the key has the selector's
+   * prefix, or an operation between the two uses the key.
    *
    * @param writes puts, deletes and TTLs, which are copied
    * @throws IllegalArgumentException if {@code writes} has anything else

@@ -48,7 +48,8 @@ final class TxRunner {
   private long gapNanos;
   private End end = End.NOT_APPLIED;
 
-  private TxRunner(Calls calls, TxDeadline deadline, Function<WriteSet, Kind> commitKind, boolean isPut) {
+  private TxRunner(
+      Calls calls, TxDeadline deadline, Function<WriteSet, Kind> commitKind, boolean isPut) {
     this.isPut = isPut;
     this.calls = calls;
     this.deadline = deadline;
@@ -141,7 +142,8 @@ final class TxRunner {
         chains() && !isGapDue ? () -> handOver(parts.getThen(0), reads.epoch()) : () -> {};
     long version;
     try {
-      version = deadline.calls().commitInEpoch(commitKind.apply(writes), parts, reads.epoch(), onQueued);
+      version =
+          deadline.calls().commitInEpoch(commitKind.apply(writes), parts, reads.epoch(), onQueued);
     } catch (KvException e) {
       end = e.outcome() == Outcome.UNKNOWN ? End.UNKNOWN : End.NOT_APPLIED;
       throw e;

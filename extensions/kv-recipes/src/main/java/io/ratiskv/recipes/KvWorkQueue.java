@@ -272,7 +272,8 @@ public final class KvWorkQueue {
     /**
      * Atomically removes the job from the queue and applies its effects.
      *
-     * @param effects must not cover the keys of this queue with a selection or a range deletion; this method adds to it
+     * @param effects must not cover the keys of this queue with a selection or a range deletion;
+     *     this method adds to it
      * @return false if another worker may have the job, or a condition of {@code effects} failed
      * @throws KvException if the cluster is unavailable or rejects the request; see its outcome
      * @throws IllegalStateException if the effects use {@link Transaction#otherwise}
