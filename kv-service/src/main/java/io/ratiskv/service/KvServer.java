@@ -217,10 +217,10 @@ public final class KvServer implements AutoCloseable {
     try {
       if (!context.hooks().skipsFormerClusterCheck()) {
         MembershipWatch.checkFirstStart(
-            configured, directory, context.security(), context.status());
+            configured.as(configured.id()), directory, context.security(), context.status());
       }
+      FirstStart.run(configured, directory, context.security(), context.status());
       ServerConfig config = configured.as(directory.incarnation().server().server());
-      FirstStart.run(config, directory, context.security(), context.status());
       context.status().accept("reading data");
       RaftConfig ratis = RatisMapping.config(config, context.security());
       directory.prepareRaft(ratis.self(), ratis.members(), ratis.storage(), steps);

@@ -69,7 +69,7 @@ public record FormerCluster(String sender, List<Peer> members, UUID group) {
     boolean isForMember =
         request instanceof RequestVoteRequestProto
             || (request instanceof AppendEntriesRequestProto entries && !entries.getInitializing());
-    if (!isForMember || !MemberNames.isOf(parties.getReplyId().toStringUtf8(), self)) {
+    if (!isForMember || !MemberNames.mayBeOf(parties.getReplyId().toStringUtf8(), self)) {
       return Optional.empty();
     }
     List<CommitInfoProto> listed =
@@ -205,6 +205,6 @@ public record FormerCluster(String sender, List<Peer> members, UUID group) {
   private boolean lists(Peer self) {
     return members.stream()
         .anyMatch(
-            each -> MemberNames.isOf(each.id(), self.id()) && each.raft().equals(self.raft()));
+            each -> MemberNames.mayBeOf(each.id(), self.id()) && each.raft().equals(self.raft()));
   }
 }

@@ -36,6 +36,8 @@ class FormerClusterTest {
 
     assertThat(FormerCluster.of(append.build(), "n2")).contains(CLAIM);
     assertThat(FormerCluster.of(vote.build(), "n2")).contains(CLAIM);
+    vote.getServerRequestBuilder().setReplyId(ByteString.copyFromUtf8("n2-2"));
+    assertThat(FormerCluster.of(vote.build(), "n2")).as("after a manual rejoin").contains(CLAIM);
     assertThat(FormerCluster.of(append.setInitializing(true).build(), "n2")).isEmpty();
     assertThat(FormerCluster.of(snapshot.build(), "n2")).isEmpty();
   }

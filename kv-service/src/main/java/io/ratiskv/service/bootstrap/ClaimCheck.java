@@ -2,7 +2,6 @@ package io.ratiskv.service.bootstrap;
 
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.ratis.ConnectionFailures;
-import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.FormerCluster;
 import io.ratiskv.ratis.server.FormerCluster.Verdict;
@@ -58,7 +57,7 @@ final class ClaimCheck {
         return warn(Verdict.UNKNOWN, sender, "another cluster responds at its client address");
       }
       return list.getMembersList().stream()
-              .anyMatch(member -> MemberNames.isOf(member.getServer(), config.id()))
+              .anyMatch(member -> ServersSetting.mayBeOwn(config, member.getServer()))
           ? Verdict.CONFIRMED
           : warn(Verdict.REFUTED, sender, "its cluster does not list this server");
     } catch (StatusRuntimeException e) {

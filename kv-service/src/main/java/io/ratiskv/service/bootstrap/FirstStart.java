@@ -81,17 +81,20 @@ public final class FirstStart {
    *     system fails
    */
   public static void run(
-      ServerConfig config, DataDirectory directory, Security security, Consumer<String> status)
+      ServerConfig configured, DataDirectory directory, Security security, Consumer<String> status)
       throws IOException {
     Incarnation incarnation = directory.incarnation();
     if (incarnation.isMember()) {
       return;
     }
     directory.clearRaft();
+    ServerConfig config = configured.as(incarnation.server().server());
     PeerAdminClient peers = new PeerAdminClient(security.asking());
     if (config.joins()) {
       MemberList members = peers.awaitLeader(config, NO_LIMIT, status).orElseThrow().members();
       rejectUsedId(config, members);
+      // A random id is retired under its name.
+      rejectUsedId(configured, members);
       directory.update(incarnation.asJoined(members.getEpoch()));
     } else {
       FirstStart start = new FirstStart(config, incarnation, peers::bootstrapState);
@@ -102,7 +105,7 @@ public final class FirstStart {
         // The cluster exists, and its leader may know a more precise reason.
         Optional<PeerAdminClient.Leader> leader = peers.awaitLeader(config, Duration.ZERO, s -> {});
         if (leader.isPresent()) {
-          MemberDataLostException.throwIfRemoved(config.id(), leader.get().members());
+          MemberDataLostException.throwIfRemoved(configured.id(), leader.get().members());
         }
         throw e;
       }

@@ -101,6 +101,9 @@ class OtherClustersTest {
     members = list(EPOCH, "n1", "n2-0123abcd");
     assertThat(verify("prod")).as("after a rejoin").isEqualTo(Verdict.CONFIRMED);
 
+    members = list(EPOCH, "n1", "n2-2");
+    assertThat(verify("prod")).as("after a manual rejoin").isEqualTo(Verdict.CONFIRMED);
+
     members = list(EPOCH, "n1", "n3");
     assertThat(verify("prod")).as("not a member").isEqualTo(Verdict.REFUTED);
     members = list(EPOCH + 1, "n1", "n2");
@@ -120,6 +123,20 @@ class OtherClustersTest {
     assertThatThrownBy(() -> Rejoin.asked(config, security, Duration.ZERO).makeRoom("n4"))
         .hasMessageContaining("no leader");
     assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void anEmptyServerDoesNotJoinUnderARandomIdOfItsRetiredName() throws IOException {
+    members = list(EPOCH, "n1", "n2-89ef4567").toBuilder().addRetired("n2").build();
+    ServerConfig joining =
+        ServerConfig.builder("prod", "n2", config.as("n2-0123abcd").members(), directory)
+            .joins(true)
+            .build();
+    try (DataDirectory data =
+        DataDirectory.open(directory, new ServerIdentity("prod", "n2-0123abcd"))) {
+      assertThatThrownBy(() -> FirstStart.run(joining, data, security, status -> {}))
+          .hasMessageContaining("was a member of the cluster before");
+    }
   }
 
   @Test
