@@ -112,13 +112,23 @@ public final class MemberCommand {
           // A leader before release 0.6.0 does not resolve names, and none reports what it removed.
           Optional<String> id = toRemove(name, calls.call(KvAdmin::members));
           ClusterMembers remaining =
-              calls.call((admin, leader) -> admin.removeMember(leader, id.orElse(name)));
+              calls.call((admin, leader) -> removeId(admin, leader, id.orElse(name)));
           shell.note(
               id.isPresent()
                   ? "removed " + id.get() + "; the remaining members are:"
                   : name + " was removed or replaced before; the members are:");
           return remaining;
         });
+  }
+
+  /**
+   * Does not send an id that an earlier attempt has removed: the leader would take it as a name.
+   */
+  private static ClusterMembers removeId(KvAdmin admin, String leader, String id) {
+    ClusterMembers now = admin.members(leader);
+    return now.members().stream().anyMatch(member -> member.id().equals(id))
+        ? admin.removeMember(leader, id)
+        : now;
   }
 
   private static Optional<String> toRemove(String name, ClusterMembers cluster) {
