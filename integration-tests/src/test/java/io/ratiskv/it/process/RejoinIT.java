@@ -125,9 +125,15 @@ class RejoinIT {
       servers.start(others.get(1));
 
       // The printed command rejoins it under a new id.
-      servers.run(wiped, wiped.printedCommand("rejoin"));
-      Eventually.until(
-          wiped + " has caught up", () -> wiped.lastOutput().contains("has caught up"));
+      List<String> command = wiped.printedCommand("rejoin");
+      assertRejoins(wiped, command, "-2");
+
+      // Repeating it keeps the new member, unless that has lost its data too.
+      wiped.kill();
+      assertRejoins(wiped, command, "-2");
+      wiped.kill();
+      Rot.delete(wiped.data().resolve("raft"));
+      assertRejoins(wiped, command, "-3");
       assertThat(client.get("k").valueAsString()).isEqualTo("v");
       servers.awaitEqualDigests();
     }
@@ -166,6 +172,15 @@ class RejoinIT {
     assertThat(result.exitCode()).as(result.output()).isZero();
     assertThat(removed.awaitEnd(Eventually.TIMEOUT)).isZero();
     assertThat(removed.lastOutput()).contains("is no longer a member of its cluster");
+  }
+
+  private void assertRejoins(ServerProcess server, List<String> command, String suffix)
+      throws IOException {
+    servers.run(server, command);
+    Eventually.until(
+        server + " has caught up", () -> server.lastOutput().contains("has caught up"));
+    assertThat(server.lastOutput())
+        .contains(server.id() + suffix + " is a member and has caught up");
   }
 
   /** Starts a server with {@code --join}, and asserts that it refuses to start. */

@@ -203,31 +203,37 @@ public final class Rejoin {
     return members.getMembersList().stream().map(ClusterMember::getServer).toList();
   }
 
+  /** Returns the id that an earlier run of this manual rejoin gave the data directory, if any. */
+  public Optional<String> earlierId() throws IOException {
+    MemberList members = awaitMembers();
+    if (!formerId.equals(config.id())
+        && !members.getRetiredList().contains(formerId)
+        && stored(formerId, members).filter(own -> own.isJoining(config.data())).isPresent()) {
+      return Optional.of(formerId);
+    }
+    // A completed run has left an id that neither the settings nor an automatic rejoin explain.
+    return members.getMembersList().stream()
+        .filter(this::hasOwnAddresses)
+        .map(ClusterMember::getServer)
+        .filter(id -> !MemberNames.isOf(id, config.id()) && !id.equals(config.self().id()))
+        .filter(id -> stored(id, members).isPresent())
+        .findAny();
+  }
+
   /**
-   * Returns the default id of a manual rejoin: that of an interrupted attempt, or else a new one.
+   * Returns an unused id for a manual rejoin.
    *
    * @throws MemberDataLostException if the cluster has no member that this server can replace
    */
   public String nextId() throws IOException {
     MemberList members = awaitMembers();
-    if (!formerId.equals(config.id())
-        && !members.getRetiredList().contains(formerId)
-        && stored(formerId, members).filter(own -> own.isJoining(config.data())).isPresent()) {
-      return formerId;
-    }
-    for (ClusterMember member : members.getMembersList()) {
-      // An earlier attempt has renamed this server, as from n1-2 to n1-3.
-      if (!isOwn(member)
-          && hasOwnAddresses(member)
-          && stored(member.getServer(), members).isPresent()) {
-        return member.getServer();
-      }
-    }
     String current = replaced(members, "");
     List<String> others = new ArrayList<>(ids(members));
     others.remove(current);
     others.addAll(ServersSetting.others(config));
-    return MemberNames.nextId(config.id(), current, others, members.getRetiredList());
+    List<String> used = new ArrayList<>(members.getRetiredList());
+    used.add(formerId);
+    return MemberNames.nextId(config.id(), current, others, used);
   }
 
   /** Returns the data directory's incarnation, if it has this id in this cluster. */

@@ -80,13 +80,37 @@ public final class RejoinCommand implements Callable<Integer> {
     }
   }
 
+  /** Continues an earlier run of this command, unless its data is lost too. */
+  private LocalServers startWithDefaultId(Rejoin rejoin, ServerConfig old) throws IOException {
+    String earlier = rejoin.earlierId().orElse(null);
+    if (earlier != null) {
+      try {
+        LocalServers server = start(rejoin, old.as(earlier));
+        shell.note(
+            earlier
+                + " keeps the data of an earlier 'kv rejoin'. To replace that data, stop the"
+                + " server, empty its data directory and repeat the command");
+        return server;
+      } catch (CommandException e) {
+        if (!Rejoin.isDataLost(e.getCause())) {
+          throw e;
+        }
+      }
+    }
+    return start(rejoin, old.as(rejoin.nextId()));
+  }
+
+  private LocalServers start(Rejoin rejoin, ServerConfig config) throws IOException {
+    rejoin.makeRoom(config.id()).ifPresent(aside -> shell.say("its data was moved to " + aside));
+    return ServerCommand.start(shell, options, config);
+  }
+
   private LocalServers rejoin(ServerConfig old, @Nullable ServerConfig renamed) {
     LocalServers server = null;
     try (Security security = Security.open(old.security())) {
       Rejoin rejoin = Rejoin.asked(old, security, timeout);
-      ServerConfig config = renamed == null ? old.as(rejoin.nextId()) : renamed;
-      rejoin.makeRoom(config.id()).ifPresent(aside -> shell.say("its data was moved to " + aside));
-      server = ServerCommand.start(shell, options, config);
+      server = renamed == null ? startWithDefaultId(rejoin, old) : start(rejoin, renamed);
+      ServerConfig config = old.as(server.first().status().identity().server());
       rejoin.join(
           config.self(), server.first().status()::now, () -> false, server.first()::hasJoined);
       ServerConfig next = MemberNames.mayBeOf(config.id(), old.id()) ? old : config;
