@@ -26,7 +26,7 @@ public final class KvClientBuilder {
   private String cluster = "";
   private boolean rejectsReset;
   private long timeoutNanos = Duration.ofSeconds(10).toNanos();
-  private long closeTimeoutNanos = Duration.ofSeconds(5).toNanos();
+  private long closeTimeoutNanos = Engine.DEFAULT_CLOSE_NANOS;
   private int maxPendingOperations = 16_384;
   private long maxPendingBytes = 64L << 20;
   private long maxBufferedReadBytes = Long.MAX_VALUE;
@@ -89,7 +89,7 @@ public final class KvClientBuilder {
 
   /**
    * Sets how long {@code close} waits for pending calls. Without a leader, it waits at most 4 s for
-   * those that only renew or close leases. Default: 5 s.
+   * those that only renew or close leases, unless this timeout exceeds the default of 5 s.
    */
   public KvClientBuilder closeTimeout(Duration timeout) {
     closeTimeoutNanos = positiveNanos(timeout, "closeTimeout");

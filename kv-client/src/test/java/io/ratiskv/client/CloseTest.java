@@ -94,6 +94,32 @@ class CloseTest {
   }
 
   @Test
+  void aRaisedCloseTimeoutWaitsForAReleaseThroughoutALongFailover() {
+    AsyncKvClient client = releasingWithoutALeader(Duration.ofHours(1));
+    Thread closing = new Thread(client::close);
+    closing.start();
+    try {
+      await().until(() -> closing.getState() == Thread.State.TIMED_WAITING);
+      await().during(Duration.ofMillis(200)).until(closing::isAlive);
+    } finally {
+      closing.interrupt();
+    }
+    await().until(() -> !closing.isAlive());
+  }
+
+  /** Returns a client whose recipes have stopped waiting for a release that is still pending. */
+  private AsyncKvClient releasingWithoutALeader(Duration closeTimeout) {
+    AsyncKvClient client =
+        Harness.scripted(transport)
+            .tuning(Harness.SHORT_TIMEOUTS)
+            .timeout(Duration.ofHours(1))
+            .closeTimeout(closeTimeout)
+            .buildAsync();
+    client.commit(new Transaction().delete("lock")).awaitRelease(Duration.ofHours(1));
+    return client;
+  }
+
+  @Test
   void aCallAfterCloseFailsImmediately() {
     KvClient client = Harness.scripted(transport).build();
     client.close();

@@ -26,7 +26,7 @@ class OutageTest {
     KvGroup group;
     LeaderElection election;
     try (OneServer server = new OneServer(directory, settings -> settings)) {
-      kv = server.client().timeout(HOUR).closeTimeout(HOUR).build();
+      kv = server.client().timeout(HOUR).build();
       for (int i = 0; i < 50; i++) {
         locks.add(new KvLock(kv, "lock" + i, HOUR).acquire());
       }

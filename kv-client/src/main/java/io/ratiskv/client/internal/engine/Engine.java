@@ -38,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  * Completions} completes the caller's future.
  */
 public final class Engine implements Connection.Owner {
+  /** The default timeout of {@link #close}. */
+  public static final long DEFAULT_CLOSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long SLEEP_NANOS = TimeUnit.HOURS.toNanos(1);
 
@@ -364,7 +367,7 @@ public final class Engine implements Connection.Owner {
         });
     closeTasks.forEach(Runnable::run);
     CloseDeadline deadline = new CloseDeadline(end);
-    if (await(this::isDrained, deadline)) {
+    if (await(() -> isDrained(timeoutNanos), deadline)) {
       step(now -> calls.closeSession(leader.connection()));
       deadline.shorten();
       await(calls::isSessionClosed, deadline);
@@ -386,9 +389,13 @@ public final class Engine implements Connection.Owner {
     }
   }
 
-  /** Returns whether a close has nothing left to wait for. Leases also end by their TTL. */
-  private boolean isDrained() {
-    return completions.unsettled() == 0 || (!mayAwaitRelease() && calls.areOnlyForLeases());
+  /**
+   * Returns whether a close has nothing left to wait for. Leases also end by their TTL, so only an
+   * application that has raised the timeout waits for them throughout an outage.
+   */
+  private boolean isDrained(long timeoutNanos) {
+    return completions.unsettled() == 0
+        || (timeoutNanos <= DEFAULT_CLOSE_NANOS && !mayAwaitRelease() && calls.areOnlyForLeases());
   }
 
   /** The deadline of a close. An interrupt only shortens it, so that leases are still released. */
