@@ -21,8 +21,8 @@ public record DiskSpace(long free, long capacity, long database, long temporary)
   /** What readers may keep beyond one copy of the data. */
   private static final long EXTRA_PINNED_BYTES = 256L << 20;
 
-  /** What the largest seal and the log before it take. */
-  private static final long SEAL_AND_LOG_BYTES = 128L << 20;
+  /** What an early seal and the log before it take. The log is purged in whole segments. */
+  private static final long SEAL_AND_LOG_BYTES = 32L << 20;
 
   /** Describes a database that is not being compacted. */
   public DiskSpace(long free, long capacity, long database) {
@@ -44,9 +44,20 @@ public record DiskSpace(long free, long capacity, long database, long temporary)
         && settled().free < Math.max(Math.min(capacity / 20, MAX_RESERVE_BYTES), forCompaction);
   }
 
-  /** Returns whether even overwrites could fill the disk. Implies {@link #isLow}. */
-  public boolean isExhausted() {
-    return settled().free < Math.min(capacity / 20, SEAL_AND_LOG_BYTES);
+  /**
+   * Returns whether overwrites are about to fill the disk. Implies {@link #isLow}.
+   *
+   * @param expectedBytes the writes that are expected soon; each goes to the log and to a seal
+   */
+  public boolean isExhaustedBy(long expectedBytes) {
+    return settled().free < Math.min(2 * expectedBytes, SEAL_AND_LOG_BYTES) && isLow();
+  }
+
+  /** Returns whether a seal of this size still fits, but a later one might exhaust the disk. */
+  boolean needsEarlySeal(long sealBytes) {
+    return isLow()
+        && free > sealBytes
+        && settled().free - sealBytes < SEAL_AND_LOG_BYTES + 2 * MARGIN_BYTES;
   }
 
   /** Returns the rate of writes that leaves compactions and the next measurement enough time. */

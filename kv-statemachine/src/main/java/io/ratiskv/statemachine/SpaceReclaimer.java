@@ -22,6 +22,9 @@ final class SpaceReclaimer {
   /** The checks from a shrinkage to its seal, and from there to the compaction; for watches. */
   static final int CHECKS_PER_STEP = 3;
 
+  /** The loss of free space between two early seals, which let the log be purged. */
+  private static final long EARLY_SEAL_BYTES = 2 << 20;
+
   private final Database database;
   private final DiskState state;
   private final Lock applying;
@@ -40,6 +43,9 @@ final class SpaceReclaimer {
 
   /** The checks during the last compaction, less those since. It runs half the time at most. */
   private int busyChecks;
+
+  /** The most free space since the last seal. */
+  private long peakFreeBytes;
 
   private boolean isCompacting;
   private boolean isCompactingParts;
@@ -78,7 +84,7 @@ final class SpaceReclaimer {
     return space;
   }
 
-  /** Returns whether deletions wait for a seal. Never blocks. */
+  /** Returns whether deletions, or the log on a nearly full disk, wait for a seal. Never blocks. */
   boolean isSealWanted() {
     return isSealWanted;
   }
@@ -91,6 +97,7 @@ final class SpaceReclaimer {
   /** Records a finished seal. The caller must not hold the apply lock. */
   synchronized void sealed() {
     hasSealed = true;
+    peakFreeBytes = space.settled().free();
     peakBytes = Math.max(peakBytes, state.kept().latestBytes());
     limitPinned();
   }
@@ -131,7 +138,11 @@ final class SpaceReclaimer {
     // Without automatic compactions, overwritten data needs this one too.
     boolean isOverdue = !isAutomatic && hasSealed && now.canCompact(keptBytes(now, kept));
     dueChecks = isOverdue || peakBytes - needed >= worthwhile ? dueChecks + 1 : 0;
-    isSealWanted = dueChecks >= CHECKS_PER_STEP && kept.latestBytes() - live >= worthwhile / 2;
+    peakFreeBytes = Math.max(peakFreeBytes, settled.free());
+    boolean isFilling = peakFreeBytes - settled.free() >= EARLY_SEAL_BYTES;
+    isSealWanted =
+        (dueChecks >= CHECKS_PER_STEP && kept.latestBytes() - live >= worthwhile / 2)
+            || (isFilling && now.needsEarlySeal(state.unsealedBytes()));
 
     if (dueChecks >= 2 * CHECKS_PER_STEP && !isCompacting && busyChecks == 0) {
       releasePrevious();

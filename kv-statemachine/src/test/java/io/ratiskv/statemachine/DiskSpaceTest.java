@@ -43,8 +43,9 @@ class DiskSpaceTest {
         .isEqualTo(Long.MAX_VALUE);
     assertThat(new DiskSpace(400 * MIB, 10 * GIB, GIB).maxWriteBytesPerSecond())
         .isEqualTo(25 * MIB);
-    assertThat(new DiskSpace(128 * MIB, 10 * GIB, GIB).isExhausted()).isFalse();
-    assertThat(new DiskSpace(127 * MIB, 10 * GIB, GIB).isExhausted()).isTrue();
-    assertThat(new DiskSpace(0, 0, GIB).isExhausted()).as("a disk of unknown size").isFalse();
+    assertThat(new DiskSpace(32 * MIB, 10 * GIB, GIB).isExhaustedBy(GIB)).isFalse();
+    assertThat(new DiskSpace(8 * MIB, 10 * GIB, GIB).isExhaustedBy(MIB)).isFalse();
+    assertThat(new DiskSpace(31 * MIB, 10 * GIB, GIB).isExhaustedBy(GIB)).isTrue();
+    assertThat(new DiskSpace(0, 0, GIB).isExhaustedBy(GIB)).as("a disk of unknown size").isFalse();
   }
 }

@@ -166,6 +166,21 @@ class SpaceReclaimerTest {
   }
 
   @Test
+  void aDiskThatIsAboutToFillGetsAnEarlySealSoThatItsLogIsPurged() throws IOException {
+    free = 9 * MIB;
+    reclaimer.check();
+    seal();
+    client.put("small", 1);
+    reclaimer.check();
+    assertThat(reclaimer.isSealWanted()).isFalse();
+
+    free = 6 * MIB;
+    reclaimer.check();
+
+    assertThat(reclaimer.isSealWanted()).isTrue();
+  }
+
+  @Test
   void overwrittenDataIsFreedInPartsIfTheWholeDatabaseDoesNotFitOnTheDisk() throws IOException {
     free = 26 * MIB;
     for (int i = 0; i < 12; i++) {

@@ -15,7 +15,6 @@ import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.StorageConfig.Engine;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -89,28 +88,22 @@ class DiskLimitsIT {
 
         assertThat(kv.put("k0", "an overwrite").applied()).isTrue();
 
-        Path other = disks.folder("disk").resolve("other");
-        long free = disks.folder("disk").toFile().getUsableSpace();
-        Files.write(other, new byte[(int) Math.max(0, free - 8 * MIB)]);
-        Eventually.until("overwrites are rejected too", () -> !tryPut(kv, "k0", new byte[1]));
-
         kv.deleteRange(KeyRange.of("k0", "k9"));
-        Files.delete(other);
 
         Eventually.until(
             "the space is free again",
             () ->
                 servers.status(0).storage().diskBytes() < 3 * MIB
                     && !servers.status(0).storage().diskLow());
-        Eventually.until("a put succeeds", () -> tryPut(kv, "new", value));
+        Eventually.until("a put succeeds", () -> tryPut(kv, value));
         assertThat(servers.halts).isEmpty();
       }
     }
   }
 
-  private static boolean tryPut(KvClient kv, String key, byte[] value) {
+  private static boolean tryPut(KvClient kv, byte[] value) {
     try {
-      kv.put(key, value);
+      kv.put("new", value);
       return true;
     } catch (LimitExceededException e) {
       return false;

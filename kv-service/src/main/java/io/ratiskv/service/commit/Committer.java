@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,6 +44,9 @@ import org.slf4j.LoggerFactory;
 public final class Committer {
   private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
 
+  /** How many calls of {@link #adaptTo} make a minute. */
+  private static final int ADAPTATIONS_PER_MINUTE = 120;
+
   private final CommitQueue queue;
   private final ClusterClock clusterClock;
   private final DataLimit dataLimit;
@@ -53,6 +57,9 @@ public final class Committer {
 
   /** Completed if submitting throws, which is fatal: no later request would get a response. */
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+
+  /** The size of the writes in about the last minute, as a decaying sum. */
+  private final AtomicLong recentWriteBytes = new AtomicLong();
 
   /** Creates a committer whose thread does not run until {@link #start}. */
   public Committer(
@@ -211,10 +218,11 @@ public final class Committer {
     return queue.load();
   }
 
-  /** Adapts the limits on writes to the disk's space. Call it periodically, from one thread. */
+  /** Adapts the limits on writes to the disk's space. Call it twice per second, from one thread. */
   public void adaptTo(DiskSpace space) {
     dataLimit.update(space.isLow());
-    dataLimit.setDiskExhausted(space.isExhausted());
+    long recent = recentWriteBytes.getAndUpdate(bytes -> bytes - bytes / ADAPTATIONS_PER_MINUTE);
+    dataLimit.setDiskExhausted(space.isExhaustedBy(recent));
     queue.limitRate(space.maxWriteBytesPerSecond());
   }
 
@@ -290,6 +298,7 @@ public final class Committer {
 
   /** Submits an entry. When Ratis replies, any request that apply has not completed is rejected. */
   private void submit(PendingEntry entry) {
+    recentWriteBytes.addAndGet(entry.writeBytes());
     LogEntry.Builder logEntry = entry.logEntry().setMaxDataBytes(dataLimit.bytes());
     if (raft.state().isOnDisk()) {
       logEntry.setMaxWork(Limits.MAX_ENTRY_WORK_ON_DISK);

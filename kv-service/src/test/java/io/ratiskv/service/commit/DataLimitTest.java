@@ -15,6 +15,7 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.service.client.FakeClient;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.statemachine.DiskSpace;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;
@@ -95,6 +96,26 @@ class DataLimitTest {
   void theLeaderSkipsTheEstimateFromFeatureLevelFive() {
     raft.install(KvState.empty(0, FeatureLevel.ENFORCED_LIMITS));
     assertThat(limit.estimate(client.batch(1, 1, operations(put(5_000))))).isNull();
+  }
+
+  @Test
+  void overwritesAreRejectedOnlyWhileTheRecentWritesWouldFillTheDisk() {
+    raft.install(KvState.empty(0, FeatureLevel.ENFORCED_LIMITS));
+    Committer committer = raft.committer(ServiceLimits.DEFAULT, () -> 0);
+    DiskSpace tight = new DiskSpace(1 << 20, 1 << 30, 1 << 29);
+    Request batch = client.batch(1, 1, operations(put(600_000)));
+    committer.adaptTo(tight);
+    assertThat(committer.dataLimit().estimate(batch)).isNull();
+
+    assertThat(committer.offerAndSubmit(batch)).isNull();
+    committer.adaptTo(tight);
+    assertThat(requireNonNull(committer.dataLimit().estimate(batch)).command().getRefusedList())
+        .hasSize(1);
+
+    for (int i = 0; i < 120; i++) {
+      committer.adaptTo(tight);
+    }
+    assertThat(committer.dataLimit().estimate(batch)).isNull();
   }
 
   private boolean fits(Operation operation) {
