@@ -221,7 +221,8 @@ final class Cluster implements AutoCloseable {
           node.id + " exits before its removal is committed: " + invariants.inForce(), cause);
     }
     trace.add(node.id, "exits");
-    if (random.nextInt(8) == 0) {
+    // A server whose start has not returned cannot crash. Its supervisor stops it once retired.
+    if (node.server != null && random.nextInt(8) == 0) {
       trace.count(State.REMOVED_SERVER_RESTARTED);
     } else {
       node.isRetired = true;

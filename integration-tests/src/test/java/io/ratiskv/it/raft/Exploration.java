@@ -47,6 +47,8 @@ final class Exploration {
           Clients clients = new Clients(trace, random.nextLong())) {
         new Exploration(cluster, administrator, clients, trace, random).explore(endNanos);
       }
+    } catch (RuntimeException e) {
+      trace.fail("the exploration has failed: " + e, e);
     } finally {
       probes.report(null);
     }

@@ -1,11 +1,13 @@
 package io.ratiskv.it.raft;
 
 import io.ratiskv.it.Eventually;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -90,7 +92,13 @@ final class Trace {
    */
   void await(String what, Callable<Boolean> condition) {
     try {
-      Eventually.until(what, condition);
+      // By default, Awaitility rethrows what any thread throws, even one of a crashed server.
+      Awaitility.await(what)
+          .dontCatchUncaughtExceptions()
+          .atMost(Eventually.TIMEOUT)
+          .pollDelay(Duration.ZERO)
+          .pollInterval(Duration.ofMillis(10))
+          .until(condition);
     } catch (ConditionTimeoutException e) {
       printThreads();
       fail("timed out waiting until " + what, e);
