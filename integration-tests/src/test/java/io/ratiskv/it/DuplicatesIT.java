@@ -88,12 +88,12 @@ class DuplicatesIT {
   }
 
   /**
-   * Sends one batch twice while commits are blocked. Returns both replies, or fewer if the leader
-   * changed meanwhile.
+   * Sends one batch on two streams while commits are blocked. Returns a reply of each, or fewer if
+   * the leader changed meanwhile.
    */
   private List<BatchReply> twiceWhileNothingIsCommitted(RawSession session) {
     String leader = cluster.leader();
-    // The batch is large enough that the second copy is submitted before the first commits.
+    // Only a full entry is submitted before the previous one commits, and four copies fill one.
     ByteString operations =
         Messages.put(key + " beside", "x".repeat(512 << 10)).concat(Messages.append(key, "a"));
     try (RawClient one = cluster.raw(leader);
@@ -102,7 +102,9 @@ class DuplicatesIT {
       cluster.silence(leader);
       for (RawClient client : List.of(one, other)) {
         long logged = cluster.division(leader).getRaftLog().getNextIndex();
-        client.send(Messages.batch(session.id(), 1, 1, operations));
+        for (int copies = client.equals(one) ? 1 : 4; copies > 0; copies--) {
+          client.send(Messages.batch(session.id(), 1, 1, operations));
+        }
         Eventually.until(
             "the batch is in the leader's log, or the leadership is lost",
             () ->
