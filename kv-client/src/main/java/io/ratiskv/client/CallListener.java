@@ -2,7 +2,7 @@ package io.ratiskv.client;
 
 /**
  * A listener that is notified when a call completes, typically to record metrics. Scans, counts and
- * stale reads are not reported.
+ * stale reads are not reported, and {@link KvClient#transact} only as its reads and commits.
  *
  * <p>The listener is invoked before the call's future completes, concurrently from several threads,
  * including the caller's and the client's network threads. It must return quickly and must not call
@@ -27,12 +27,7 @@ public interface CallListener {
     OPEN_LEASE,
     /** An automatic lease renewal, sent three times per TTL. */
     RENEW_LEASE,
-    CLOSE_LEASE,
-    /**
-     * A whole call of {@link KvClient#transact}. Its reads and commits are also reported. If its
-     * function throws, it ends as {@link End#NOT_APPLIED}.
-     */
-    TRANSACT
+    CLOSE_LEASE
   }
 
   /** How a call completed. */

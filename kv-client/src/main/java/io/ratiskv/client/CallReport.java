@@ -22,6 +22,12 @@ final class CallReport {
     }
   }
 
+  /** Reports the start of a whole {@link KvClient#transact}, which no listener sees. */
+  static CallReport ofTransact(@Nullable CallTracer tracer) {
+    return new CallReport(
+        Kind.TRANSACTION, null, tracer == null ? null : kind -> tracer.startTransact());
+  }
+
   void end(End end, long startNanos) {
     CallTracer.Span started = span;
     if (started != null) {

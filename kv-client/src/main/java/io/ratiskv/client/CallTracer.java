@@ -14,14 +14,19 @@ public interface CallTracer {
   /** Called on the caller's thread when a call starts. Returns null to leave the call untraced. */
   @Nullable Span start(CallListener.Kind kind);
 
+  /**
+   * Like {@link #start}, for a whole call of {@link KvClient#transact}. The span ends on the same
+   * thread, after those of the call's reads and commits; as {@link CallListener.End#NOT_APPLIED} if
+   * the function throws. By default there is no such span.
+   */
+  default @Nullable Span startTransact() {
+    return null;
+  }
+
   /** The span of one call. */
   @FunctionalInterface
   interface Span {
-    /**
-     * Called once, when the call completes. That is on any thread, except that a span of {@link
-     * CallListener.Kind#TRANSACT} ends on the thread that started it, after the spans of its reads
-     * and commits.
-     */
+    /** Called once, on any thread, when the call completes. */
     void end(CallListener.End end);
   }
 }

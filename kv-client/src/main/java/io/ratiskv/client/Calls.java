@@ -88,8 +88,8 @@ final class Calls {
     return shared.turns();
   }
 
-  CallReport startReport(Kind kind) {
-    return new CallReport(kind, shared.listener(), shared.tracer());
+  CallReport startTransactReport() {
+    return CallReport.ofTransact(shared.tracer());
   }
 
   /** Runs a task on the client's own threads instead of the callback executor. */
@@ -332,7 +332,7 @@ final class Calls {
   }
 
   private <A, R> KvFuture<R> submit(Kind kind, PendingCall<A> call, Function<A, R> result) {
-    return submit(kind, startReport(kind), call, result);
+    return submit(kind, new CallReport(kind, shared.listener(), shared.tracer()), call, result);
   }
 
   private <A, R> KvFuture<R> submit(

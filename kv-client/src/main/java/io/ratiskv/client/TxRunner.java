@@ -68,7 +68,7 @@ final class TxRunner {
     if (!calls.turns().transacting().add(Thread.currentThread())) {
       throw new IllegalStateException("transactions cannot be nested; pass the Tx on instead");
     }
-    CallReport report = calls.startReport(Kind.TRANSACT);
+    CallReport report = calls.startTransactReport();
     try {
       return runner.run(function);
     } finally {

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
+import io.ratiskv.client.CallListener.End;
 import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.client.CallTracer;
 import java.util.Locale;
@@ -30,25 +31,37 @@ public final class MicrometerCallTracer implements CallTracer {
 
   @Override
   public @Nullable Span start(Kind kind) {
-    Observation parent = registry.getCurrentObservation();
-    if (parent == null || parent.isNoop()) {
+    Observation call = startChild(label(kind));
+    return call == null ? null : end -> stop(call, end);
+  }
+
+  @Override
+  public @Nullable Span startTransact() {
+    Observation call = startChild("transact");
+    if (call == null) {
       return null;
-    }
-    Observation call =
-        Observation.createNotStarted(NAME, registry)
-            .parentObservation(parent)
-            .contextualName("ratiskv " + label(kind))
-            .lowCardinalityKeyValue("kind", label(kind))
-            .start();
-    Span span = end -> call.lowCardinalityKeyValue("end", label(end)).stop();
-    if (kind != Kind.TRANSACT) {
-      return span;
     }
     Observation.Scope scope = call.openScope();
     return end -> {
       scope.close();
-      span.end(end);
+      stop(call, end);
     };
+  }
+
+  private @Nullable Observation startChild(String kind) {
+    Observation parent = registry.getCurrentObservation();
+    if (parent == null || parent.isNoop()) {
+      return null;
+    }
+    return Observation.createNotStarted(NAME, registry)
+        .parentObservation(parent)
+        .contextualName("ratiskv " + kind)
+        .lowCardinalityKeyValue("kind", kind)
+        .start();
+  }
+
+  private static void stop(Observation call, End end) {
+    call.lowCardinalityKeyValue("end", label(end)).stop();
   }
 
   private static String label(Enum<?> value) {

@@ -11,6 +11,7 @@ import japicmp.model.AccessModifier;
 import japicmp.model.JApiBehavior;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
+import japicmp.model.JApiField;
 import japicmp.model.JApiHasAccessModifier;
 import japicmp.model.JApiParameter;
 import java.io.File;
@@ -19,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
@@ -27,6 +29,7 @@ import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javassist.Modifier;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,6 +102,10 @@ class PublicApiTest {
       type.getFields().stream()
           .filter(PublicApiTest::wasVisible)
           .forEach(field -> add(broken, name + "#" + field.getName(), field));
+      // A constant that a later release has can no longer be removed.
+      if (release == Collections.max(List.of(Release.values()))) {
+        newConstants(type).forEach(each -> broken.add(name + "#" + each + " ENUM_CONSTANT_ADDED"));
+      }
       type.getConstructors().stream()
           .filter(PublicApiTest::wasVisible)
           .forEach(each -> add(broken, name + "#new" + parameters(each), each));
@@ -121,6 +128,14 @@ class PublicApiTest {
         .getOldModifier()
         .map(old -> old.getLevel() >= AccessModifier.PROTECTED.getLevel())
         .orElse(true);
+  }
+
+  /** Returns the constants that would break an exhaustive switch, which japicmp accepts. */
+  private static Stream<String> newConstants(JApiClass type) {
+    return type.getFields().stream()
+        .filter(field -> field.getOldFieldOptional().isEmpty())
+        .filter(field -> Modifier.isEnum(field.getNewFieldOptional().orElseThrow().getModifiers()))
+        .map(JApiField::getName);
   }
 
   private static boolean isSealed(JApiClass type) {
