@@ -32,6 +32,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.util.MD5FileUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -98,22 +99,54 @@ class InstallFaultsTest extends ScriptedLeader {
     assertThat(halts).containsExactly(Fatal.Reason.SNAPSHOT_INSTALL_FAILED);
   }
 
+  /** The sync fails because its file is gone. Ratis does not notice, as it writes another file. */
+  @Test
+  void aTransferEndsBeforeItsInstallIfASyncHasFailed() throws Exception {
+    String name = SnapshotFile.name(2, 5);
+    var stream = send(part(0, name, emptyState(5), false));
+    stream.onNext(part(1, "other", new byte[1], false).build());
+    assertThat(List.of(reply(), reply())).containsOnly(InstallSnapshotResult.SUCCESS);
+    File temporary = n1().getRaftStorage().getStorageDir().getTmpDir();
+    assertThat(new File(temporary, "snapshot-some/" + name).delete()).isTrue();
+    stream.onNext(part(2, "other", new byte[(int) Writeback.STEP_BYTES], false).build());
+    assertThat(reply()).isEqualTo(InstallSnapshotResult.SUCCESS);
+
+    stream.onNext(part(3, name, emptyState(5), true).build());
+
+    assertThat(reply()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(halts).isEmpty();
+  }
+
   /** Sends an empty state at an index, and returns the result or the failure. */
   private Object install(long index) throws Exception {
-    ByteArrayOutputStream file = new ByteArrayOutputStream();
-    SnapshotWriter.write(KvState.empty(0, FeatureLevel.NEWEST).view(2, index), file);
-    InstallSnapshotRequestProto.Builder request = chunk(true);
-    request
-        .getSnapshotChunkBuilder()
-        .setTermIndex(TermIndex.valueOf(2, index).toProto())
-        .addFileChunks(
-            FileChunkProto.newBuilder()
-                .setFilename("sm/" + SnapshotFile.name(2, index))
-                .setData(ByteString.copyFrom(file.toByteArray()))
-                .setFileDigest(ByteString.copyFrom(MD5FileUtil.newMD5().digest(file.toByteArray())))
-                .setDone(true));
+    InstallSnapshotRequestProto.Builder request =
+        part(0, SnapshotFile.name(2, index), emptyState(index), true);
+    request.getSnapshotChunkBuilder().setTermIndex(TermIndex.valueOf(2, index).toProto());
     var unused = send(request);
     return reply();
+  }
+
+  private static byte[] emptyState(long index) throws IOException {
+    ByteArrayOutputStream file = new ByteArrayOutputStream();
+    SnapshotWriter.write(KvState.empty(0, FeatureLevel.NEWEST).view(2, index), file);
+    return file.toByteArray();
+  }
+
+  /** Returns a request with one whole file of the snapshot at index 5. */
+  private InstallSnapshotRequestProto.Builder part(
+      int number, String name, byte[] data, boolean isLast) {
+    InstallSnapshotRequestProto.Builder request = chunk(isLast);
+    request
+        .getSnapshotChunkBuilder()
+        .setRequestIndex(number)
+        .setTermIndex(TermIndex.valueOf(2, 5).toProto())
+        .addFileChunks(
+            FileChunkProto.newBuilder()
+                .setFilename("sm/" + name)
+                .setData(ByteString.copyFrom(data))
+                .setFileDigest(ByteString.copyFrom(MD5FileUtil.newMD5().digest(data)))
+                .setDone(true));
+    return request;
   }
 
   /** Runs an action in each log statement of a class whose format or arguments contain a text. */
