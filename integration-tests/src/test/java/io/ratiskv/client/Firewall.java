@@ -11,6 +11,7 @@ import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
+import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,11 @@ public final class Firewall implements Transport {
   @Override
   public Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener) {
     return transport.watch(route(endpoint), epoch, listener);
+  }
+
+  @Override
+  public boolean standBy(List<Endpoint> servers) {
+    return transport.standBy(servers.stream().map(this::route).toList());
   }
 
   @Override

@@ -177,6 +177,7 @@ final class KeptLease implements Lease, Releasable<Transaction> {
             .withTimeout(leftNanos())
             .lease(Operation.Kind.RENEW_LEASE, id, millis)
             .whenComplete(this::renewed);
+    calls.engine().prepareFailover();
   }
 
   private synchronized long leftNanos() {

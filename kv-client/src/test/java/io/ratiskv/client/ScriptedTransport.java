@@ -45,6 +45,18 @@ final class ScriptedTransport implements Transport {
       new LinkedBlockingQueue<>();
 
   private volatile Session leader;
+  private volatile List<Endpoint> standbys = List.of();
+
+  @Override
+  public boolean standBy(List<Endpoint> servers) {
+    standbys = servers;
+    return !servers.isEmpty();
+  }
+
+  /** Returns the servers to which the client wants standby connections. */
+  List<Endpoint> standbys() {
+    return standbys;
+  }
 
   @Override
   public Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener) {

@@ -22,7 +22,10 @@ public final class ClientPort {
   private static final int MAX_METADATA_BYTES = 8 << 10;
   private static final long HANDSHAKE_SECONDS = 5;
 
-  /** How long a connection may stay open without a call. A live client always has a call open. */
+  /**
+   * How long a connection may stay open without a call. Clients replace their standby connections
+   * sooner.
+   */
   private static final long IDLE_MINUTES = 5;
 
   private ClientPort() {}

@@ -227,6 +227,11 @@ public final class Engine implements Connection.Owner {
     }
   }
 
+  /** See {@link LeaderConnection#prepareFailover}. */
+  public void prepareFailover() {
+    step(leader::prepareFailover);
+  }
+
   public void abandon(PendingCall<?> call, Failure why) {
     step(now -> calls.fail(each -> each == call ? why : null, leader.connection()));
   }

@@ -143,6 +143,10 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     return stream.isQueued() || unconsumed.get() > 0 ? 0 : now - receivedNanos;
   }
 
+  boolean isOnStandby() {
+    return stream.isOnStandby();
+  }
+
   boolean isHandshaking() {
     return stream.isHandshaking();
   }

@@ -45,6 +45,7 @@ public final class LeaderConnection {
   private final ClusterGuard guard;
   private final MemberSearch search;
   private final StaleRoute stale;
+  private final Followers followers;
 
   /** Probes for a direct connection to the leader; null unless the connection is relayed. */
   private @Nullable DirectRoute direct;
@@ -97,6 +98,7 @@ public final class LeaderConnection {
     this.finder = new LeaderFinder(settings.endpoints(), tuning);
     this.search = new MemberSearch(guard, finder, tuning);
     this.stale = new StaleRoute(guard, owner, tuning);
+    this.followers = new Followers(transport);
   }
 
   public @Nullable Connection connection() {
@@ -156,6 +158,13 @@ public final class LeaderConnection {
       releaseWaitNanos = now;
     }
     return now - releaseWaitNanos < 2 * tuning.silenceNanos();
+  }
+
+  /** Keeps standby connections to the followers; see {@link Followers#connectIfDue}. */
+  public void prepareFailover(long now) {
+    if (connection != null && connection.isReady()) {
+      followers.connectIfDue(connection.endpoint(), now);
+    }
   }
 
   /** Returns the time of the next connection attempt, or {@code moment} if that is earlier. */
@@ -268,6 +277,7 @@ public final class LeaderConnection {
     needsLeaderCheck = false;
     search.stop();
     learn(welcome);
+    followers.leaderReached(now);
     finder.expectSuccessor(by.endpoint().direct(), members(welcome), now);
     if (lastRoute == null
         || !guard.isCurrent(lastRoute)
@@ -287,6 +297,7 @@ public final class LeaderConnection {
     if (!members.isEmpty()) {
       guard.learn(members);
       finder.retain(members);
+      followers.learn(members);
     }
   }
 
@@ -336,10 +347,11 @@ public final class LeaderConnection {
     Endpoint next = endpoint(leader);
     // A server that redirects although it was asked to relay is unable to relay.
     boolean hasDeclined = by.endpoint().isRelay() && !by.isReady();
+    boolean mayRelay = !hasDeclined && followers.mayRelay(now);
     long pause =
         next == null
             ? finder.leaderless()
-            : finder.redirected(next, hasDeclined ? null : by.endpoint(), now);
+            : finder.redirected(next, mayRelay ? by.endpoint() : null, now);
     leave(new Failure(Kind.UNAVAILABLE, by.endpoint() + " " + named(next)), now + pause);
   }
 
@@ -439,6 +451,7 @@ public final class LeaderConnection {
         connection.isReady() ? tuning.silenceNanos() : finder.welcomeTimeoutNanos(connection);
     if (silent > allowed || (silent > 0 && connection.stalledNanos(now) > tuning.stallNanos())) {
       finder.silent(connection.endpoint(), now);
+      followers.disconnect();
       if (connection.isReady()) {
         // The connections of scans and watches may be dead too.
         lastRoute = null;

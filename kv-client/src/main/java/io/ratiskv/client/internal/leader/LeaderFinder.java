@@ -206,6 +206,10 @@ public final class LeaderFinder {
    * handshake at once, and each one that gives up adds two more: at a follower, and again here.
    */
   long welcomeTimeoutNanos(Connection on) {
+    if (on.isOnStandby()) {
+      // Less than for a handshake, because this connection may have died since its last ping.
+      return 2 * tuning.silenceNanos();
+    }
     Endpoint server = on.endpoint().direct();
     boolean isFailover = lastLeader != null && !lastLeader.equals(server);
     return isFailover && !suspects.contains(server) && on.isHandshaking()

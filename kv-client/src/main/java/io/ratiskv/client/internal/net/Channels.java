@@ -45,6 +45,15 @@ public record Channels(@Nullable TlsFiles tls) {
 
   /** Opens a channel likewise, and reports each socket that it creates. */
   ManagedChannel open(Endpoint endpoint, EventLoop loop, Consumer<Channel> onSocket) {
+    return NetworkThreads.open(builder(endpoint, onSocket), loop);
+  }
+
+  /** Opens a channel likewise, which detects a dead connection even while it has no call. */
+  ManagedChannel openStandby(Endpoint endpoint, EventLoop loop) {
+    return NetworkThreads.open(builder(endpoint, socket -> {}).keepAliveWithoutCalls(true), loop);
+  }
+
+  private NettyChannelBuilder builder(Endpoint endpoint, Consumer<Channel> onSocket) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(ServerNames.target(endpoint.toString()))
             .channelFactory(
@@ -60,8 +69,7 @@ public record Channels(@Nullable TlsFiles tls) {
             .flowControlWindow(Limits.MAX_MESSAGE_BYTES)
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    return NetworkThreads.open(
-        tls == null ? builder.usePlaintext() : builder.sslContext(tls.context()), loop);
+    return tls == null ? builder.usePlaintext() : builder.sslContext(tls.context());
   }
 
   /**

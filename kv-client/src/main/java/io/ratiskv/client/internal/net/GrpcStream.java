@@ -117,6 +117,11 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   }
 
   @Override
+  public boolean isOnStandby() {
+    return link.isOnStandby();
+  }
+
+  @Override
   public boolean isHandshaking() {
     return link.isHandshaking();
   }

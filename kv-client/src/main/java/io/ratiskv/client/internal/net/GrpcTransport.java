@@ -1,5 +1,6 @@
 package io.ratiskv.client.internal.net;
 
+import io.ratiskv.client.internal.net.StandbyChannels.Standby;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.KvGrpc;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC transport. Each session stream has a dedicated channel and TCP connection, so a
- * reconnect never waits for an old channel's backoff, and never uses a half-open connection.
+ * reconnect never waits for an old channel's backoff, and never reuses the failed connection. With
+ * TLS, that channel may be one of the {@link StandbyChannels}.
  *
  * <p>Small scans and watches share connections: they never leave messages unread, so they cannot
  * block each other. A large scan gets a dedicated connection, which the next large scan reuses.
@@ -42,6 +44,12 @@ public final class GrpcTransport implements Transport {
 
   private final ConnectQueue connects;
 
+  /** Null without TLS. Used only by the session loop. */
+  private final @Nullable StandbyChannels standbys;
+
+  /** The latest update of the standbys, which may be queued. Used only by the session loop. */
+  private Runnable standbyUpdate = () -> {};
+
   private volatile @Nullable Link lastSession;
 
   /** The connections that accept new calls. Guarded by this object, as is the next field. */
@@ -56,11 +64,37 @@ public final class GrpcTransport implements Transport {
     NetworkThreads.join();
     this.sessionLoop = NetworkThreads.next();
     this.connects = NetworkThreads.connects(sessionLoop);
+    TlsFiles tls = channels.tls();
+    this.standbys =
+        tls == null
+            ? null
+            : new StandbyChannels(to -> channels.openStandby(to, sessionLoop), tls::context);
+  }
+
+  @Override
+  public synchronized boolean standBy(List<Endpoint> servers) {
+    StandbyChannels pool = standbys;
+    if (pool == null || closed) {
+      return false;
+    }
+    sessionLoop.execute(() -> update(pool, servers));
+    return !servers.isEmpty();
+  }
+
+  private void update(StandbyChannels pool, List<Endpoint> servers) {
+    connects.remove(standbyUpdate);
+    standbyUpdate = () -> pool.keep(servers, System.nanoTime());
+    if (servers.isEmpty()) {
+      standbyUpdate.run();
+    } else {
+      connects.add(standbyUpdate);
+    }
   }
 
   @Override
   public Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener) {
-    Link own = new Link(endpoint, 1, sessionLoop);
+    // A relay keeps its connection to the leader for as long as the client's connection is open.
+    Link own = new Link(endpoint, 1, sessionLoop, endpoint.isRelay() ? null : standbys);
     Link last = lastSession;
     lastSession = own;
     // A server that is not the leader sends at most its Welcome.
@@ -108,7 +142,7 @@ public final class GrpcTransport implements Transport {
         return link;
       }
     }
-    Link created = new Link(endpoint, limit, NetworkThreads.next());
+    Link created = new Link(endpoint, limit, NetworkThreads.next(), null);
     links.add(created);
     return created;
   }
@@ -163,6 +197,7 @@ public final class GrpcTransport implements Transport {
       if (closed) {
         return;
       }
+      standBy(List.of());
       closed = true;
       retire(link -> true);
     }
@@ -175,6 +210,9 @@ public final class GrpcTransport implements Transport {
     private final Endpoint endpoint;
     private final int limit;
     private final EventLoop loop;
+
+    /** Null unless this link may use a standby connection. */
+    private final @Nullable StandbyChannels pool;
 
     /** Guarded by the transport. */
     private int calls = 1;
@@ -191,10 +229,14 @@ public final class GrpcTransport implements Transport {
     /** Null unless the connection is shared and may be relayed. Used only by its network thread. */
     private @Nullable RelayCheck relayCheck;
 
-    Link(Endpoint endpoint, int limit, EventLoop loop) {
+    /** Null if the channel was opened for this link. */
+    private volatile @Nullable Standby standby;
+
+    Link(Endpoint endpoint, int limit, EventLoop loop, @Nullable StandbyChannels pool) {
       this.endpoint = endpoint;
       this.limit = limit;
       this.loop = loop;
+      this.pool = pool;
     }
 
     /**
@@ -203,7 +245,12 @@ public final class GrpcTransport implements Transport {
     ManagedChannel channel() {
       ManagedChannel open = channel;
       if (open == null) {
-        open = channels.open(endpoint, loop, created -> socket = created);
+        Standby taken = pool == null ? null : pool.take(endpoint, System.nanoTime());
+        standby = taken;
+        open =
+            taken == null
+                ? channels.open(endpoint, loop, created -> socket = created)
+                : taken.channel;
         channel = open;
         if (endpoint.isRelay() && limit > 1) {
           relayCheck = new RelayCheck(endpoint, open, loop, this::isUsed);
@@ -228,6 +275,10 @@ public final class GrpcTransport implements Transport {
 
     boolean hasTls() {
       return channels.hasTls();
+    }
+
+    boolean isOnStandby() {
+      return standby != null;
     }
 
     boolean isHandshaking() {
@@ -256,7 +307,16 @@ public final class GrpcTransport implements Transport {
 
     /** Ends one call's use of this connection, which is retired unless it is reusable. */
     void release(boolean isReusable) {
-      leave(this, isReusable);
+      // A server that has sent only its Welcome may yet win the election.
+      boolean isStandbyAgain =
+          isReusable
+              && received == 1
+              && pool != null
+              && standby != null
+              && pool.giveBack(standby, System.nanoTime());
+      if (!isStandbyAgain) {
+        leave(this, isReusable);
+      }
     }
 
     /** Accepts no new calls, and closes after the last one. */

@@ -7,6 +7,7 @@ import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
+import java.util.List;
 import java.util.function.Supplier;
 
 /** Opens streams to servers. Production uses gRPC; test transports drop and duplicate messages. */
@@ -37,6 +38,15 @@ public interface Transport extends AutoCloseable {
   /** Makes later scans and watches use new connections, because the existing ones may be dead. */
   default void reset() {}
 
+  /**
+   * Prepares connections to exactly these servers for later calls of {@link #connect}, if
+   * connections are expensive. Must be repeated to replace those that have closed. Does not block.
+   * Returns whether it prepares any.
+   */
+  default boolean standBy(List<Endpoint> servers) {
+    return false;
+  }
+
   @Override
   void close();
 
@@ -61,6 +71,11 @@ public interface Transport extends AutoCloseable {
      * server is then probably busy with the handshakes of other clients. Thread-safe.
      */
     default boolean isHandshaking() {
+      return false;
+    }
+
+    /** Returns whether the stream uses a connection from {@link Transport#standBy}. Thread-safe. */
+    default boolean isOnStandby() {
       return false;
     }
 

@@ -54,9 +54,21 @@ class QueuedConnectionTest {
     assertThat(finder.welcomeTimeoutNanos(connection)).as("at a silent host").isEqualTo(usual);
   }
 
+  @Test
+  void aStandbyConnectionGetsMoreTimeThanASilentHostAndLessThanAHandshake() {
+    Endpoint server = new Endpoint("h1", 1);
+    Queueing transport = new Queueing();
+    transport.isOnStandby = true;
+    Connection connection = new Connection(server, transport, new Ignoring(), 0);
+
+    assertThat(new LeaderFinder(List.of(server), Tuning.DEFAULT).welcomeTimeoutNanos(connection))
+        .isEqualTo(2 * Tuning.DEFAULT.silenceNanos());
+  }
+
   private static final class Queueing implements Transport {
     boolean isQueued = true;
     boolean isHandshaking;
+    boolean isOnStandby;
 
     @Override
     public Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener) {
@@ -72,6 +84,11 @@ class QueuedConnectionTest {
         @Override
         public boolean isHandshaking() {
           return isHandshaking;
+        }
+
+        @Override
+        public boolean isOnStandby() {
+          return isOnStandby;
         }
 
         @Override
