@@ -1,8 +1,10 @@
 package io.ratiskv.client;
 
+import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.ServerMessage;
+import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -75,6 +77,13 @@ public final class LabNetwork implements AutoCloseable {
    */
   public KvClientBuilder carryPatiently(KvClientBuilder builder) {
     return carry(builder).tuning(LabTransport.PATIENT);
+  }
+
+  /** Leaves the builder's client on the real network, where no pause makes it leave a server. */
+  public static KvClientBuilder toleratingPauses(KvClientBuilder builder) {
+    Duration minute = Duration.ofMinutes(1);
+    Duration step = Duration.ofMillis(10);
+    return builder.tuning(Tuning.of(minute, minute, step, step, step.multipliedBy(10)));
   }
 
   /** Enables or disables the faults. They are enabled initially. */

@@ -7,6 +7,7 @@ import io.ratiskv.cli.x509.Authority;
 import io.ratiskv.client.AccessDeniedException;
 import io.ratiskv.client.CallListener;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.LabNetwork;
 import io.ratiskv.client.Lease;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.ServerProcess;
@@ -26,17 +27,14 @@ class TlsFailoverIT {
   private final AtomicInteger renewals = new AtomicInteger();
   private TlsServers servers;
   private TlsFolder files;
-  private ServerProcess leader;
   private KvClient kv;
-  private Lease lease;
 
   @BeforeEach
-  void holdALease(@TempDir Path folder) throws IOException {
+  void connect(@TempDir Path folder) throws IOException {
     servers = new TlsServers(folder);
     files = servers.files;
-    leader = servers.leader();
     kv =
-        KvClient.builder()
+        LabNetwork.toleratingPauses(KvClient.builder())
             .endpoints(servers.all().stream().map(ServerProcess::endpoint).toList())
             .tls(files.client(files.clients, "client", "writer"))
             .timeout(Eventually.TIMEOUT)
@@ -48,9 +46,13 @@ class TlsFailoverIT {
                 })
             .build();
     kv.put("key", "before");
-    lease = kv.lease(Duration.ofSeconds(12));
+  }
+
+  private Lease holdALease() {
+    Lease lease = kv.lease(Duration.ofSeconds(12));
     // The first renewal starts the handshakes.
     Eventually.until("the lease is renewed twice", () -> renewals.get() >= 2);
+    return lease;
   }
 
   @AfterEach
@@ -64,25 +66,39 @@ class TlsFailoverIT {
 
   @Test
   void aLeaseHolderReachesTheNextLeaderWithoutAHandshake() throws IOException {
+    assertThatAFailoverNeedsNoHandshake();
+  }
+
+  @Test
+  void aLeaseHolderNeedsNoHandshakeEvenWhileItRejectsItsRenewedCertificate() throws IOException {
+    files.expired("client", "writer");
+
+    assertThatAFailoverNeedsNoHandshake();
+  }
+
+  private void assertThatAFailoverNeedsNoHandshake() throws IOException {
+    Lease lease = holdALease();
+    ServerProcess leader = servers.leader();
     files.trust("clients-ca", Authority.create("others"));
     for (ServerProcess server : servers.all()) {
       Eventually.until(
           "every new handshake fails",
-          () ->
-              !Wire.letsIn(
-                  server.clientPort(), files.path("writer.crt"), files.path("writer.key")));
+          () -> !Wire.letsIn(server.clientPort(), files.path("ops.crt"), files.path("ops.key")));
     }
 
     leader.kill();
 
-    kv.put("key", "after");
-    int before = renewals.get();
-    Eventually.until("the new leader renews the lease", () -> renewals.get() > before);
+    // The first of these renewals may still be the old leader's.
+    int goal = renewals.get() + 2;
+    Eventually.until(
+        "the lease is renewed or lost", () -> renewals.get() >= goal || !lease.isHeld());
     assertThat(lease.isHeld()).isTrue();
   }
 
   @Test
   void theNextLeaderSeesTheCertificateThatTheClientHasAtTheFailover() throws IOException {
+    var unused = holdALease();
+    ServerProcess leader = servers.leader();
     files.certify(files.clients, "read-only", "writer");
 
     leader.kill();

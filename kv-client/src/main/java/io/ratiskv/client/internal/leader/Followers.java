@@ -3,6 +3,7 @@ package io.ratiskv.client.internal.leader;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.Transport;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ final class Followers {
   private @Nullable Long dueNanos;
 
   private boolean areConnected;
+  private @Nullable Endpoint lastLeader;
 
   /** The time of the first redirect since the leader was last reached; null if there was none. */
   private @Nullable Long redirectNanos;
@@ -38,7 +40,8 @@ final class Followers {
   }
 
   /** Postpones new connections, which would compete with the clients that still fail over. */
-  void leaderReached(long now) {
+  void leaderReached(Endpoint leader, long now) {
+    lastLeader = leader;
     redirectNanos = null;
     if (dueNanos != null) {
       postpone(now);
@@ -77,10 +80,12 @@ final class Followers {
    * standby connections the client first waits for an election: until then, followers name the dead
    * leader.
    */
-  boolean mayRelay(long now) {
+  boolean mayRelay(@Nullable Endpoint named, long now) {
     if (redirectNanos == null) {
       redirectNanos = now;
     }
-    return !areConnected || now - redirectNanos >= ELECTION_NANOS;
+    return !areConnected
+        || !Objects.equals(named, lastLeader)
+        || now - redirectNanos >= ELECTION_NANOS;
   }
 }

@@ -277,7 +277,7 @@ public final class LeaderConnection {
     needsLeaderCheck = false;
     search.stop();
     learn(welcome);
-    followers.leaderReached(now);
+    followers.leaderReached(by.endpoint(), now);
     finder.expectSuccessor(by.endpoint().direct(), members(welcome), now);
     if (lastRoute == null
         || !guard.isCurrent(lastRoute)
@@ -347,7 +347,7 @@ public final class LeaderConnection {
     Endpoint next = endpoint(leader);
     // A server that redirects although it was asked to relay is unable to relay.
     boolean hasDeclined = by.endpoint().isRelay() && !by.isReady();
-    boolean mayRelay = !hasDeclined && followers.mayRelay(now);
+    boolean mayRelay = !hasDeclined && followers.mayRelay(next, now);
     long pause =
         next == null
             ? finder.leaderless()

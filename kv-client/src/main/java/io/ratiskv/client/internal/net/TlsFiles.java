@@ -32,10 +32,8 @@ public final class TlsFiles {
   /** The certificate and key in {@link #context}. */
   private Pem.@Nullable Identity identity;
 
-  /**
-   * Whether the files have an unusable certificate. It may become valid, so they are read again.
-   */
-  private boolean isRejected;
+  /** The files' certificate if it is unusable, or else null. It may become valid later. */
+  private Pem.@Nullable Identity rejected;
 
   /**
    * Creates the configuration without reading the files.
@@ -65,7 +63,9 @@ public final class TlsFiles {
       for (Path file : all) {
         now.add(Pem.text(file));
       }
-      if (context == null || isRejected || !now.equals(texts)) {
+      if (context == null
+          || (rejected != null && objection(rejected).isEmpty())
+          || !now.equals(texts)) {
         context = read();
         texts = now;
       }
@@ -94,17 +94,22 @@ public final class TlsFiles {
 
   /** Returns the identity to present: the new one, unless only the previous one is usable. */
   private Pem.Identity choose(Pem.Identity next) {
-    Optional<String> problem = problem(next);
-    if (problem.isEmpty() || identity == null || problem(identity).isPresent()) {
+    Optional<String> problem = objection(next);
+    if (problem.isEmpty() || identity == null) {
       identity = next;
-      isRejected = false;
+      rejected = null;
       return next;
     }
-    if (!isRejected) {
+    if (rejected == null) {
       LOG.warn("the certificate {} {}; keeping the previous one", certificate, problem.get());
     }
-    isRejected = true;
+    rejected = next;
     return identity;
+  }
+
+  /** Returns the problem of a new identity, if there is a previous one that has none. */
+  private Optional<String> objection(Pem.Identity next) {
+    return identity == null || problem(identity).isPresent() ? Optional.empty() : problem(next);
   }
 
   private static Optional<String> problem(Pem.Identity identity) {

@@ -6,8 +6,13 @@ import static org.apache.ratis.thirdparty.io.grpc.ConnectivityState.READY;
 import static org.apache.ratis.thirdparty.io.grpc.ConnectivityState.SHUTDOWN;
 import static org.apache.ratis.thirdparty.io.grpc.ConnectivityState.TRANSIENT_FAILURE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.ratiskv.client.internal.net.StandbyChannels.Standby;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -100,6 +105,29 @@ class StandbyChannelsTest {
 
     assertThat(standbys.giveBack(taken, 0)).isFalse();
     assertThat(states()).containsExactly(READY, SHUTDOWN, SHUTDOWN);
+  }
+
+  /** The other transport keeps the network threads, whose end would close all connections. */
+  @Test
+  void aTransportClosesItsStandbyConnections() throws IOException {
+    GrpcTransport other = new GrpcTransport(Channels.PLAIN);
+    GrpcTransport transport = new GrpcTransport(new Channels(new TlsFiles(List.of(), null, null)));
+    try (other;
+        ServerSocket port = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      port.setSoTimeout(30_000);
+      transport.standBy(List.of(new Endpoint("127.0.0.1", port.getLocalPort())));
+      try (Socket accepted = port.accept()) {
+        // Less than Netty's timeout for the handshake.
+        accepted.setSoTimeout(8_000);
+        assertThat(accepted.getInputStream().read()).isNotNegative();
+
+        transport.close();
+
+        assertThatCode(accepted.getInputStream()::readAllBytes).doesNotThrowAnyException();
+      }
+    } finally {
+      transport.close();
+    }
   }
 
   private ManagedChannel open() {
