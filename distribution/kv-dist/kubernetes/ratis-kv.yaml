@@ -70,7 +70,7 @@ spec:
             matchLabels: {app: kv}
       containers:
         - name: kv
-          image: ratis-kv:0.6.0
+          image: ratis-kv:0.7.0-SNAPSHOT
           args: [server]
           securityContext:
             allowPrivilegeEscalation: false

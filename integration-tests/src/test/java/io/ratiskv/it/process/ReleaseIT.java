@@ -157,7 +157,14 @@ class ReleaseIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"V0_1_0, true", "V0_1_0, false", "V0_5_0, true", "V0_5_0, false"})
+  @CsvSource({
+    "V0_1_0, true",
+    "V0_1_0, false",
+    "V0_5_0, true",
+    "V0_5_0, false",
+    "V0_6_0, true",
+    "V0_6_0, false"
+  })
   void clientsAndServersOfDifferentVersionsInteroperate(Release release, boolean areServersOld)
       throws IOException, InterruptedException {
     if (areServersOld) {
@@ -184,7 +191,7 @@ class ReleaseIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"V0_1_0", "V0_5_0"})
+  @EnumSource(names = {"V0_1_0", "V0_5_0", "V0_6_0"})
   void noCallFailsDuringARollingUpgradeFromTheReleaseAndThenTheNewOperationsWork(Release release)
       throws Exception {
     servers.runFrom(release.classPath());
