@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +82,20 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
     return new TxMap<>(tx, store, expiry);
   }
 
+  MapStore<K, V> store() {
+    return store;
+  }
+
+  /** Names a key of this map for {@link ReadView#fetch}. */
+  public MapKeys key(K key) {
+    return keys(List.of(key));
+  }
+
+  /** Names keys of this map for {@link ReadView#fetch}. */
+  public MapKeys keys(Collection<? extends K> keys) {
+    return new MapKeys(keys.stream().map(store::encodeKey).map(ByteString::copyFrom).toList());
+  }
+
   /**
    * Reads several keys atomically, in one round trip.
    *
@@ -99,7 +114,8 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
    * @param limit at least 1
    */
   public List<Map.Entry<K, V>> page(@Nullable K after, int limit) {
-    return store.entriesAfter(after, limit);
+    Scan scan = Scan.of(store.range()).limit(limit);
+    return store.scan(after == null ? scan : scan.after(store.encodeKey(after)));
   }
 
   /** Returns the remaining TTL of an entry; empty if it never expires or does not exist. */

@@ -74,17 +74,26 @@ final class MapStore<K, V> {
     return Collections.unmodifiableMap(found);
   }
 
-  List<Map.Entry<K, V>> entriesAfter(@Nullable K key, int limit) {
-    Scan scan = Scan.of(range).limit(limit);
-    try (Stream<Entry> entries = kv.scan(key == null ? scan : scan.after(encodeKey(key)))) {
+  List<Map.Entry<K, V>> scan(Scan scan) {
+    try (Stream<Entry> entries = kv.scan(scan)) {
       return decode(entries.toList());
     }
   }
 
   List<Map.Entry<K, V>> decode(List<Entry> entries) {
-    return entries.stream()
-        .map(each -> Map.entry(decodeKey(each.key()), decodeValue(each)))
-        .toList();
+    return entries.stream().map(this::decode).toList();
+  }
+
+  Map.Entry<K, V> decode(Entry entry) {
+    return Map.entry(decodeKey(entry.key()), decodeValue(entry));
+  }
+
+  KvClient client() {
+    return kv;
+  }
+
+  Codec<K> keyCodec() {
+    return keys;
   }
 
   KeyRange range() {

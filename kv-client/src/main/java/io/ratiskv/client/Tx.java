@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * attempt cannot commit, even if the function catches it. Every method throws {@link
  * IllegalStateException} on another thread than the function's, or after the function has returned.
  */
-public final class Tx {
+public final class Tx implements ReadView {
   private final ReadSet reads;
   private final WriteSet writes;
 
@@ -48,31 +49,37 @@ public final class Tx {
    * Returns a map's entries as part of this transaction. The map only supplies its prefix, codecs
    * and expiry; its client is not used.
    */
+  @Override
   public <K, V> TxMap<K, V> map(KvMap<K, V> map) {
     return call(() -> map.in(this));
   }
 
   /** Reads a key. Only its first read contacts the cluster. */
+  @Override
   public GetResult get(byte[] key) {
     return getAllBinary(List.of(key)).get(0);
   }
 
   /** Reads a UTF-8 key. */
+  @Override
   public GetResult get(String key) {
     return get(Calls.utf8(key, "key"));
   }
 
   /** Reads several UTF-8 keys; see {@link #getAllBinary}. */
+  @Override
   public List<GetResult> getAll(List<String> keys) {
     return getAllBinary(Calls.utf8(keys));
   }
 
   /** Reads several UTF-8 keys; see {@link #getAllBinary}. */
+  @Override
   public List<GetResult> getAll(String... keys) {
     return getAll(List.of(keys));
   }
 
   /** Reads several keys as quickly as one, and returns one result per key, in the same order. */
+  @Override
   public List<GetResult> getAllBinary(List<byte[]> keys) {
     return call(
         () -> {
@@ -87,6 +94,7 @@ public final class Tx {
   }
 
   /** Returns all entries of a range in key order; see {@link #scan(Scan)}. */
+  @Override
   public List<Entry> scan(KeyRange range) {
     return scan(Scan.of(range));
   }
@@ -99,8 +107,21 @@ public final class Tx {
    *     16 MiB scanned
    * @throws RefusedException below feature level 6, either here or from the commit
    */
+  @Override
   public List<Entry> scan(Scan scan) {
     return call(() -> scanWithOwnWrites(scan.request()));
+  }
+
+  /** Streams the result of {@link #scan(Scan)}, which is read in full first. */
+  @Override
+  public Stream<Entry> stream(Scan scan) {
+    return scan(scan).stream();
+  }
+
+  /** Counts the keys of a range, with the conflicts and limits of {@link #scan(Scan)}. */
+  @Override
+  public long count(KeyRange range) {
+    return scan(Scan.of(range).keysOnly()).size();
   }
 
   private List<Entry> scanWithOwnWrites(ScanRequest request) {

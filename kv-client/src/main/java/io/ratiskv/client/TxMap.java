@@ -1,10 +1,5 @@
 package io.ratiskv.client;
 
-import java.util.Collection;
-import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-
 /**
  * The entries of a {@link KvMap} inside a transaction, from {@link Tx#map}. The rules and limits of
  * {@link Tx} apply. A read throws {@link DecodingException} if a codec cannot decode what is
@@ -13,45 +8,16 @@ import org.jspecify.annotations.Nullable;
  * @param <K> the type of the keys
  * @param <V> the type of the values
  */
-public final class TxMap<K, V> {
+public final class TxMap<K, V> extends ReadMap<K, V> {
   private final Tx tx;
   private final MapStore<K, V> store;
   private final Expiry expiry;
 
   TxMap(Tx tx, MapStore<K, V> store, Expiry expiry) {
+    super(tx, store);
     this.tx = tx;
     this.store = store;
     this.expiry = expiry;
-  }
-
-  /** Returns the value of a key; null if it has none. */
-  public @Nullable V get(K key) {
-    byte[] name = store.encodeKey(key);
-    return store.decodeValue(name, tx.get(name));
-  }
-
-  /** Returns the value of a key, or {@code otherwise} if it has none. */
-  public V getOrDefault(K key, V otherwise) {
-    V value = get(key);
-    return value == null ? otherwise : value;
-  }
-
-  /** Reads several keys as quickly as one; see {@link KvMap#getAll}. */
-  public Map<K, V> getAll(Collection<? extends K> keys) {
-    return store.getAll(keys, tx::getAllBinary);
-  }
-
-  /** Returns all entries, in the order of their encoded keys; see {@link Tx#scan(Scan)}. */
-  public List<Map.Entry<K, V>> scan() {
-    return store.decode(tx.scan(store.range()));
-  }
-
-  /**
-   * Returns the entries from one key (inclusive) to another (exclusive), in the order of the
-   * <em>encoded</em> keys, where the number 10 precedes 9; see {@link Tx#scan(Scan)}.
-   */
-  public List<Map.Entry<K, V>> scan(K from, K end) {
-    return store.decode(tx.scan(KeyRange.of(store.encodeKey(from), store.encodeKey(end))));
   }
 
   /** Sets a value, with the map's {@linkplain KvMap#withExpiry expiry}. Does not read the key. */
