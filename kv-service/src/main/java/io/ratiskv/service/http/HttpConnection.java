@@ -64,6 +64,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private @Nullable Future<?> deadline;
   private boolean hasPermit;
 
+  /**
+   * Whether other requests may use the permit, because this one waits for memory. A connection that
+   * is not read cannot notice that its client has gone.
+   */
+  private boolean hasLentPermit;
+
   /** The memory for the request's body, if that is large; released with the permit. */
   private UploadMemory.@Nullable Reservation upload;
 
@@ -123,7 +129,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       server.connections.used(channel);
       return begin(head);
     }
-    return part instanceof HttpContent content ? receive(content.content()) : null;
+    return part instanceof HttpContent content ? receive(content) : null;
   }
 
   private @Nullable Answer begin(HttpRequest head) {
@@ -141,7 +147,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (NettyCall.isForData(head)) {
       hasPermit = server.permits.tryAcquire();
       if (!hasPermit) {
-        return Answer.text(503, "not applied: too many requests are in progress; retry later");
+        return tooManyRequests();
       }
       server.connections.pin(channel);
     }
@@ -156,12 +162,17 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     return head.protocolVersion().equals(HttpVersion.HTTP_1_1);
   }
 
+  private static Answer tooManyRequests() {
+    return Answer.text(503, "not applied: too many requests are in progress; retry later");
+  }
+
   private static Answer tooLarge(String bytes) {
     return Answer.text(
         413, "the value has " + bytes + " bytes, the limit is " + Limits.MAX_VALUE_BYTES);
   }
 
-  private @Nullable Answer receive(ByteBuf part) {
+  private @Nullable Answer receive(HttpContent content) {
+    ByteBuf part = content.content();
     if (body.size() + part.readableBytes() > Limits.MAX_VALUE_BYTES) {
       return tooLarge("more");
     }
@@ -171,7 +182,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (body.size() > server.uploads.unreservedBytes && upload == null && request != null) {
       long length = HttpUtil.getContentLength(request, (long) Limits.MAX_VALUE_BYTES);
       upload = server.uploads.reserve(length, this::resume);
-      if (!upload.isGranted()) {
+      if (!upload.isGranted() && !(content instanceof LastHttpContent)) {
+        if (server.uploads.isOverfull()) {
+          return Answer.text(503, "not applied: too many uploads wait for memory; retry later");
+        }
+        hasLentPermit = true;
+        server.permits.release();
         // The timeout of the request limits the wait.
         channel.config().setAutoRead(false);
       }
@@ -185,12 +201,16 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (idle != null) {
       idle.resetReadTimeout();
     }
+    hasLentPermit = hasLentPermit && !server.permits.tryAcquire();
     // Later, because another connection is releasing its memory.
     channel
         .eventLoop()
         .execute(
             () -> {
               if (state == State.READING && !waitsForMemory()) {
+                if (hasLentPermit) {
+                  refuse(tooManyRequests());
+                }
                 channel.config().setAutoRead(true);
               }
             });
@@ -252,8 +272,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private void releasePermit() {
     if (hasPermit) {
       hasPermit = false;
-      server.permits.release();
-
+      if (!hasLentPermit) {
+        server.permits.release();
+      }
+      hasLentPermit = false;
       if (upload != null) {
         upload.release();
         upload = null;

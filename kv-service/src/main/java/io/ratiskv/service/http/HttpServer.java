@@ -65,7 +65,10 @@ public final class HttpServer implements AutoCloseable {
   private static final List<String> PAGES =
       List.of("/", "/cluster", ALIVE, "/metrics", READY, "/status");
 
-  /** Exceeds the limits for data requests and streams together, so a probe can always connect. */
+  /**
+   * Exceeds the limits for data requests, waiting uploads and streams together, so a probe can
+   * always connect.
+   */
   private static final int MAX_CONNECTIONS = 256;
 
   /** The maximum number of data requests in progress, from their headers to their response. */

@@ -18,13 +18,22 @@ final class UploadMemory {
    */
   volatile long unreservedBytes;
 
-  /** Each has a permit of the server, which bounds their number. */
+  private final int maxUploads;
   private final Deque<Reservation> waiting = new ArrayDeque<>();
 
-  /** Allows {@code maxBytes} for the reservations, and as much for the starts of all uploads. */
+  /**
+   * Allows {@code maxBytes} for the reservations, and as much for the starts of {@code maxUploads}
+   * uploads. That many may be read, and that many may wait.
+   */
   UploadMemory(long maxBytes, int maxUploads) {
     unreservedBytes = Math.max(64 << 10, maxBytes / maxUploads);
+    this.maxUploads = maxUploads;
     free = new AtomicLong(maxBytes);
+  }
+
+  /** Returns whether too many uploads wait, so that the last one must be rejected. */
+  boolean isOverfull() {
+    return waiting.size() > maxUploads;
   }
 
   /**

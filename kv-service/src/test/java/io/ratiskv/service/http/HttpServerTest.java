@@ -152,6 +152,31 @@ class HttpServerTest {
   }
 
   @Test
+  void abandonedUploadsThatWaitForMemoryBlockNoOtherRequest() throws IOException {
+    int permits = server.permits.availablePermits();
+    server.uploads.free.set(1);
+    server.uploads.unreservedBytes = 10;
+    String start = "PUT /kv/a" + LARGE_UPLOAD + "x".repeat(100);
+    try (Socket slow = connect()) {
+      write(slow, start);
+      await().until(() -> server.uploads.free.get() < 0);
+      for (int i = 0; i < permits; i++) {
+        try (Socket abandoned = connect()) {
+          write(abandoned, start);
+          assertThat(ask("GET /kv/small HTTP/1.1")).startsWith("HTTP/1.1 200 ");
+        }
+      }
+      try (Socket excess = connect()) {
+        write(excess, start);
+        assertThat(excess.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 503");
+      }
+    }
+    await()
+        .until(
+            () -> server.uploads.free.get() == 1 && server.permits.availablePermits() == permits);
+  }
+
+  @Test
   void aShortChunkedUploadDoesNotWaitForTheMemoryOfTheLargestValue() throws IOException {
     server.uploads.free.set(0);
     server.uploads.unreservedBytes = new UploadMemory((256 << 20) / 16, 64).unreservedBytes;
