@@ -12,6 +12,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.nio.AbstractNioChannel.NioUnsafe;
 import io.ratiskv.redis.Executor.Work;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -51,7 +52,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
       new WriteBufferWaterMark(32 << 10, 64 << 10);
 
   /** The target size of the replies to concurrent reads. */
-  private static final int WINDOW_BYTES = 2 << 20;
+  static final int WINDOW_BYTES = 2 << 20;
 
   private static final int FIRST_WINDOW = 16;
 
@@ -71,6 +72,11 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   private long runningBytes;
   private long heldBytes;
   private int runningReads;
+
+  /** The size of all replies so far, and how much of it {@link #hasReadMore} last saw sent. */
+  private long writtenBytes;
+
+  private long sentBytes;
 
   /** The limit on {@link #runningReads}. */
   private int readWindow = FIRST_WINDOW;
@@ -241,9 +247,27 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
    * limit, so that one such reply alone does not close its connection.
    */
   private long unsentBytes() {
-    ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
-    long bytes = unsent == null ? 0 : unsent.totalPendingWriteBytes();
+    long bytes = Math.max(0, backlogBytes() - server.replyTurns().extraBytes(this));
     return Math.min(bytes, Math.max(UNSENT.high(), server.maxHeldBytes() / 2));
+  }
+
+  /** Returns the full size of the replies that are not completely sent. */
+  long backlogBytes() {
+    ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
+    return unsent == null ? 0 : unsent.totalPendingWriteBytes();
+  }
+
+  /** Returns whether the client has a backlog, and has read some since the previous call. */
+  boolean hasReadMore() {
+    ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
+    if (unsent == null || unsent.isEmpty()) {
+      return false;
+    }
+    // The kernel asks for more only when a third of its buffer is free, which can be megabytes.
+    ((NioUnsafe) channel.unsafe()).forceFlush();
+    long before = sentBytes;
+    sentBytes = writtenBytes - backlogBytes() + unsent.currentProgress();
+    return sentBytes > before;
   }
 
   private boolean mayStart(Call call) {
@@ -318,6 +342,11 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
       hasTurn = false;
       count();
       server.replyTurns().end(this);
+      if (server.replyTurns().extraBytes(this) > 0) {
+        channel
+            .writeAndFlush(Unpooled.EMPTY_BUFFER)
+            .addListener(sent -> server.replyTurns().sent(this));
+      }
     }
   }
 
@@ -346,6 +375,12 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   /** Executes a command, or queues it inside MULTI. Blocks later commands if it is exclusive. */
   CompletableFuture<Reply> run(Call call) {
     Command command = call.command();
+    if (command.writes() && session.meansOtherDatabase()) {
+      server.warn(
+          "The client at {} writes after a failed SELECT. There is only database 0, so it may"
+              + " overwrite that database's keys. Use a key prefix for each database",
+          address());
+    }
     try {
       Reply queued = session.queue(this, call);
       if (queued != null) {
@@ -380,6 +415,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     if (out == null) {
       return;
     }
+    writtenBytes += out.readableBytes();
     channel.config().setWriteBufferWaterMark(server.isShortOfMemory() ? FEW_UNSENT : UNSENT);
     if (out.readableBytes() > SMALL_BYTES) {
       channel.writeAndFlush(out).addListener(sent -> count());
@@ -427,6 +463,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     waitingBytes = 0;
     hold(0);
     server.replyTurns().end(this);
+    server.replyTurns().sent(this);
     context.fireChannelInactive();
   }
 }

@@ -185,7 +185,7 @@ public final class RedisServer implements AutoCloseable {
     return executor;
   }
 
-  private Stream<Connection> handlers() {
+  Stream<Connection> handlers() {
     return connections.stream()
         .map(channel -> channel.pipeline().get(Connection.class))
         .filter(Objects::nonNull);
@@ -234,15 +234,16 @@ public final class RedisServer implements AutoCloseable {
   void closeLargest() {
     handlers()
         .max(Comparator.comparingLong(Connection::heldBytes))
-        .ifPresent(
-            largest -> {
-              warn(
-                  "Closed the connection from {}, which had the largest backlog: pending commands and replies are limited to "
-                      + maxHeldBytes
-                      + " bytes for all clients together",
-                  largest.address());
-              largest.close();
-            });
+        .ifPresent(this::closeForBacklog);
+  }
+
+  void closeForBacklog(Connection connection) {
+    warn(
+        "Closed the connection from {}, which had the largest backlog: pending commands and replies are limited to "
+            + maxHeldBytes
+            + " bytes for all clients together",
+        connection.address());
+    connection.close();
   }
 
   /** Logs a warning at most once a minute, because clients can trigger it at any rate. */

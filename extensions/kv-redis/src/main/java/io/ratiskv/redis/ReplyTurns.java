@@ -1,7 +1,12 @@
 package io.ratiskv.redis;
 
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.ScheduledExecutorService;
@@ -10,10 +15,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets large replies wait, in order, until other clients have read theirs. A waiting connection
- * keeps no reply: it executes its command again in its turn. Confined to the event loop.
+ * keeps no reply: it executes its command again in its turn.
+ *
+ * <p>A client that reads slowly must neither be disconnected nor hold up the others. So one
+ * <em>extra</em> reply may pass it, which does not count against the port's memory limit.
+ *
+ * <p>Confined to the event loop.
  */
 final class ReplyTurns {
-  /** How long the next turn waits for memory, before the client with the most is disconnected. */
+  /** How often the progress of the clients is reviewed while a turn waits. */
+  private static final Duration ROUND = Duration.ofMillis(500);
+
+  /** How long the next turn waits at most, even for clients that keep reading. */
+  private static final Duration MAX_WAIT = Duration.ofMinutes(1);
+
+  /** How long the next turn waits for a client that reads nothing. */
   volatile Duration patience = Duration.ofSeconds(10);
 
   private final RedisServer server;
@@ -25,7 +41,16 @@ final class ReplyTurns {
   /** Whether the first turn has begun. */
   private boolean hasBegun;
 
-  private @Nullable Future<?> deadline;
+  private @Nullable Future<?> nextReview;
+
+  /** How long the first turn has waited. Counted in rounds, so a pause disconnects nobody. */
+  private Duration waited = Duration.ZERO;
+
+  /** The clients that are reading their backlog, with {@link #waited} at their last progress. */
+  private final Map<Connection, Duration> readers = new HashMap<>();
+
+  /** The turn of the extra reply, until that is sent. */
+  private @Nullable Turn extra;
 
   private record Turn(Connection connection, long bytes) {}
 
@@ -52,7 +77,14 @@ final class ReplyTurns {
   private boolean fits(Turn turn) {
     long limit = server.maxHeldBytes();
     long ofOthers = server.heldBytes() - turn.connection.heldBytes();
-    return ofOthers + Math.min(turn.bytes, limit / 2) <= limit - limit / 8;
+    return ofOthers + Math.min(turn.bytes, limit / 2) <= limit - limit / 8
+        && (extra == null || fitsWithExtra(turn));
+  }
+
+  /** With an extra reply, all backlogs take no more than they can with one of the largest size. */
+  private boolean fitsWithExtra(Turn turn) {
+    long backlogs = server.handlers().mapToLong(Connection::backlogBytes).sum();
+    return backlogs + turn.bytes <= server.maxHeldBytes() / 2 * 7;
   }
 
   /** Begins the next turn if its reply fits. Call it whenever memory is released. */
@@ -62,19 +94,68 @@ final class ReplyTurns {
     }
     if (fits(turns.element())) {
       begin();
-    } else if (deadline == null) {
-      deadline = loop.schedule(this::makeRoom, patience.toNanos(), TimeUnit.NANOSECONDS);
+    } else if (nextReview == null) {
+      nextReview = loop.schedule(this::review, ROUND.toNanos(), TimeUnit.NANOSECONDS);
     }
   }
 
+  private void review() {
+    List<Connection> advanced = server.handlers().filter(Connection::hasReadMore).toList();
+    if (hasBegun) {
+      // That has sent the rest of a reply, and ended the wait.
+      return;
+    }
+    nextReview = null;
+    waited = waited.plus(ROUND);
+    // The first round only sees what the sockets' buffers have taken.
+    if (!waited.equals(ROUND)) {
+      advanced.forEach(reader -> readers.put(reader, waited));
+      readers.values().removeIf(last -> waited.minus(last).compareTo(patience) > 0);
+      makeRoom();
+    }
+    check();
+  }
+
   private void makeRoom() {
-    begin();
-    server.closeLargest();
+    if (!readers.isEmpty() && extra == null && fitsWithExtra(turns.element())) {
+      extra = turns.element();
+      begin();
+    } else if (waited.compareTo(patience) >= 0) {
+      if (waited.compareTo(MAX_WAIT) >= 0) {
+        readers.clear();
+      }
+      Optional<Connection> stalled =
+          server
+              .handlers()
+              .filter(
+                  each ->
+                      each.backlogBytes() > Connection.WINDOW_BYTES && !readers.containsKey(each))
+              .max(Comparator.comparingLong(Connection::backlogBytes));
+      if (stalled.isPresent()) {
+        server.closeForBacklog(stalled.get());
+      } else if (readers.isEmpty()) {
+        begin();
+        server.closeLargest();
+      }
+    }
+  }
+
+  /** Returns the size of the extra reply if this connection has it, and otherwise 0. */
+  long extraBytes(Connection connection) {
+    return extra != null && extra.connection.equals(connection) ? extra.bytes : 0;
+  }
+
+  /** Reports that the reply of a connection's turn has been sent, or never will be. */
+  void sent(Connection connection) {
+    if (extraBytes(connection) > 0) {
+      extra = null;
+      check();
+    }
   }
 
   private void begin() {
     hasBegun = true;
-    cancelDeadline();
+    endWait();
     // Later, because another connection may be releasing its memory.
     loop.execute(turns.element().connection::beginTurn);
   }
@@ -83,7 +164,7 @@ final class ReplyTurns {
   void end(Connection connection) {
     if (!turns.isEmpty() && turns.element().connection.equals(connection)) {
       hasBegun = false;
-      cancelDeadline();
+      endWait();
     }
     turns.removeIf(turn -> turn.connection.equals(connection));
     check();
@@ -94,10 +175,12 @@ final class ReplyTurns {
     return turns.size();
   }
 
-  private void cancelDeadline() {
-    if (deadline != null) {
-      deadline.cancel(false);
-      deadline = null;
+  private void endWait() {
+    waited = Duration.ZERO;
+    readers.clear();
+    if (nextReview != null) {
+      nextReview.cancel(false);
+      nextReview = null;
     }
   }
 }

@@ -4,6 +4,7 @@ import io.ratiskv.redis.Command.Positions;
 import io.ratiskv.redis.Executor.Work;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,6 +36,9 @@ final class Session {
   /** Whether the client tried to select a database other than 0, which does not exist. */
   private boolean isOtherDatabase;
 
+  /** Whether the open transaction has queued a SELECT that is going to fail. */
+  private boolean queuedOtherDatabase;
+
   private Map<ByteBuffer, Long> watched = new LinkedHashMap<>();
 
   /** The commands queued since MULTI; null outside a transaction. */
@@ -56,6 +60,7 @@ final class Session {
     CommandError.require(queue == null, "ERR MULTI calls can not be nested");
     queue = new ArrayList<>();
     hasFailed = false;
+    queuedOtherDatabase = false;
     return Reply.OK;
   }
 
@@ -74,6 +79,9 @@ final class Session {
               .formatted(MAX_PARTS, CommandReader.MAX_BYTES));
     }
     if (!hasFailed) {
+      if (command.name().equals("select")) {
+        queuedOtherDatabase = !Arrays.equals(call.word(1), new byte[] {'0'});
+      }
       queue.add(command.own() == null ? call : deferred(connection, call));
       queuedBytes += call.bytes();
     }
@@ -154,6 +162,11 @@ final class Session {
   /** Returns whether the last {@link #select} failed. */
   boolean isOtherDatabase() {
     return isOtherDatabase;
+  }
+
+  /** Returns whether the client means its next command for a database that does not exist. */
+  boolean meansOtherDatabase() {
+    return isOtherDatabase || (isInMulti() && queuedOtherDatabase);
   }
 
   /** Selects the protocol version: RESP3 or RESP2. */

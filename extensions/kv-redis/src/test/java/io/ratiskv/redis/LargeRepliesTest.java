@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
@@ -290,6 +291,31 @@ class LargeRepliesTest extends RedisPort {
           await().until(() -> small.connections() == 1);
         }
       }
+    }
+  }
+
+  @Test
+  void aClientThatReadsSlowlyIsNotDisconnectedAndLetsOthersPass() throws IOException {
+    String mget = largeMget();
+    try (RedisServer small = new RedisServer(client(), ANY_PORT, 16 << 20);
+        Socket slow = send(small, mget + "\r\nPING")) {
+      expect(slow, "*20\r\n");
+      AtomicLong left = new AtomicLong(20L * ("$500000\r\n\r\n".length() + VALUE_BYTES));
+      for (int i = 0; i < 2; i++) {
+        try (Socket next = send(small, mget)) {
+          await()
+              .atMost(Duration.ofSeconds(20))
+              .until(
+                  () -> {
+                    left.addAndGet(-slow.getInputStream().readNBytes(10_000).length);
+                    return next.getInputStream().available() > 0;
+                  });
+          expect(next, "*20\r\n");
+          expectValues(next);
+        }
+      }
+      slow.getInputStream().skipNBytes(left.get());
+      expect(slow, "+PONG\r\n");
     }
   }
 
