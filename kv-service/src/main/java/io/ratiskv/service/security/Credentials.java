@@ -43,11 +43,17 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A new certificate replaces the previous one only if it passes its {@link CertificateCheck}.
  * The problems that the first certificate has are only logged, because they may not matter: a
- * single server never connects to another.
+ * single server never connects to another. A certificate that has expired or lost its CA is not
+ * worth keeping, so it is replaced anyway.
+ *
+ * <p>Each CA file is loaded independently of all other files, because removing a CA revokes access.
  */
 public final class Credentials implements PortTls {
   /** How long a TLS session can be resumed without verifying the certificate again. */
   private static final int SESSION_SECONDS = 1;
+
+  /** A certificate counts as expired this early, so that it is replaced before handshakes fail. */
+  private static final int EXPIRY_MARGIN_SECONDS = 2;
 
   private static final Logger LOG = LoggerFactory.getLogger(Credentials.class);
 
@@ -77,6 +83,13 @@ public final class Credentials implements PortTls {
   private final SslContext listening;
   private final CertificateCheck check;
   private final FileWatch<Loaded> own;
+  private final List<FileWatch<List<X509Certificate>>> authorities = new ArrayList<>();
+
+  /** Whether the certificate's file is also a CA file, as for a shared self-signed certificate. */
+  private final boolean trustsItself;
+
+  /** What {@link #trust} was last given. Confined to the polling thread. */
+  private List<X509Certificate> trusted = List.of();
 
   /**
    * The certificate in use.
@@ -106,11 +119,33 @@ public final class Credentials implements PortTls {
     // Build the context before loading the CAs. Otherwise the port would keep advertising the
     // initial CAs, and a client with a certificate from a newer CA would not present it.
     listening = listening(keys, trust);
-    List<Path> all = new ArrayList<>(caFiles);
-    all.addAll(check.caFiles());
+    List<Path> all = new ArrayList<>(check.caFiles());
     all.add(files.certificate());
     all.add(files.key());
-    own = new FileWatch<>("certificates", all, previous -> read(files, caFiles, previous));
+    own = new FileWatch<>("certificates", all, previous -> read(files, previous));
+    for (Path file : caFiles) {
+      authorities.add(
+          new FileWatch<>("the CAs in " + file, List.of(file), previous -> Pem.certificates(file)));
+    }
+    trustsItself = caFiles.contains(files.certificate());
+    updateTrust();
+  }
+
+  private void updateTrust() throws IOException {
+    List<X509Certificate> current = new ArrayList<>();
+    authorities.forEach(file -> current.addAll(file.content()));
+    if (trustsItself) {
+      // After a rejected renewal, the file no longer has the certificate that the servers present.
+      current.add(own.content().chain().get(0));
+    }
+    if (trust != null && !current.equals(trusted)) {
+      try {
+        trust.updateTrustCredentials(current.toArray(X509Certificate[]::new));
+      } catch (GeneralSecurityException e) {
+        throw new IOException("cannot load the CA certificates: " + e.getMessage(), e);
+      }
+      trusted = current;
+    }
   }
 
   private static AdvancedTlsX509TrustManager trust(boolean peersOnly) throws IOException {
@@ -159,21 +194,9 @@ public final class Credentials implements PortTls {
   }
 
   /** Loads the files for all future handshakes, and returns this endpoint's certificate. */
-  private Loaded read(TlsFiles files, List<Path> caFiles, @Nullable Loaded previous)
-      throws IOException {
+  private Loaded read(TlsFiles files, @Nullable Loaded previous) throws IOException {
     Pem.Identity identity = identity(files);
     Loaded loaded = validate(files.certificate(), identity.chain(), previous);
-    if (trust != null) {
-      List<X509Certificate> trusted = new ArrayList<>();
-      for (Path file : caFiles) {
-        trusted.addAll(Pem.certificates(file));
-      }
-      try {
-        trust.updateTrustCredentials(trusted.toArray(X509Certificate[]::new));
-      } catch (GeneralSecurityException e) {
-        throw new IOException("cannot load the CA certificates: " + e.getMessage(), e);
-      }
-    }
     keys.updateIdentityCredentials(
         identity.chain().toArray(X509Certificate[]::new), identity.key());
     X509Certificate certificate = identity.chain().get(0);
@@ -185,10 +208,7 @@ public final class Credentials implements PortTls {
     return loaded;
   }
 
-  /**
-   * Throws if a chain must not replace the previous one. A change of the CAs alone always passes,
-   * because removing a CA revokes access.
-   */
+  /** Throws if a chain must not replace the previous one. */
   private Loaded validate(Path file, List<X509Certificate> chain, @Nullable Loaded previous)
       throws IOException {
     CertificateCheck.Result result = check.check(chain);
@@ -202,12 +222,28 @@ public final class Credentials implements PortTls {
     if (!result.problems().isEmpty()) {
       String problems =
           "the certificate " + file + " " + String.join(", and ", result.problems().values());
-      if (!isSound && previous != null && !chain.equals(previous.chain())) {
+      if (!isSound && previous != null && isBetter(previous, result.problems().keySet())) {
         throw new IOException(problems);
       }
       LOG.warn("{}: other servers or clients may reject it", problems);
     }
     return new Loaded(chain, result.validUntil(), tolerated, isSound);
+  }
+
+  /** Returns whether the certificate in use is better than one with these problems. */
+  private boolean isBetter(Loaded previous, Set<Problem> problems) throws IOException {
+    Set<Problem> present = check.check(previous.chain()).problems().keySet();
+    if (present.containsAll(problems)) {
+      return false;
+    }
+    if (problems.contains(Problem.DATES)) {
+      return !present.contains(Problem.DATES);
+    }
+    Instant end = previous.chain().get(0).getNotAfter().toInstant();
+    return end.isAfter(Instant.now().plusSeconds(EXPIRY_MARGIN_SECONDS))
+        && !present.contains(Problem.ISSUER_DATES)
+        && (!present.contains(Problem.UNTRUSTED)
+            || previous.tolerated().contains(Problem.UNTRUSTED));
   }
 
   /**
@@ -226,7 +262,13 @@ public final class Credentials implements PortTls {
 
   /** Reloads the files if they have changed. */
   void reload() {
+    authorities.forEach(FileWatch::poll);
     own.poll();
+    try {
+      updateTrust();
+    } catch (IOException e) {
+      LOG.warn("{}; keeping the previous version", e.getMessage());
+    }
   }
 
   /** Returns when this endpoint's certificate, or the first of its issuers, expires. */
@@ -238,7 +280,9 @@ public final class Credentials implements PortTls {
    * Returns whether the last change of the files was rejected, or made the certificate unusable.
    */
   public boolean hasReloadFailed() {
-    return own.hasFailed() || !own.content().isSound();
+    return own.hasFailed()
+        || !own.content().isSound()
+        || authorities.stream().anyMatch(FileWatch::hasFailed);
   }
 
   @Override

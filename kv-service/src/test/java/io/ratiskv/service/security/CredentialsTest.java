@@ -136,6 +136,44 @@ class CredentialsTest {
     assertThat(shown(credentials)).isEqualTo(first);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRemovedCaIsNotTrustedWhileARenewalIsRejected(boolean lacksKey) throws Exception {
+    Path ca = folder.resolve("ca.crt");
+    String own = Files.readString(ca);
+    Files.writeString(ca, own + Files.readString(folder.resolve("other.crt")));
+    Credentials credentials = load();
+    assertThat(credentials.trust().getAcceptedIssuers()).hasSize(2);
+    issue("n1", "ca", 90, "extendedKeyUsage=serverAuth " + NAMES);
+    if (lacksKey) {
+      Files.delete(folder.resolve("n1.key"));
+    }
+    Files.writeString(ca, own);
+    credentials.reload();
+    assertThat(credentials.hasReloadFailed()).isTrue();
+    assertThat(credentials.trust().getAcceptedIssuers()).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"expired", "issuer expired", "CA replaced"})
+  void aCertificateThatNoLongerWorksIsReplacedByFlawedRenewals(String fault) throws Exception {
+    issueThroughIntermediate(fault.equals("issuer expired") ? 0 : 90);
+    if (fault.equals("expired")) {
+      issue("n1", "ca", 0, NAMES);
+    }
+    Credentials credentials = load();
+    if (fault.equals("CA replaced")) {
+      issue("ca", "ca", 365, CA);
+    }
+    for (int renewal = 0; renewal < 2; renewal++) {
+      X509Certificate before = shown(credentials);
+      issue("n1", "ca", 90, "extendedKeyUsage=serverAuth " + NAMES);
+      credentials.reload();
+      assertThat(shown(credentials)).isNotEqualTo(before);
+      assertThat(credentials.hasReloadFailed()).isTrue();
+    }
+  }
+
   /** Of OpenSSL's commands, only "ca" can set the start in all versions. */
   private void signLastRequestFrom(Instant start) throws Exception {
     Files.createFile(folder.resolve("index"));
