@@ -374,7 +374,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     if (startsNow
         && refusal.getCode() == Code.OVERLOADED
         && watches.committer.checkLeader() == null) {
-      // The client holds back its later writes until it knows where the watch starts.
+      // A client of 0.6.0 holds back its later writes until it knows where the watch starts.
       KvState state = watches.committer.raft().state();
       reply.setVersion(state.version()).setEpoch(state.clusterEpoch());
     }
@@ -400,6 +400,11 @@ final class Watch extends RangeCalls.Call<WatchReply> {
 
   private void close(Source opened) {
     boolean isSuspended = !isFinished && sentBytes > (isPaced ? 0 : SUSPENDABLE_BYTES);
-    opened.history.watched().close(opened.cursor, System.nanoTime(), isSuspended);
+    long now = System.nanoTime();
+    if (sentBytes > 0) {
+      // The client has a position, and even a close may stand for a lost HTTP connection.
+      opened.history.watched().linger(opened.cursor, now);
+    }
+    opened.history.watched().close(opened.cursor, now, isSuspended);
   }
 }

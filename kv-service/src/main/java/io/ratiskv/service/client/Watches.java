@@ -22,7 +22,7 @@ public final class Watches extends RangeCalls<Watch> {
   /**
    * The default interval at which an idle watch is sent the server's current version. A watch is
    * closed if its client stops reading the initial state for four intervals, and changes are kept
-   * for a suspended watch for as long.
+   * for an ended watch for as long.
    */
   public static final Duration PROGRESS = Duration.ofSeconds(15);
 

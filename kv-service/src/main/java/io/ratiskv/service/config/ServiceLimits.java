@@ -45,12 +45,13 @@ public record ServiceLimits(
    * <p>A client has up to {@link io.ratiskv.protocol.Limits#SESSION_WINDOW} write batches in
    * flight, and as many reads. With 32 entries in flight, a write waits for only a small part of
    * the round trip to distant followers. A hundred slow scans hold 50 MiB of unread responses.
+   *
+   * <p>The memory for watches is not divided, because only the leader uses it.
    */
   public static ServiceLimits forEachOf(int servers) {
     long heap = Runtime.getRuntime().maxMemory() / servers;
     long pendingBytes = Math.min(PENDING_BYTES, heap / 16);
-    return new ServiceLimits(
-        16_384, pendingBytes, 64, 32, 100, 20_000, dataBytesOf(heap), true, watchBytesOf(heap));
+    return new ServiceLimits(16_384, pendingBytes, 64, 32, 100, 20_000, dataBytesOf(heap), true);
   }
 
   private static long dataBytesOf(long heap) {

@@ -17,6 +17,7 @@ import io.ratiskv.protocol.v1.WatchRequest;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Principal;
@@ -388,7 +389,7 @@ class WatchTest {
   }
 
   @Test
-  void aPacedWatchSendsOnlyWhileItHasCreditAndKeepsNothingOnceItIsClosed() throws Exception {
+  void aPacedWatchSendsOnlyWhileItHasCreditAndCanResumeOnceItIsClosed() throws Exception {
     keepChangesIndefinitely();
     FakeCall<WatchReply> call = new FakeCall<>();
     WatchRequests requests = beginPaced(call, 1_000);
@@ -403,7 +404,29 @@ class WatchTest {
     requests.onCompleted();
     awaitDispatch();
     assertThat(call.completed()).isTrue();
-    assertThat(raft.state().history().watched().isActive()).isFalse();
+    assertResumesWithTheFlood();
+  }
+
+  private void assertResumesWithTheFlood() throws InterruptedException {
+    FakeCall<WatchReply> resumed = call(changesAfter(3));
+    raft.nextLeadershipCheck().accept(0);
+    await().until(() -> events(resumed).size() == 6);
+  }
+
+  @Test
+  void anUnpacedWatchThatEndsBeforeItsFirstChangeResumesBeyondTheHistory() throws Exception {
+    keepChangesIndefinitely();
+    begin(changesAfter(3)).cancel();
+    awaitDispatch();
+    flood("b/");
+
+    assertResumesWithTheFlood();
+  }
+
+  @Test
+  void aServerThatSharesItsHeapHasAsMuchMemoryForWatchesAsAnyOther() {
+    assertThat(ServiceLimits.forEachOf(4).watchBytes())
+        .isEqualTo(ServiceLimits.DEFAULT.watchBytes());
   }
 
   @Test

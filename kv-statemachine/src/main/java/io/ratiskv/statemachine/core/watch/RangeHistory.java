@@ -75,6 +75,9 @@ final class RangeHistory {
   /** When that last happened. */
   long suspendedNanos;
 
+  /** Whether the range is suspended only for a watch that has yet to start. */
+  boolean isExpected;
+
   private final Usage usage;
 
   /** The item with index i is at i − {@link #offset}. Those before {@link #first} are null. */
@@ -187,10 +190,12 @@ final class RangeHistory {
   /**
    * Discards the operations that all cursors have taken, except those that a client may request
    * again.
+   *
+   * @param absentLag how far a watch without a cursor may be behind; 0 if there is none
    */
-  void trim(long maxLag) {
+  void trim(long absentLag) {
     long slowest = slowest();
-    long kept = IN_FLIGHT_BYTES + (isSuspended ? maxLag : lag(slowest));
+    long kept = IN_FLIGHT_BYTES + Math.max(absentLag, lag(slowest));
     discardBefore(Math.min(slowest, search(item -> lagEnd - item.lagOffset <= kept)));
   }
 

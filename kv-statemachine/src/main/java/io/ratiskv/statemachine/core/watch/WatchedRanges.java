@@ -7,6 +7,7 @@ import io.ratiskv.statemachine.core.watch.RangeHistory.Shared;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +22,9 @@ import java.util.function.Predicate;
  * slowest of the range that holds the most when the heap limit is reached, or if {@code OldBases}
  * revokes a value that it needs.
  *
- * <p>A closed watch keeps nothing. One whose stream ends otherwise is <em>suspended</em>: its range
- * keeps the changes for a while, as long as no open watch needs the memory.
+ * <p>A watch whose stream breaks is <em>suspended</em>: its range keeps the changes for a while, as
+ * long as no open watch needs the memory. The range of a closed watch <em>lingers</em> in the same
+ * way, but within a smaller limit and with a lower priority, because few such watches resume.
  *
  * <p>One thread calls all methods but {@link #mayOpen} and {@link #open}. Times are nanoseconds of
  * its monotonic clock.
@@ -47,11 +49,16 @@ public final class WatchedRanges {
 
   private static final long SMALL_RANGE_BYTES = 64 << 10;
 
+  private static final int MAX_LINGERING = 4096;
+
   /** The changes of the history that one {@link #dispatch} searches for new cursors. */
   private static final long MAX_SEARCHED_CHANGES = 2 << 20;
 
   /** A search of this many changes, all of a default history, never has to wait. */
   private static final int SHORT_SEARCH_CHANGES = 8192;
+
+  private static final Comparator<RangeHistory> LARGEST_FIRST =
+      Comparator.comparingLong(RangeHistory::bytes).reversed();
 
   private final ChangeHistory history;
   private final ChangeInbox inbox;
@@ -59,6 +66,9 @@ public final class WatchedRanges {
   private final RangeIndex<RangeHistory> index = new RangeIndex<>();
   private final RangeHistory.Usage usage = new RangeHistory.Usage();
   private final List<OldBase> bases = new ArrayList<>();
+
+  /** The lingering ranges with the time of their last close, oldest first. */
+  private final Map<RangeHistory, Long> lingering = new LinkedHashMap<>();
 
   /** The cursors whose listeners are due. */
   private Set<WatchCursor> woken = new LinkedHashSet<>();
@@ -153,9 +163,43 @@ public final class WatchedRanges {
       if (range.lag(range.slowest()) > maxLag()) {
         lose(range, cursor -> range.lag(cursor.next) > maxLag());
       }
-      range.trim(maxLag());
+      trim(range);
       woken.addAll(range.cursors);
     }
+    if (changed.stream().anyMatch(lingering::containsKey)) {
+      shrinkLingeringTo(Math.max(RELAXED_BYTES, Math.min(MAX_LAG_BYTES, maxBytes / 3)));
+    }
+  }
+
+  private void trim(RangeHistory range) {
+    range.trim(range.isSuspended || lingering.containsKey(range) ? maxLag() : 0);
+  }
+
+  /** Cuts the largest lingering ranges to their latest changes, or gives them up. */
+  private void shrinkLingeringTo(long maxBytes) {
+    if (usage.bytes <= maxBytes) {
+      return;
+    }
+    long bytes = lingering.keySet().stream().mapToLong(RangeHistory::bytes).sum();
+    if (bytes <= maxBytes) {
+      return;
+    }
+    long target = maxBytes - maxBytes / 16;
+    PriorityQueue<RangeHistory> largest = new PriorityQueue<>(LARGEST_FIRST);
+    largest.addAll(lingering.keySet());
+    while (bytes > target) {
+      RangeHistory range = largest.remove();
+      bytes -= range.bytes();
+      range.trim(range.isSuspended ? maxLag() : 0);
+      if (bytes + range.bytes() > target) {
+        stopLingering(range);
+      }
+    }
+  }
+
+  private void stopLingering(RangeHistory range) {
+    lingering.remove(range);
+    removeIfUnused(range);
   }
 
   private long maxLag() {
@@ -199,26 +243,27 @@ public final class WatchedRanges {
   }
 
   /**
-   * Enforces the heap limit: discards sent changes first, then what is kept for suspended watches,
-   * and then the largest backlogs. An operation that is half sorted stays whole, because no cursor
-   * has passed any of it, and a range without cursors is removed altogether.
+   * Enforces the heap limit: discards sent changes first, then lingering and suspended ranges, and
+   * then the largest backlogs. An operation that is half sorted stays whole, because no cursor has
+   * passed any of it, and a range without cursors is removed altogether.
    */
   private void shrinkTo(long maxBytes) {
     if (usage.bytes <= maxBytes) {
       return;
     }
-    ranges.values().forEach(range -> range.trim(maxLag()));
+    ranges.values().forEach(this::trim);
     // Leave a margin, so that the next change does not repeat this work.
     long target = maxBytes - maxBytes / 16;
-    Comparator<RangeHistory> bySize = Comparator.comparingLong(RangeHistory::bytes).reversed();
     PriorityQueue<RangeHistory> spare =
         new PriorityQueue<>(
-            Comparator.comparing((RangeHistory range) -> range.isSuspended).thenComparing(bySize));
+            Comparator.comparing((RangeHistory range) -> range.isSuspended)
+                .thenComparing(lingering::containsKey)
+                .thenComparing(LARGEST_FIRST));
     spare.addAll(ranges.values());
     while (usage.bytes > target && !spare.isEmpty()) {
       discardSent(spare.remove());
     }
-    PriorityQueue<RangeHistory> largest = new PriorityQueue<>(bySize);
+    PriorityQueue<RangeHistory> largest = new PriorityQueue<>(LARGEST_FIRST);
     largest.addAll(ranges.values());
     while (usage.bytes > target && !largest.isEmpty()) {
       RangeHistory range = largest.remove();
@@ -234,7 +279,7 @@ public final class WatchedRanges {
   private void discardSent(RangeHistory range) {
     range.isSuspended = false;
     range.discardBefore(range.slowest());
-    removeIfUnused(range);
+    stopLingering(range);
   }
 
   /** Discards the changes that can no longer be read, so that no watch retries them in vain. */
@@ -265,7 +310,10 @@ public final class WatchedRanges {
   }
 
   private void removeIfUnused(RangeHistory range) {
-    if (range.cursors.isEmpty() && !range.isSuspended && ranges.remove(range.key, range)) {
+    if (range.cursors.isEmpty()
+        && !range.isSuspended
+        && !lingering.containsKey(range)
+        && ranges.remove(range.key, range)) {
       range.discardBefore(range.end());
       index.remove(range.key.range(), range);
     }
@@ -285,6 +333,35 @@ public final class WatchedRanges {
   }
 
   /**
+   * Lets the range of a cursor that is about to be closed linger, until {@link #expire} passes
+   * {@code now}.
+   */
+  public void linger(WatchCursor cursor, long now) {
+    RangeHistory range = cursor.range;
+    if (range != null) {
+      lingering.remove(range);
+      lingering.put(range, now);
+      if (lingering.size() > MAX_LINGERING) {
+        stopLingering(lingering.keySet().iterator().next());
+      }
+    }
+  }
+
+  /**
+   * Closes a placed cursor that stands in for a watch that has yet to start. Its range is
+   * suspended, but only until one of its watches is closed.
+   */
+  public void expect(WatchCursor cursor, long now) {
+    RangeHistory range = cursor.range;
+    if (range != null) {
+      boolean isOnlyReason = range.isExpected || !range.isSuspended;
+      linger(cursor, now);
+      close(cursor, now, true);
+      range.isExpected = isOnlyReason;
+    }
+  }
+
+  /**
    * Closes a placed cursor. Its listener does not run again.
    *
    * @param isSuspended whether the range keeps its changes for the client's return, until {@link
@@ -294,6 +371,11 @@ public final class WatchedRanges {
     cursor.listener = () -> {};
     RangeHistory range = cursor.range;
     if (range != null) {
+      if (range.isExpected && range.isSuspended) {
+        range.isSuspended = false;
+        suspended--;
+      }
+      range.isExpected = false;
       if (isSuspended && (suspended < MAX_SUSPENDED || range.bytes() > SMALL_RANGE_BYTES)) {
         suspended += range.isSuspended ? 0 : 1;
         range.isSuspended = true;
@@ -304,20 +386,21 @@ public final class WatchedRanges {
   }
 
   /**
-   * Frees what the open watches no longer need, and what was kept for suspended watches since
-   * before a time. It must be called every second or two.
+   * Frees what the open watches no longer need, and what was kept for ended watches since before a
+   * time. It must be called every second or two.
    */
   public void expire(long before) {
     long sentBefore = usage.bytes > RELAXED_BYTES ? dispatchedNanos - BRIEF_NANOS : before;
     suspended = 0;
+    lingering.values().removeIf(closedNanos -> closedNanos - before < 0);
     for (RangeHistory range : List.copyOf(ranges.values())) {
       range.isSuspended &= range.suspendedNanos - before >= 0;
-      range.trim(maxLag());
+      trim(range);
       if (range.isSuspended) {
         suspended++;
       } else if (range.slowest() == range.end()) {
         // With a backlog, even old changes may have been sent only just now.
-        range.trimOlderThan(sentBefore);
+        range.trimOlderThan(lingering.containsKey(range) ? before : sentBefore);
       }
       removeIfUnused(range);
     }

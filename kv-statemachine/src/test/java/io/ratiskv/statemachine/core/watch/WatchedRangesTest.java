@@ -149,7 +149,7 @@ class WatchedRangesTest {
   }
 
   @Test
-  void aClosedWatchKeepsNothing() {
+  void aClosedCursorThatDoesNotLingerKeepsNothing() {
     WatchCursor cursor = open("a");
     client.send(put("a", LARGE));
     watched.dispatch(0, () -> NO_LIMIT);
@@ -159,6 +159,74 @@ class WatchedRangesTest {
     watched.dispatch(0, () -> NO_LIMIT);
 
     assertThat(watched.bytes()).isZero();
+  }
+
+  /** Opens a watch, and closes it at time 100. */
+  private void linger(String prefix) {
+    WatchCursor cursor = open(prefix);
+    watched.dispatch(100, () -> NO_LIMIT);
+    watched.linger(cursor, 100);
+    watched.close(cursor, 100, false);
+  }
+
+  private void writeMebibytes(String prefix, int count, long limit) {
+    for (int i = 0; i < count; i++) {
+      client.send(put(prefix + replica.state().version(), LARGE));
+      watched.dispatch(100, () -> limit);
+    }
+  }
+
+  @Test
+  void theRangesOfClosedWatchesLingerWithinAThirdOfTheLimitAndForALimitedTime() {
+    linger("a");
+    linger("b");
+    writeMebibytes("a", 12, 48 << 20);
+    watched.expire(100);
+    assertThat(watched.bytes()).isGreaterThan(12 << 20);
+
+    writeMebibytes("b", 12, 48 << 20);
+    assertThat(watched.bytes()).isBetween(1L << 20, 16L << 20);
+
+    watched.expire(101);
+    assertThat(watched.bytes()).isZero();
+    assertThat(watched.isActive()).isFalse();
+  }
+
+  @Test
+  void aLingeringRangeGivesWayToALargerSuspendedOne() {
+    suspend("a");
+    linger("b");
+    writeMebibytes("b", 2, 8 << 20);
+    writeMebibytes("a", 6, 8 << 20);
+
+    WatchCursor resumed = watched.open(prefix("a"), true, 0, NO_LIMIT, () -> {});
+    watched.dispatch(100, () -> 8 << 20);
+
+    assertThat(drain(resumed)).isEqualTo(7);
+  }
+
+  @Test
+  void onlyTheMostRecentlyClosedRangesLinger() {
+    IntStream.rangeClosed(0, 4096).forEach(i -> linger(i + "/"));
+
+    writeMebibytes("0/", 1, NO_LIMIT);
+    assertThat(watched.bytes()).isZero();
+    writeMebibytes("4096/", 1, NO_LIMIT);
+    assertThat(watched.bytes()).isPositive();
+  }
+
+  @Test
+  void theRangeOfAnExpectedWatchMayUseTheWholeLimitUntilThatWatchIsClosed() {
+    WatchCursor standIn = open("a");
+    watched.dispatch(100, () -> NO_LIMIT);
+    watched.expect(standIn, 100);
+    writeMebibytes("a", 20, 48 << 20);
+    assertThat(watched.bytes()).isGreaterThan(20 << 20);
+
+    linger("a");
+    writeMebibytes("a", 1, 48 << 20);
+
+    assertThat(watched.bytes()).isLessThan(16 << 20);
   }
 
   /** Suspends a watch at time 100, with one large change in flight. */
