@@ -302,7 +302,11 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       if (refusal == null) {
         refusal = access.checkSessionOwner(read.getSession());
       }
-      enqueue(request(read, false, refusal), refusal);
+      if (read.getSkipsQuorumCheck()) {
+        serveLocally(request(read, false, refusal), refusal);
+      } else {
+        enqueue(request(read, false, refusal), refusal);
+      }
     }
 
     private void readStale(Read read) {
@@ -310,7 +314,11 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
           read.getSession() == 0 && read.getAfterSequence() == 0
               ? admit(read)
               : Refusals.of(Code.MALFORMED, "a stale read cannot wait for a session's writes");
-      ClientRead request = request(read, true, refusal);
+      serveLocally(request(read, true, refusal), refusal);
+    }
+
+    /** Serves a read from the applied state, or rejects it if {@code refusal} is not null. */
+    private void serveLocally(ClientRead request, Refusal.@Nullable Builder refusal) {
       if (refusal == null) {
         // As in enqueue, a thread that is still responding holds locks.
         refusal =
@@ -350,6 +358,10 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
             "number of keys in a read",
             keys,
             Limits.MAX_BATCH_OPERATIONS);
+      }
+      int versions = read.getKnownVersionsCount();
+      if (versions != 0 && versions != keys) {
+        throw new MalformedException(Code.MALFORMED, "number of known versions", versions, keys);
       }
       for (ByteString key : read.getKeysList()) {
         OperationDecoder.checkKey(key.size());

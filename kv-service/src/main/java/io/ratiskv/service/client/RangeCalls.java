@@ -104,7 +104,10 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
   final void begin(C call, Authorizer access) {
     Refusal.Builder refusal = refusal(call.range, access);
     if (refusal == null) {
-      refusal = call.range.getStale() ? committer.offerStale(call) : committer.offerAndSubmit(call);
+      boolean isLocal =
+          call.range.getStale()
+              || (call.range.getSkipsQuorumCheck() && committer.checkLeader() == null);
+      refusal = isLocal ? committer.offerStale(call) : committer.offerAndSubmit(call);
     }
     if (refusal != null) {
       call.refused(refusal);

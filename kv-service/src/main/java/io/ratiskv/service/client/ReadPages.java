@@ -18,6 +18,7 @@ import io.ratiskv.statemachine.core.map.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -113,7 +114,7 @@ final class ReadPages {
       for (; end < values.length && bytes < Limits.READ_PAGE_BYTES; end++) {
         takeUpTo(end + 1);
         Value value = values[end];
-        bytes += value == null ? 0 : value.length();
+        bytes += value == null || isKnown(end, value) ? 0 : value.length();
       }
       if (bytes >= Limits.READ_PAGE_BYTES && stream.deferUntilTurn(this, this::resume)) {
         return true;
@@ -156,6 +157,11 @@ final class ReadPages {
     return ServerMessage.newBuilder().setRead(page).build();
   }
 
+  private boolean isKnown(int position, Value value) {
+    return position < request.read().getKnownVersionsCount()
+        && request.read().getKnownVersions(position) == value.version();
+  }
+
   private ReadResult result(int position) {
     Value value = values[position];
     if (value == null) {
@@ -164,7 +170,7 @@ final class ReadPages {
     ReadResult.Builder result =
         ReadResult.newBuilder()
             .setFound(true)
-            .setValue(value.toByteString())
+            .setValue(isKnown(position, value) ? ByteString.EMPTY : value.toByteString())
             .setVersion(value.version());
     if (request.isStale()) {
       stream.metrics.scanned(1);

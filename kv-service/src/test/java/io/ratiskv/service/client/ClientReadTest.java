@@ -86,6 +86,21 @@ class ClientReadTest {
   }
 
   @Test
+  void aValueIsOmittedOnlyIfTheClientKnowsItsVersion() {
+    ByteString key = ByteString.copyFromUtf8("a");
+    write(operation(Operation.Kind.PUT, "a").setValue(key));
+    Read.Builder read = Read.newBuilder().addAllKeys(List.of(key, key, key));
+    FakeClient client = new FakeClient();
+
+    client.read(read.addAllKnownVersions(List.of(0L, 1L, 2L)).build()).serve(state);
+
+    assertThat(client.sent().get(0).getRead().getResultsList())
+        .allMatch(result -> result.getFound() && result.getVersion() == 1)
+        .map(ReadResult::getValue)
+        .containsExactly(key, ByteString.EMPTY, key);
+  }
+
+  @Test
   void aStaleReadReportsNoExpiryAndCountsAsAScan() {
     write(
         operation(Operation.Kind.PUT, "short"),

@@ -57,6 +57,22 @@ class ConnectHandlerTest {
     assertThat(raft.submitter()).isSameAs(Thread.currentThread());
   }
 
+  @Test
+  void onlyALeaderServesAReadThatSkipsTheQuorumCheck() throws Exception {
+    applyEntry(FeatureLevel.NEWEST);
+    StreamObserver<ClientMessage> handler = greeted();
+    ClientMessage.Builder later = read().toBuilder();
+    later.getReadBuilder().setSkipsQuorumCheck(true);
+
+    handler.onNext(later.build());
+    await().until(() -> call.sent().size() == 2);
+    raft.loseLeadership();
+    handler.onNext(later.build());
+
+    assertThat(call.sent().get(1).getRead().getResultsCount()).isEqualTo(1);
+    assertThat(call.sent().get(2).getRefusal().getCode()).isEqualTo(Code.NOT_LEADER);
+  }
+
   /** The responding thread holds the stream's lock, which a holder of Raft's lock may need. */
   @Test
   void aWriteThatArrivesDuringAResponseIsSubmittedByAnotherThread() throws Exception {

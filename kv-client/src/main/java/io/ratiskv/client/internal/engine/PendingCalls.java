@@ -27,6 +27,7 @@ final class PendingCalls {
   private final Resolves resolves;
   private final Writes writes;
   private final Reads reads;
+  private final Reads unconfirmed;
   private final StaleGets stale;
 
   /** In call order. Settled calls are removed by the next tick, or earlier from the head. */
@@ -44,6 +45,7 @@ final class PendingCalls {
     resolves = new Resolves(completions, tuning);
     writes = new Writes(completions, resolves, tuning);
     reads = new Reads(completions, writes, tuning);
+    unconfirmed = Reads.unconfirmed(completions, tuning);
   }
 
   void add(PendingCall<?> call) {
@@ -58,7 +60,7 @@ final class PendingCalls {
     } else if (call instanceof PendingRead read && read.isStale()) {
       stale.add(read);
     } else if (call instanceof PendingRead read) {
-      reads.add(read);
+      (read.skipsQuorumCheck() ? unconfirmed : reads).add(read);
     } else if (call instanceof PendingResolve resolve) {
       resolves.add(resolve);
     }
@@ -107,6 +109,7 @@ final class PendingCalls {
   /** Returns when the next backoff or pacing delay ends, or {@code moment} if that is earlier. */
   long backoffEndOr(long moment, long now) {
     long paced = reads.queue.dueOr(writes.queue.dueOr(moment, now), now);
+    paced = unconfirmed.backoff.endOr(unconfirmed.queue.dueOr(paced, now));
     return resolves.backoffEndOr(reads.backoff.endOr(writes.backoff.endOr(paced)));
   }
 
@@ -120,12 +123,14 @@ final class PendingCalls {
     resolves.connected(to);
     writes.connected(to);
     reads.connected();
+    unconfirmed.connected();
   }
 
   void pump(Connection to, long now) {
     resolves.pump(to, writes, now);
     writes.pump(to, now);
     reads.pump(to, now);
+    unconfirmed.pump(to, now);
   }
 
   /**
@@ -151,6 +156,7 @@ final class PendingCalls {
     if (completions.unsettled() < before) {
       writes.queue.removeSettled();
       reads.queue.removeSettled();
+      unconfirmed.queue.removeSettled();
       stale.removeSettled();
       resolves.removeSettled(on);
     }
@@ -173,7 +179,10 @@ final class PendingCalls {
             BatchResponse.FENCED,
             from);
       }
-      case READ -> reads.onResponse(message.getRead(), from);
+      case READ -> {
+        reads.onResponse(message.getRead(), from);
+        unconfirmed.onResponse(message.getRead(), from);
+      }
       case CLOSED -> sessionClosed = true;
       case REFUSAL -> onRefusal(message.getRefusal(), from, now);
       case WELCOME, PROGRESS, KIND_NOT_SET -> {
@@ -206,7 +215,10 @@ final class PendingCalls {
           writes.onRefusal(batch, refusal, by, now);
         }
       }
-      case READ -> reads.onRefusal(refusal, by, now);
+      case READ -> {
+        reads.onRefusal(refusal, by, now);
+        unconfirmed.onRefusal(refusal, by, now);
+      }
       case CLOSING -> sessionClosed = true;
       case SUBJECT_NOT_SET -> {
         // The refusal concerns the whole stream, not a request.

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.protocol.v1.ReadResult;
 import io.ratiskv.protocol.v1.ScanRequest;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -17,6 +18,9 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
 
   /** Builds the scan that can replace a stale get; null if the read is linearizable. */
   private final @Nullable Function<ByteString, ScanRequest> scanOf;
+
+  private List<Long> knownVersions = List.of();
+  private boolean skipsQuorumCheck;
 
   /** Set before the call is settled with results. */
   private long storeVersion;
@@ -43,6 +47,31 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
       size += key.size();
     }
     this.bytes = size;
+  }
+
+  /**
+   * Sets the options of a transaction's read, before it is submitted. Older servers ignore both.
+   *
+   * @param versions empty, or per key the version whose value the caller already has
+   * @param skipsCheck whether the leader may respond from its applied state. The caller must then
+   *     check {@link #epoch} and {@link #storeVersion}
+   */
+  public void inTransaction(List<Long> versions, boolean skipsCheck) {
+    knownVersions = versions;
+    skipsQuorumCheck = skipsCheck;
+  }
+
+  boolean knowsVersions() {
+    return !knownVersions.isEmpty();
+  }
+
+  /** Returns one version per key; 0 if the caller has no value. */
+  List<Long> knownVersions() {
+    return knowsVersions() ? knownVersions : Collections.nCopies(keys.size(), 0L);
+  }
+
+  boolean skipsQuorumCheck() {
+    return skipsQuorumCheck;
   }
 
   /** Returns why the values of a settled read were dropped; null if they were not. */

@@ -21,10 +21,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the linearizable reads, or the stale gets. A read is batched with other queued reads, and a
- * linearizable one waits until the writes called before it have been sent. A read without a
- * response is retried under a new ID, which is safe because it has no side effects. Guarded by the
- * engine's lock.
+ * Sends the linearizable reads, those that skip the quorum check, or the stale gets. A read is
+ * batched with other queued reads, and a linearizable one waits until the writes called before it
+ * have been sent. A read without a response is retried under a new ID, which is safe because it has
+ * no side effects. Guarded by the engine's lock.
  */
 final class Reads {
   /**
@@ -72,7 +72,7 @@ final class Reads {
 
   private final Completions completions;
 
-  /** The writes that the reads must see; null if the reads are stale. */
+  /** The writes that the reads must see; null unless they are linearizable. */
   private final @Nullable Writes writes;
 
   private long lastId;
@@ -81,6 +81,13 @@ final class Reads {
     this.completions = completions;
     this.writes = writes;
     this.backoff = new Backoff(tuning);
+  }
+
+  /** Creates the reads that skip the quorum check. Their IDs differ from the linearizable ones'. */
+  static Reads unconfirmed(Completions completions, Tuning tuning) {
+    Reads reads = new Reads(completions, null, tuning);
+    reads.lastId = 1L << 62;
+    return reads;
   }
 
   void add(PendingRead read) {
@@ -152,8 +159,12 @@ final class Reads {
             .setSession(request.session)
             .setAfterSequence(afterSequence);
     reads.forEach(call -> read.addAllKeys(call.keys()));
+    if (reads.stream().anyMatch(PendingRead::knowsVersions)) {
+      reads.forEach(call -> read.addAllKnownVersions(call.knownVersions()));
+    }
+    read.setSkipsQuorumCheck(reads.get(0).skipsQuorumCheck());
     ClientMessage.Builder message = ClientMessage.newBuilder();
-    return (writes == null ? message.setStaleRead(read) : message.setRead(read)).build();
+    return (reads.get(0).isStale() ? message.setStaleRead(read) : message.setRead(read)).build();
   }
 
   private void end(Request request, Connection by) {
