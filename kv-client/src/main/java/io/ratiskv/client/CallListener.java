@@ -48,4 +48,10 @@ public interface CallListener {
    * @param nanos the duration of the call in nanoseconds
    */
   void ended(Kind kind, End end, long nanos);
+
+  /**
+   * Called when an attempt of {@link KvClient#transact}, or of an update of a {@link KvMap}, is
+   * discarded because what it read has changed. Does nothing by default.
+   */
+  default void conflicted() {}
 }

@@ -28,6 +28,12 @@ final class CallReport {
         Kind.TRANSACTION, null, tracer == null ? null : kind -> tracer.startTransact());
   }
 
+  static void conflict(@Nullable CallListener listener) {
+    if (listener != null) {
+      safely("CallListener", listener::conflicted);
+    }
+  }
+
   void end(End end, long startNanos) {
     CallTracer.Span started = span;
     if (started != null) {

@@ -25,6 +25,8 @@ import io.ratiskv.protocol.v1.Transaction;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
@@ -41,9 +43,21 @@ final class Calls {
   /** The results of a read, and the epoch and store version at which they were current. */
   record Versioned(List<GetResult> results, long epoch, long version) {}
 
-  /** What all views of one client share. */
+  /**
+   * What all views of one client share.
+   *
+   * @param running the innermost transaction of each thread that is inside a function
+   */
   record Shared(
-      Engine engine, Turns turns, @Nullable CallListener listener, @Nullable CallTracer tracer) {}
+      Engine engine,
+      Turns turns,
+      Map<Thread, TxRunner> running,
+      @Nullable CallListener listener,
+      @Nullable CallTracer tracer) {
+    Shared(Engine engine, @Nullable CallListener listener, @Nullable CallTracer tracer) {
+      this(engine, new Turns(engine::runAt), new ConcurrentHashMap<>(), listener, tracer);
+    }
+  }
 
   /** Builds the result of a write from the reply to its batch. */
   @FunctionalInterface
@@ -86,6 +100,14 @@ final class Calls {
 
   Turns turns() {
     return shared.turns();
+  }
+
+  Map<Thread, TxRunner> running() {
+    return shared.running();
+  }
+
+  void reportConflict() {
+    CallReport.conflict(shared.listener());
   }
 
   CallReport startTransactReport() {
@@ -134,7 +156,18 @@ final class Calls {
     }
     keys.forEach(key -> OperationFactory.checkKey(key, "key"));
     List<ByteString> copies = keys.stream().map(ByteString::copyFrom).toList();
-    PendingRead call = new PendingRead(copies, timeoutNanos, direct);
+    return read(kind, new PendingRead(copies, timeoutNanos, direct), result);
+  }
+
+  /** Starts a read with the options of {@link PendingRead#inTransaction}. */
+  KvFuture<Versioned> readInTransaction(
+      List<ByteString> keys, List<Long> knownVersions, boolean skipsQuorumCheck) {
+    PendingRead call = new PendingRead(keys, timeoutNanos, direct);
+    call.inTransaction(knownVersions, skipsQuorumCheck);
+    return read(keys.size() == 1 ? Kind.GET : Kind.GET_ALL, call, Function.identity());
+  }
+
+  private <R> KvFuture<R> read(Kind kind, PendingRead call, Function<Versioned, R> result) {
     if (call.bytes() > Limits.MAX_BATCH_BYTES) {
       throw new LimitExceededException(LimitMessages.REQUEST, call.bytes(), Limits.MAX_BATCH_BYTES);
     }
@@ -239,9 +272,9 @@ final class Calls {
    * Commits a transaction whose conditions name versions of an epoch, and waits for the result.
    *
    * @param onQueued runs once all later calls of this client are ordered after the transaction
-   * @return its version; 0 if a condition failed or the cluster has another epoch
+   * @return null if it was applied
    */
-  long commitInEpoch(Kind kind, Transaction parts, long epoch, Runnable onQueued) {
+  @Nullable TxConflict commitInEpoch(Kind kind, Transaction parts, long epoch, Runnable onQueued) {
     PendingWrite call = pendingWrite(operation(parts));
     if (parts.getWhenCount() > 0) {
       call.requireEpoch(epoch);
@@ -250,10 +283,13 @@ final class Calls {
       KvFuture<BatchResponse> future = submit(kind, call, Function.identity());
       onQueued.run();
       BatchResponse response = future.await();
-      return response.isApplied(call.position()) ? response.version(call.position()) : 0;
+      if (response.isApplied(call.position())) {
+        return null;
+      }
+      return TxConflict.of(parts.getWhen(response.transaction(call.position()).getFailed()));
     } catch (WrongClusterException e) {
       if (PendingWrite.OTHER_EPOCH.equals(call.failure())) {
-        return 0;
+        return TxConflict.ofCluster();
       }
       throw e;
     }
@@ -309,6 +345,10 @@ final class Calls {
     PendingWrite call = new PendingWrite(operation, timeoutNanos, direct);
     if (call.bytes() > Limits.MAX_BATCH_BYTES) {
       throw new LimitExceededException(LimitMessages.REQUEST, call.bytes(), Limits.MAX_BATCH_BYTES);
+    }
+    TxRunner transaction = running().get(Thread.currentThread());
+    if (transaction != null) {
+      transaction.beforePlainWrite(operation);
     }
     return call;
   }

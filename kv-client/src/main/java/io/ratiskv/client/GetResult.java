@@ -47,6 +47,10 @@ public final class GetResult {
     return bytes().toByteArray();
   }
 
+  boolean isDropped() {
+    return dropped != null;
+  }
+
   ByteString bytes() {
     if (dropped != null) {
       throw KvException.of("getAll", dropped, null);

@@ -210,7 +210,7 @@ public final class KvClientBuilder {
             callbacks,
             tuning);
     Engine engine = new Engine(settings, transport.get());
-    Calls.Shared shared = new Calls.Shared(engine, new Turns(), callListener, callTracer);
+    Calls.Shared shared = new Calls.Shared(engine, callListener, callTracer);
     Calls calls = new Calls(shared, timeoutNanos, false);
     return new AsyncKvClient(calls, closeTimeoutNanos);
   }

@@ -1,23 +1,23 @@
 package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.joining;
 
-import io.ratiskv.client.CallListener.Kind;
-import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.TxReader.Fetched;
 import io.ratiskv.client.internal.LimitMessages;
-import io.ratiskv.client.internal.stream.ScanCall;
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Condition;
-import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.Transaction;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Future;
-import java.util.function.Function;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -34,16 +34,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadSet {
   private static final int MAX_SCANS = 100;
-  private static final int MAX_SCANNED_BYTES = 16 << 20;
+
+  /** A scan does not report which condition failed, so its conflict names this many ranges. */
+  private static final int NAMED_RANGES = 4;
 
   /** A range, and the number of keys that it had. */
   private record Scanned(KeyRange range, int count) {}
 
-  private final TxDeadline deadline;
+  private final TxReader reader;
   private final Map<ByteString, GetResult> keys = new LinkedHashMap<>();
+
+  /** The range of each scan, as the function has requested it. */
+  private final List<KeyRange> requested = new ArrayList<>();
+
+  /** The parts that the scans have covered, without overlaps. */
   private final List<Scanned> ranges = new ArrayList<>();
-  private int scannedKeys;
-  private long scannedBytes;
+
+  private final NavigableSet<ByteString> scannedKeys = new TreeSet<>(KeyRange.ORDER);
 
   /** Versions of different epochs cannot be compared. Set by the first read. */
   private long epoch;
@@ -59,8 +66,8 @@ final class ReadSet {
    * @param expected replaces the read of its key, and is validated only by the commit. So it must
    *     be null unless the attempt reads nothing else, and always writes
    */
-  ReadSet(TxDeadline deadline, Turns.@Nullable Expected expected) {
-    this.deadline = deadline;
+  ReadSet(TxReader reader, Turns.@Nullable Expected expected) {
+    this.reader = reader;
     this.expected = expected;
     if (expected != null) {
       keys.put(expected.key(), GetResult.of(new Entry(expected.key(), expected.value(), 0)));
@@ -77,20 +84,25 @@ final class ReadSet {
     }
     LimitExceededException.check(
         LimitMessages.OPERATIONS, (long) size() + fresh.size(), Limits.MAX_BATCH_OPERATIONS);
-    checkKeys(fresh.size());
-    Calls.Versioned read = read(fresh);
+    checkKeys(fresh);
+    Fetched read = reader.get(fresh, known());
+    checkEpoch(read.epoch());
     if (size() == 0) {
       version = read.version();
-    } else if (!wasCurrentAtVersion(read)) {
+    } else if (!wasCurrentAtVersion(fresh, read)) {
       if (!ranges.isEmpty()) {
         validateWithScan(fresh, read);
         return;
       }
       read = validateWithRead(fresh);
     }
-    for (int i = 0; i < fresh.size(); i++) {
-      keys.put(fresh.get(i), read.results().get(i));
+    for (ByteString key : fresh) {
+      keys.put(key, read.get(key));
     }
+  }
+
+  private Fetched known() {
+    return new Fetched(keys, epoch, version);
   }
 
   /** Returns the entry of a key that was loaded; null if it does not exist. */
@@ -99,62 +111,94 @@ final class ReadSet {
     return result.found() ? new Entry(key, result.bytes(), result.version()) : null;
   }
 
-  private boolean wasCurrentAtVersion(Calls.Versioned read) {
+  private boolean wasCurrentAtVersion(List<ByteString> fresh, Fetched read) {
     return (version != 0 && read.version() == version)
-        || read.results().stream().allMatch(each -> each.found() && each.version() <= version);
+        || fresh.stream().map(read::get).allMatch(this::wasWrittenByVersion);
   }
 
-  /** Reads the fresh keys again, followed by all earlier ones. */
-  private Calls.Versioned validateWithRead(List<ByteString> fresh) {
-    Calls.Versioned read = read(Stream.concat(fresh.stream(), keys.keySet().stream()).toList());
-    int position = fresh.size();
-    for (GetResult earlier : keys.values()) {
-      if (earlier.version() != read.results().get(position++).version()) {
-        throw new TxConflict();
-      }
+  private boolean wasWrittenByVersion(GetResult result) {
+    return result.found() && result.version() <= version;
+  }
+
+  /** Reads the fresh keys again, together with the versions of all earlier ones. */
+  private Fetched validateWithRead(List<ByteString> fresh) {
+    Fetched read =
+        reader.refresh(Stream.concat(fresh.stream(), keys.keySet().stream()).toList(), known());
+    checkEpoch(read.epoch());
+    TxConflict conflict = firstChange(read);
+    if (conflict != null) {
+      throw conflict;
     }
     version = read.version();
     return read;
   }
 
-  /** Reads the first fresh key again, on condition that nothing else has changed. */
-  private void validateWithScan(List<ByteString> fresh, Calls.Versioned read) {
-    for (int i = 1; i < fresh.size(); i++) {
-      keys.put(fresh.get(i), read.results().get(i));
-    }
-    ByteString first = fresh.get(0);
-    List<Entry> found = scanIfUnchanged(Scan.of(KeyRange.only(first.toByteArray())).request());
-    keys.put(first, GetResult.of(found.isEmpty() ? null : found.get(0)));
+  /** Reads the keys' versions, and returns the conflict that awaits the commit; null if none. */
+  @Nullable TxConflict findChangedKey() {
+    return keys.isEmpty() || isExpected()
+        ? null
+        : firstChange(reader.refresh(keys.keySet(), known()));
   }
 
-  private Calls.Versioned read(List<ByteString> names) {
-    Kind kind = names.size() == 1 ? Kind.GET : Kind.GET_ALL;
-    List<byte[]> arrays = names.stream().map(ByteString::toByteArray).toList();
-    Calls.Versioned read = deadline.calls().read(kind, arrays, Function.identity()).await();
-    checkEpoch(read.epoch());
-    return read;
+  private @Nullable TxConflict firstChange(Fetched read) {
+    for (var earlier : keys.entrySet()) {
+      if (earlier.getValue().version() != read.get(earlier.getKey()).version()) {
+        return new TxConflict(TxConflict.describe(earlier.getKey()));
+      }
+    }
+    return null;
+  }
+
+  /** Reads the first fresh key again, on condition that nothing else has changed. */
+  private void validateWithScan(List<ByteString> fresh, Fetched read) {
+    for (ByteString key : fresh.subList(1, fresh.size())) {
+      // Scanned keys get no condition of their own, so compare them with the scan here.
+      GetResult result = read.get(key);
+      if (scannedKeys.contains(key) && !wasWrittenByVersion(result)) {
+        reader.expire();
+        throw new TxConflict(TxConflict.describe(key));
+      }
+      keys.put(key, result);
+    }
+    ByteString first = fresh.get(0);
+    ScanRequest request = Scan.of(KeyRange.only(first.toByteArray())).request();
+    List<Entry> found = scanIfUnchanged(request.toBuilder(), key -> false);
+    keys.put(first, GetResult.of(found.isEmpty() ? null : found.get(0)));
   }
 
   private void checkEpoch(long found) {
     if (size() > 0 && found != epoch) {
-      throw new TxConflict();
+      throw TxConflict.ofCluster();
     }
     epoch = found;
   }
 
-  private void checkKeys(long more) {
-    LimitExceededException.check(
-        LimitMessages.SCANNED_KEYS, more + keys.size() + scannedKeys, Limits.MAX_CHECKED_KEYS);
+  /** Checks the number of distinct keys, including some that are about to be read. */
+  private void checkKeys(List<ByteString> more) {
+    if (scannedKeys.size() + keys.size() + more.size() > Limits.MAX_CHECKED_KEYS) {
+      long unscanned =
+          Stream.concat(keys.keySet().stream(), more.stream())
+              .filter(key -> !scannedKeys.contains(key))
+              .count();
+      LimitExceededException.check(
+          LimitMessages.SCANNED_KEYS, scannedKeys.size() + unscanned, Limits.MAX_CHECKED_KEYS);
+    }
   }
 
-  /** Returns up to {@code limit} entries. Keys beyond a reached limit cause no conflict. */
-  List<Entry> scan(ScanRequest request, long limit) {
-    LimitExceededException.check(LimitMessages.SCANS, ranges.size() + 1L, MAX_SCANS);
-    long tooMany = Limits.MAX_CHECKED_KEYS + 1L - keys.size() - scannedKeys;
+  /**
+   * Returns up to {@code limit} entries. Keys beyond a reached limit cause no conflict.
+   *
+   * @param isHidden selects the keys whose values are not needed
+   */
+  List<Entry> scan(ScanRequest request, long limit, Predicate<ByteString> isHidden) {
+    LimitExceededException.check(LimitMessages.SCANS, requested.size() + 1L, MAX_SCANS);
+    long tooMany = Limits.MAX_CHECKED_KEYS + 1L;
     List<Entry> entries =
-        scanIfUnchanged(request.toBuilder().setLimit(Math.min(limit, tooMany)).build());
-    checkKeys(entries.size());
+        scanIfUnchanged(request.toBuilder().setLimit(Math.min(limit, tooMany)), isHidden);
+    entries.forEach(entry -> scannedKeys.add(entry.keyBytes()));
+    checkKeys(List.of());
     KeyRange range = new KeyRange(request.getFrom(), request.getEnd());
+    requested.add(range);
     if (entries.size() == limit) {
       KeyRange last = KeyRange.only(entries.get(entries.size() - 1).key());
       range =
@@ -162,72 +206,58 @@ final class ReadSet {
               ? new KeyRange(last.from(), range.end())
               : new KeyRange(range.from(), last.end());
     }
-    ranges.add(new Scanned(range, entries.size()));
-    scannedKeys += entries.size();
+    cover(range);
     return entries;
   }
 
-  private List<Entry> scanIfUnchanged(ScanRequest request) {
+  private void cover(KeyRange range) {
+    ByteString from = range.from();
+    ByteString end = range.end();
+    for (Iterator<Scanned> each = ranges.iterator(); each.hasNext(); ) {
+      KeyRange other = each.next().range();
+      if (other.overlaps(range)) {
+        each.remove();
+        from = other.contains(from) ? other.from() : from;
+        end = !end.isEmpty() && other.contains(end) ? other.end() : end;
+      }
+    }
+    KeyRange union = new KeyRange(from, end);
+    ranges.add(new Scanned(union, (int) scannedIn(union).count()));
+  }
+
+  private Stream<ByteString> scannedIn(KeyRange range) {
+    return scannedKeys.tailSet(range.from()).stream().takeWhile(range::contains);
+  }
+
+  private List<Entry> scanIfUnchanged(ScanRequest.Builder request, Predicate<ByteString> isHidden) {
     Transaction.Builder earlier = rangeConditions();
     keys.forEach(
-        (key, result) ->
-            earlier.addWhen(
-                unchanged(
-                    KeyRange.only(key.toByteArray()), result.found() ? 1 : 0, result.version())));
+        (key, result) -> {
+          if (!scannedKeys.contains(key)) {
+            KeyRange only = KeyRange.only(key.toByteArray());
+            earlier.addWhen(unchanged(only, result.found() ? 1 : 0, result.version()));
+          }
+        });
     ByteString conditions = earlier.build().toByteString();
     LimitExceededException.check(LimitMessages.REQUEST, conditions.size(), Limits.MAX_BATCH_BYTES);
-    List<Entry> entries;
-    do {
-      entries = tryScan(request.toBuilder().setConditions(conditions).build());
-    } while (entries == null);
-    return entries;
+    TxReader.Scanned scanned = reader.scan(request.setConditions(conditions), isHidden);
+    checkEpoch(scanned.epoch());
+    if (!scanned.conditionsHold()) {
+      // This is also the next attempt's read of the keys.
+      TxConflict atKey = findChangedKey();
+      throw atKey == null ? new TxConflict(describeRanges()) : atKey;
+    }
+    version = scanned.version();
+    return scanned.entries();
   }
 
-  /** Returns null if the server was lost after the first reply, so that the scan must restart. */
-  private @Nullable List<Entry> tryScan(ScanRequest request) {
-    Calls calls = deadline.calls();
-    ScanCall call = calls.engine().scan(request, calls.timeoutNanos());
-    // A scan's own timeout starts again with each reply.
-    Future<?> timer = calls.engine().runAt(System.nanoTime() + calls.timeoutNanos(), call::close);
-    long bytesBefore = scannedBytes;
-    try {
-      return receive(call);
-    } catch (UnavailableException e) {
-      if (scannedBytes == bytesBefore) {
-        throw e;
-      }
-      scannedBytes = bytesBefore;
-      return null;
-    } catch (ClientClosedException e) {
-      throw deadline.leftNanos() > 0 ? e : deadline.timedOut("a scan did not complete");
-    } finally {
-      timer.cancel(false);
-      call.close();
-    }
-  }
-
-  private List<Entry> receive(ScanCall call) {
-    ScanReply first = requireNonNull(Calls.next(call));
-    if (!first.hasEpoch()) {
-      String text =
-          "a scan in a transaction needs feature level %d; upgrade all servers"
-              .formatted(FeatureLevel.RANGE_CONDITION);
-      throw KvException.of("transact", new Failure(Failure.Kind.UNSUPPORTED, text), null);
-    }
-    checkEpoch(first.getEpoch());
-    if (first.getConditionFailed()) {
-      throw new TxConflict();
-    }
-    List<Entry> entries = new ArrayList<>();
-    for (ScanReply reply = first; reply != null; reply = Calls.next(call)) {
-      for (var entry : reply.getEntriesList()) {
-        entries.add(new Entry(entry.getKey(), entry.getValue(), entry.getVersion()));
-        scannedBytes += entry.getKey().size() + entry.getValue().size();
-      }
-      LimitExceededException.check(LimitMessages.SCANNED_BYTES, scannedBytes, MAX_SCANNED_BYTES);
-    }
-    version = first.getVersion();
-    return entries;
+  private String describeRanges() {
+    return ranges.isEmpty()
+        ? "a key that was created and deleted again"
+        : ranges.stream()
+            .limit(NAMED_RANGES)
+            .map(each -> TxConflict.describe(each.range()))
+            .collect(joining(" or ", "", ranges.size() > NAMED_RANGES ? " or another range" : ""));
   }
 
   /** Returns a transaction that applies only if all reads are still current. */
@@ -256,10 +286,31 @@ final class ReadSet {
         .build();
   }
 
+  /** Describes the get or scan that a write to a key would conflict with; null if there is none. */
+  @Nullable String describeReadOf(ByteString key) {
+    if (ranges.stream().anyMatch(each -> each.range().contains(key))) {
+      return TxConflict.describe(
+          requested.stream().filter(each -> each.contains(key)).findFirst().orElseThrow());
+    }
+    return keys.containsKey(key) ? TxConflict.describe(key) : null;
+  }
+
+  /** Returns the keys of a range that the attempt has found, some of them twice. */
+  Stream<ByteString> existingIn(KeyRange range) {
+    return Stream.concat(
+        scannedIn(range),
+        keys.keySet().stream().filter(key -> range.contains(key) && get(key) != null));
+  }
+
   /** Returns a view of what was read and written. Call it only after the function has ended. */
   Footprint footprint(WriteSet writes) {
     return new Footprint(
         keys.keySet(), ranges.stream().map(Scanned::range).toList(), writes.keys());
+  }
+
+  /** Returns a view of the keys that were loaded. */
+  Set<ByteString> keys() {
+    return keys.keySet();
   }
 
   /** Returns the number of {@link #conditions}. */
@@ -267,11 +318,11 @@ final class ReadSet {
     return keys.size() + ranges.size();
   }
 
-  long epoch() {
-    return epoch;
+  boolean isExpected() {
+    return expected != null;
   }
 
-  long version() {
-    return version;
+  long epoch() {
+    return epoch;
   }
 }

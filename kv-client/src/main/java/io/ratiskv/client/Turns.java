@@ -2,174 +2,164 @@ package io.ratiskv.client;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
-import java.util.Iterator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the transactions of one client take turns at contended keys, oldest first, instead of
- * aborting each other. Turns only save work: correctness never depends on them. Thread-safe.
+ * Lets the transactions of one client take turns at contended keys, instead of aborting each other.
+ * Turns only save work: correctness never depends on them. Thread-safe.
  *
- * <p>A turn is granted for a whole {@link Footprint} at once, and nobody waits while holding one,
- * so turns cannot deadlock. A function may block on anything, so a turn also lapses.
+ * <p>A transaction gets its turn when no holder and no older waiter writes what it reads, or reads
+ * what it writes. That order is the same for all keys, so turns cannot deadlock. A function may
+ * block on anything, so a turn is granted for a limited time.
  */
 final class Turns {
-  private static final long LAPSE_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long EXPIRY_CHECK_NANOS = Duration.ofMillis(100).toNanos();
+
+  /** Runs a short task at a {@link System#nanoTime}. */
+  @FunctionalInterface
+  interface Timer {
+    Future<?> runAt(long nanos, Runnable task);
+  }
 
   /** The value that a key will have if a write in flight succeeds. */
   record Expected(ByteString key, ByteString value, long epoch) {}
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private enum State {
+    IDLE,
+    WAITING,
+    HOLDING
+  }
+
+  private final Timer timer;
   private final AtomicLong tickets = new AtomicLong();
-  private final Set<Thread> transacting = ConcurrentHashMap.newKeySet();
 
-  /** Guarded by the lock, as are the next field and the fields of all turns. */
-  private final List<Turn> holders = new ArrayList<>();
+  /** Guards the fields below, and those of all queued turns. */
+  private final ReentrantLock lock = new ReentrantLock();
 
-  private final Set<Turn> waiters = new TreeSet<>(Comparator.comparingLong(turn -> turn.ticket));
+  private final KeyQueues<Turn> queues =
+      new KeyQueues<>(Comparator.comparingLong(Turn::rank), turn -> turn.footprint);
+  private final Set<Turn> holders = new HashSet<>();
+  private boolean checksExpiry;
 
   /** Whether there is any holder. Without one, there is no waiter either. */
   private volatile boolean isBusy;
 
-  /** Returns the threads that are inside {@link KvClient#transact}, which maintains the set. */
-  Set<Thread> transacting() {
-    return transacting;
+  Turns(Timer timer) {
+    this.timer = timer;
   }
 
-  boolean isBusy() {
-    return isBusy;
-  }
-
-  /** Returns whether another transaction holds a turn for part of a footprint, or waits for one. */
-  boolean isContended(Footprint footprint) {
+  /** Changes the queues, and then wakes the turns that the change has added to the list. */
+  private void change(Consumer<List<Turn>> change) {
+    List<Turn> granted = new ArrayList<>();
     lock.lock();
     try {
-      return anyOverlaps(holders, footprint) || anyOverlaps(waiters, footprint);
+      change.accept(granted);
+      isBusy = !holders.isEmpty();
+      if (isBusy && !checksExpiry) {
+        checksExpiry = true;
+        var unused =
+            timer.runAt(System.nanoTime() + EXPIRY_CHECK_NANOS, () -> change(this::expire));
+      }
     } finally {
       lock.unlock();
     }
+    granted.forEach(turn -> LockSupport.unpark(turn.thread));
   }
 
-  private static boolean anyOverlaps(Collection<Turn> turns, Footprint footprint) {
-    for (Turn turn : turns) {
-      if (turn.footprint.overlaps(footprint)) {
-        return true;
+  private void expire(List<Turn> granted) {
+    checksExpiry = false;
+    long now = System.nanoTime();
+    for (Turn holder : List.copyOf(holders)) {
+      if (now - holder.grantedNanos >= holder.holdNanos) {
+        holder.leave(null, granted);
       }
     }
-    return false;
-  }
-
-  /** Grants all free footprints, except that nobody overtakes the oldest blocked waiter. */
-  private void grant() {
-    Footprint reserved = null;
-    for (Iterator<Turn> each = waiters.iterator(); each.hasNext(); ) {
-      Turn turn = each.next();
-      if (reserved != null && reserved.overlaps(turn.footprint)) {
-        continue;
-      }
-      if (!anyOverlaps(holders, turn.footprint)) {
-        each.remove();
-        holders.add(turn);
-        turn.grantedNanos = System.nanoTime();
-        turn.granted.signal();
-      } else if (reserved == null) {
-        reserved = turn.footprint;
-      }
-    }
-    isBusy = !holders.isEmpty();
   }
 
   /** The place of one transaction, which keeps its age across its attempts. */
   final class Turn {
     private final long ticket = tickets.incrementAndGet();
-    private final Condition granted = lock.newCondition();
+    private final Thread thread = Thread.currentThread();
 
-    /** The transaction's thread; null once the transaction has ended. */
-    private @Nullable Thread thread = Thread.currentThread();
+    /** The waiters to reconsider when this turn leaves. Each waiter follows exactly one turn. */
+    private final Set<Turn> followers = new HashSet<>();
 
-    private Footprint footprint = Footprint.NONE;
-    private long grantedNanos;
-    private volatile long overwrittenAt;
+    private @Nullable Turn followed;
+    private volatile State state = State.IDLE;
     private volatile @Nullable Expected expected;
+    private Footprint footprint = Footprint.NONE;
+    private long holdNanos;
+    private long grantedNanos;
+
+    private long rank() {
+      return state == State.HOLDING ? Long.MIN_VALUE + ticket : ticket;
+    }
+
+    boolean isHeld() {
+      return state == State.HOLDING;
+    }
+
+    /** Returns whether a commit out of turn would abort a holder or an older waiter. */
+    boolean mustGiveWay(Footprint used) {
+      if (!isBusy || isHeld()) {
+        return false;
+      }
+      lock.lock();
+      try {
+        footprint = used;
+        return queues.readerAhead(this) != null;
+      } finally {
+        lock.unlock();
+      }
+    }
 
     /**
-     * Gives up the current turn, if any, and waits for one. Returns false if the time has run out.
-     * In any case, the caller must {@link #release} the turn later.
+     * Releases the turn, and queues for a new one. The caller must {@link #release} it later.
+     *
+     * @param maxHoldNanos how long the turn lasts at most, once it is granted
      */
-    boolean await(Footprint wanted, long timeoutNanos) throws InterruptedException {
-      long end = System.nanoTime() + timeoutNanos;
-      lock.lock();
-      try {
-        holders.remove(this);
-        if (holders.stream().anyMatch(outer -> Thread.currentThread().equals(outer.thread))) {
-          // This update runs inside the function of another one.
-          return timeoutNanos > 0;
+    void request(Footprint wanted, long maxHoldNanos) {
+      change(
+          granted -> {
+            leave(null, granted);
+            footprint = wanted;
+            holdNanos = maxHoldNanos;
+            expected = null;
+            if (followsAnother()) {
+              state = State.WAITING;
+              queues.add(this);
+            } else {
+              hold();
+            }
+          });
+    }
+
+    /** Waits for the requested turn. If the time runs out, it withdraws the request. */
+    void await(long timeoutNanos) throws InterruptedException {
+      long start = System.nanoTime();
+      while (state == State.WAITING) {
+        long left = timeoutNanos - (System.nanoTime() - start);
+        if (Thread.interrupted()) {
+          throw new InterruptedException();
+        } else if (left <= 0) {
+          release();
+        } else {
+          LockSupport.parkNanos(this, left);
         }
-        footprint = wanted;
-        waiters.add(this);
-        grant();
-        while (waiters.contains(this) && end - System.nanoTime() > 0) {
-          granted.awaitNanos(Math.min(end - System.nanoTime(), LAPSE_NANOS));
-          long now = System.nanoTime();
-          if (holders.removeIf(holder -> now - holder.grantedNanos >= LAPSE_NANOS)) {
-            grant();
-          }
-        }
-        return end - System.nanoTime() > 0;
-      } finally {
-        lock.unlock();
       }
     }
 
-    /** Returns the last version at which a holder wrote to what this turn has read; or 0. */
-    long overwrittenAt() {
-      return overwrittenAt;
-    }
-
-    /** Tells the waiters about a commit, so that they send none that is bound to fail. */
-    void committed(Set<ByteString> written, long version) {
-      lock.lock();
-      try {
-        thread = null;
-        for (Turn waiter : waiters) {
-          if (waiter.footprint.readsAny(written)) {
-            waiter.overwrittenAt = version;
-          }
-        }
-      } finally {
-        lock.unlock();
-      }
-    }
-
-    /** Ends the turn while its write is in flight, and tells the next holder what to expect. */
-    void handOver(Expected written) {
-      lock.lock();
-      try {
-        release();
-        for (Turn next : holders) {
-          if (next.footprint.keys().contains(written.key())) {
-            next.expected = written;
-          }
-        }
-      } finally {
-        lock.unlock();
-      }
-    }
-
-    boolean hasExpected() {
-      return expected != null;
-    }
-
-    /** Returns and forgets what was last {@linkplain #handOver handed over}; null if nothing. */
+    /** Returns and forgets what the preceding holder has handed over; null if nothing. */
     @Nullable Expected takeExpected() {
       Expected taken = expected;
       expected = null;
@@ -177,14 +167,53 @@ final class Turns {
     }
 
     void release() {
-      lock.lock();
-      try {
-        holders.remove(this);
-        waiters.remove(this);
-        grant();
-      } finally {
-        lock.unlock();
+      handOver(null);
+    }
+
+    /** Releases the turn, and tells the next holders what to expect, if that is not null. */
+    void handOver(@Nullable Expected written) {
+      if (state != State.IDLE) {
+        change(granted -> leave(written, granted));
       }
+    }
+
+    private void leave(@Nullable Expected written, List<Turn> granted) {
+      if (state == State.IDLE) {
+        return;
+      }
+      queues.remove(this);
+      holders.remove(this);
+      state = State.IDLE;
+      if (followed != null) {
+        followed.followers.remove(this);
+        followed = null;
+      }
+      for (Turn next : followers) {
+        if (!next.followsAnother()) {
+          queues.remove(next);
+          next.expected = written;
+          next.hold();
+          granted.add(next);
+        }
+      }
+      followers.clear();
+    }
+
+    /** Looks for a turn that must end first, and follows it. */
+    private boolean followsAnother() {
+      Turn reader = queues.readerAhead(this);
+      followed = reader == null ? queues.writerAhead(this) : reader;
+      if (followed != null) {
+        followed.followers.add(this);
+      }
+      return followed != null;
+    }
+
+    private void hold() {
+      state = State.HOLDING;
+      grantedNanos = System.nanoTime();
+      queues.add(this);
+      holders.add(this);
     }
   }
 }

@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The keys read, the scans and the writes number at most 1,024 together; a put with an expiry
  * counts twice. The writes and the names of the keys read have at most about 1 MiB together, and
- * those names half as much in a transaction that scans.
+ * those names half as much in a transaction that scans. An increment or append through a map counts
+ * twice if it sets or removes an expiry. Near the limit, the commit first looks up which keys have
+ * one to remove, so an expiry that is set at that very moment remains.
  *
  * <p>Once a method has thrown a {@link KvException}, or the exception that signals a conflict, the
  * attempt cannot commit, even if the function catches it. Every method throws {@link
@@ -83,6 +85,7 @@ public final class Tx implements ReadView {
   public List<GetResult> getAllBinary(List<byte[]> keys) {
     return call(
         () -> {
+          keys.forEach(key -> OperationFactory.checkKey(key, "key"));
           List<ByteString> names = keys.stream().map(ByteString::copyFrom).toList();
           reads.load(names.stream().filter(writes::dependsOnStored).toList());
           return names.stream().map(this::loaded).toList();
@@ -103,7 +106,7 @@ public final class Tx implements ReadView {
    * Returns the entries of a scan. A key that another writer adds, changes or deletes in the
    * scanned part of the range is a conflict.
    *
-   * @throws LimitExceededException if the attempt exceeds 100 scans, 10,000 keys read in total, or
+   * @throws LimitExceededException if the attempt exceeds 100 scans, 10,000 distinct keys read, or
    *     16 MiB scanned
    * @throws RefusedException below feature level 6, either here or from the commit
    */
@@ -131,21 +134,24 @@ public final class Tx implements ReadView {
         request.getLimit() == 0
             ? Integer.MAX_VALUE
             : Math.min(request.getLimit(), Integer.MAX_VALUE);
-    Map<ByteString, Entry> entries =
+    Map<ByteString, @Nullable Entry> stored =
         new TreeMap<>(request.getDescending() ? KeyRange.ORDER.reversed() : KeyRange.ORDER);
+    written.forEach(key -> stored.put(key, null));
     // Each own deletion may hide one stored entry.
-    for (Entry entry :
-        reads.scan(request, limit + written.stream().filter(writes::deletes).count())) {
-      entries.put(entry.keyBytes(), entry);
+    long hidden = written.stream().filter(writes::deletes).count();
+    for (Entry entry : reads.scan(request, limit + hidden, writes::deletes)) {
+      stored.put(entry.keyBytes(), entry);
     }
-    for (ByteString key : written) {
-      if (request.getKeysOnly() && !writes.deletes(key)) {
-        entries.put(key, new Entry(key, ByteString.EMPTY, 0));
-      } else {
-        entries.compute(key, writes::apply);
-      }
-    }
-    return entries.values().stream().limit(limit).toList();
+    // Beyond the limit, the stored value that an own write builds on is unknown.
+    return stored.keySet().stream()
+        .filter(key -> !writes.deletes(key))
+        .limit(limit)
+        .map(
+            key ->
+                request.getKeysOnly() && writes.keys().contains(key)
+                    ? new Entry(key, ByteString.EMPTY, 0)
+                    : requireNonNull(writes.apply(key, stored.get(key))))
+        .toList();
   }
 
   /** Sets a key's value, and removes any TTL or lease from it. */
@@ -240,6 +246,7 @@ public final class Tx implements ReadView {
     ByteString name = ByteString.copyFrom(Calls.utf8(key, "key"));
     run(
         () -> {
+          OperationFactory.checkKey(name.toByteArray(), "key");
           reads.load(List.of(name));
           Entry holder = reads.get(name);
           if (holder == null || holder.version() != token) {
@@ -287,8 +294,15 @@ public final class Tx implements ReadView {
     }
   }
 
-  boolean hasConflict() {
-    return failure instanceof TxConflict;
+  /** Keeps the attempt from committing, and returns the reason. */
+  RuntimeException fail(RuntimeException reason) {
+    failure = reason;
+    return reason;
+  }
+
+  /** Returns the conflict that has ended the attempt; null if there was none. */
+  @Nullable TxConflict conflict() {
+    return failure instanceof TxConflict conflict ? conflict : null;
   }
 
   void end() {

@@ -1,14 +1,48 @@
 package io.ratiskv.client;
 
+import io.ratiskv.protocol.v1.Condition;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
 /** Ends an attempt whose reads are no longer current. It never reaches the caller of transact. */
 final class TxConflict extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  TxConflict() {
+  private final String subject;
+
+  /** Creates a conflict, given a description of what has changed. */
+  TxConflict(String subject) {
     super(
         "data that the transaction read has changed; its function will run again",
         null,
         false,
         false);
+    this.subject = subject;
+  }
+
+  static TxConflict of(Condition failed) {
+    return new TxConflict(
+        failed.getKind() == Condition.Kind.RANGE_UNCHANGED
+            ? describe(new KeyRange(failed.getKey(), failed.getEnd()))
+            : describe(failed.getKey()));
+  }
+
+  static TxConflict ofCluster() {
+    return new TxConflict("the whole store, which was restored");
+  }
+
+  static String describe(ByteString key) {
+    return "key \"" + key.toStringUtf8() + "\"";
+  }
+
+  static String describe(KeyRange range) {
+    return "the range from \""
+        + range.from().toStringUtf8()
+        + "\" to \""
+        + range.end().toStringUtf8()
+        + "\"";
+  }
+
+  String subject() {
+    return subject;
   }
 }

@@ -1,12 +1,14 @@
 package io.ratiskv.client;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-
 import io.ratiskv.client.CallListener.End;
 import io.ratiskv.client.CallListener.Kind;
+import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.protocol.v1.Transaction;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -15,40 +17,53 @@ import org.jspecify.annotations.Nullable;
  * Runs the attempts of one transaction, or of one update of a {@link KvMap}, until one has no
  * conflict. Used once, by the caller's thread.
  *
- * <p>The first attempt reads without waiting. Retries, and commits that would abort a retry, take
- * {@link Turns}, so a client has about one attempt in flight for a contended key. Between clients,
- * the loser retries after a short random delay, and the winner leaves it a gap.
- *
- * <p>A {@link KvMap#put} shows the old value to no function, so it need not wait for the put before
- * it: it commits on condition that the key has that put's value. Such a chain shares round trips.
+ * <p>A call that writes takes a {@linkplain Turns turn} at its keys after a conflict, or if its
+ * commit would abort a call that is queued. It passes the turn on once its commit is sent, so the
+ * next call's read shares that round trip. Other clients cannot queue, so they get pauses: a call
+ * that loses in its turn backs off, and a commit now and then keeps its turn idle.
  */
 final class TxRunner {
+  /** A turn lasts this long, plus twice as long as the preceding attempt. */
+  private static final long TURN_NANOS = Duration.ofSeconds(1).toNanos();
+
   private static final long MAX_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
 
   /** Pauses are measured in the duration of an attempt, which suits any network and disk. */
   private static final int MAX_PAUSE_ATTEMPTS = 4;
 
-  /** A client that always wins cannot see its rivals, so one in this many turns ends with a gap. */
-  private static final int TURNS_PER_GAP = 32;
-
-  /** A lone thread in a loop never needs a turn, so one in this many takes one for its gap. */
-  private static final int FIRST_ATTEMPTS_PER_GAP = 64;
+  /** A client that always wins cannot see its rivals, so it pauses at random. */
+  private static final int COMMITS_PER_PAUSE = 64;
 
   /** A request has room for a condition on a value of this size, besides the largest write. */
   private static final int MAX_EXPECTED_BYTES = 32 << 10;
 
   private final Calls calls;
   private final TxDeadline deadline;
-  private final Function<WriteSet, Kind> commitKind;
+  private final TxReader reader;
   private final Turns.Turn turn;
+  private final Function<WriteSet, Kind> commitKind;
+
+  /**
+   * Whether this is a {@link KvMap#put}. It shows the old value to no function, so it takes that
+   * from the preceding put instead of reading it, and commits on condition that the key has it.
+   */
   private final boolean isPut;
-  private boolean takesTurns;
+
+  /** The call in whose function this one runs; null if there is none. */
+  private final @Nullable TxRunner outer;
+
+  /** Null unless this is a {@link KvClient#transact}. */
+  private @Nullable PlainWrites plainWrites;
+
+  /** What the last attempt with writes has used. */
+  private Footprint footprint = Footprint.NONE;
+
   private long attemptStartNanos = System.nanoTime();
 
-  /** The number of conflicts that a turn did not prevent. */
+  /** The number of commits that failed although they had their turn. */
   private int losses;
 
-  private long gapNanos;
+  private long idleNanos;
   private End end = End.NOT_APPLIED;
 
   private TxRunner(
@@ -57,24 +72,35 @@ final class TxRunner {
     this.calls = calls;
     this.deadline = deadline;
     this.commitKind = commitKind;
+    this.reader = new TxReader(deadline);
     this.turn = calls.turns().new Turn();
+    this.outer = calls.running().get(Thread.currentThread());
   }
 
   /** Implements {@link KvClient#transact}. */
   static <R extends @Nullable Object> R transact(
       Calls calls, Function<? super Tx, ? extends R> function) {
-    TxDeadline deadline = new TxDeadline(calls, "transact", "the transaction did not complete");
+    var deadline = new TxDeadline(calls, "transact", () -> "the transaction did not complete");
     TxRunner runner = new TxRunner(calls, deadline, writes -> Kind.TRANSACTION, false);
-    if (!calls.turns().transacting().add(Thread.currentThread())) {
-      throw new IllegalStateException("transactions cannot be nested; pass the Tx on instead");
+    for (TxRunner each = runner.outer; each != null; each = each.outer) {
+      if (each.plainWrites != null) {
+        throw new IllegalStateException("transactions cannot be nested; pass the Tx on instead");
+      }
     }
+    runner.plainWrites = new PlainWrites();
     CallReport report = calls.startTransactReport();
     try {
       return runner.run(function);
     } finally {
-      calls.turns().transacting().remove(Thread.currentThread());
       report.end(runner.end, deadline.startNanos());
     }
+  }
+
+  /** Runs a function that only reads. It may contain a transaction, or be part of one. */
+  static <R extends @Nullable Object> R read(
+      Calls calls, Function<? super Tx, ? extends R> function) {
+    var deadline = new TxDeadline(calls, "read", () -> "the function did not complete");
+    return new TxRunner(calls, deadline, writes -> Kind.TRANSACTION, false).run(function);
   }
 
   /**
@@ -85,116 +111,178 @@ final class TxRunner {
   static <R> R update(Calls calls, byte[] key, boolean isPut, Function<Tx, R> function) {
     ByteString name = ByteString.copyFrom(key);
     TxDeadline deadline =
-        new TxDeadline(calls, "update", "key \"" + name.toStringUtf8() + "\" was not updated");
+        new TxDeadline(calls, "update", () -> TxConflict.describe(name) + " was not updated");
     Function<WriteSet, Kind> kind = writes -> writes.deletes(name) ? Kind.DELETE : Kind.PUT;
     return new TxRunner(calls, deadline, kind, isPut).run(function);
   }
 
+  /** Must be called before the function's thread sends a write that is not part of the attempt. */
+  void beforePlainWrite(Operation operation) {
+    reader.expire();
+    if (plainWrites != null) {
+      plainWrites.check(operation);
+    }
+    if (outer != null) {
+      outer.beforePlainWrite(operation);
+    }
+  }
+
   private <R extends @Nullable Object> R run(Function<? super Tx, ? extends R> function) {
     try {
-      for (boolean isRetry = false; ; isRetry = true) {
-        Turns.Expected expected = chains() ? turn.takeExpected() : null;
-        ReadSet reads = new ReadSet(deadline, expected);
+      Turns.Expected expected = null;
+      while (true) {
+        attemptStartNanos = System.nanoTime();
+        ReadSet reads = new ReadSet(reader, expected);
         WriteSet writes = new WriteSet();
         Tx tx = new Tx(reads, writes);
+        if (plainWrites != null) {
+          plainWrites.startAttempt(tx, reads);
+        }
+        R result;
         try {
-          R result = function.apply(tx);
-          tx.throwIfFailed();
-          if (writes.size() == 0 || commit(reads, writes)) {
-            end = End.DONE;
-            return result;
-          }
+          result = apply(function, tx);
         } catch (Throwable e) {
           // The function may have wrapped or replaced the signal, with anything.
-          // An expected value that the codec rejects may never be stored, so read the real one.
-          if (!tx.hasConflict() && (expected == null || writes.size() > 0)) {
+          TxConflict conflict = tx.conflict();
+          if (conflict != null) {
+            record(conflict);
+            footprint = writes.size() == 0 ? footprint : reads.footprint(writes);
+            reader.retry(reads.keys(), /* hasFinished= */ false);
+            expected = awaitRetry(0);
+          } else if (expected != null && writes.size() == 0) {
+            // An expected value that the codec rejects may never be stored, so read the real one.
+            expected = null;
+          } else {
             throw e;
           }
-        } finally {
-          tx.end();
+          continue;
         }
-        losses += isRetry && expected == null ? 1 : 0;
-        // Most conflicts are at keys that are also written. Keys that are only read are often
-        // shared.
-        Footprint all = reads.footprint(writes);
-        Footprint updated = all.updated();
-        awaitTurn(isRetry || !updated.hasReads() ? all : updated);
+        if (writes.size() > 0) {
+          footprint = reads.footprint(writes);
+          if (turn.mustGiveWay(footprint) && !isInOuterTurn()) {
+            // The commit may well succeed, so it keeps half of the time.
+            expected = awaitTurn(deadline.leftForRetriesNanos() / 2, 0);
+            if (expected != null) {
+              continue;
+            } else if (!isCurrent(reads)) {
+              expected = turn.isHeld() ? null : awaitRetry(0);
+              continue;
+            }
+          }
+          boolean hadTurn = turn.isHeld() && !reads.isExpected();
+          if (!commit(reads, writes)) {
+            losses += hadTurn ? 1 : 0;
+            reader.retry(reads.keys(), /* hasFinished= */ true);
+            expected = awaitRetry(ThreadLocalRandom.current().nextLong(pauseNanos(losses) + 1));
+            continue;
+          }
+        }
+        end = End.DONE;
+        return result;
       }
     } finally {
-      if (gapNanos > 0) {
-        var unused = calls.engine().runAt(System.nanoTime() + gapNanos, turn::release);
-      } else if (takesTurns) {
+      if (idleNanos > 0) {
+        var unused = calls.engine().runAt(System.nanoTime() + idleNanos, turn::release);
+      } else {
         turn.release();
       }
     }
   }
 
+  private <R extends @Nullable Object> R apply(Function<? super Tx, ? extends R> function, Tx tx) {
+    calls.running().put(Thread.currentThread(), this);
+    try {
+      R result = function.apply(tx);
+      tx.throwIfFailed();
+      return result;
+    } finally {
+      tx.end();
+      calls.running().compute(Thread.currentThread(), (thread, self) -> outer);
+    }
+  }
+
+  /** Checks the keys after a wait. If one has changed, this was the next attempt's read. */
+  private boolean isCurrent(ReadSet reads) {
+    reader.retry(reads.keys(), /* hasFinished= */ true);
+    TxConflict conflict = reads.findChangedKey();
+    if (conflict != null) {
+      record(conflict);
+    }
+    return conflict == null;
+  }
+
   /** Returns false after a definite conflict. */
   private boolean commit(ReadSet reads, WriteSet writes) {
-    int perGap = takesTurns ? TURNS_PER_GAP : FIRST_ATTEMPTS_PER_GAP;
-    boolean isGapDue = ThreadLocalRandom.current().nextInt(perGap) == 0;
-    if (!takesTurns && (isGapDue || calls.turns().isBusy())) {
-      Footprint updated = reads.footprint(writes).updated();
-      if ((isGapDue && updated.hasReads()) || calls.turns().isContended(updated)) {
-        giveWay(updated);
-        if (turn.overwrittenAt() > reads.version() || (chains() && turn.hasExpected())) {
-          return false;
-        }
-      }
+    List<Operation> operations =
+        writes.operations(Limits.MAX_BATCH_OPERATIONS - reads.size(), reader::expiring);
+    Transaction parts = reads.conditions().addAllThen(operations).build();
+    boolean pauses =
+        reads.size() > 0 && ThreadLocalRandom.current().nextInt(COMMITS_PER_PAUSE) == 0;
+    if (pauses && !turn.isHeld()) {
+      turn.request(footprint, TURN_NANOS);
     }
-    var parts = reads.conditions().addAllThen(writes.operations()).build();
-    Runnable onQueued =
-        chains() && !isGapDue ? () -> handOver(parts.getThen(0), reads.epoch()) : () -> {};
-    long version;
+    // Unlike a get, the next call's scan would not wait for this commit.
+    boolean keepsTurn = pauses || !footprint.ranges().isEmpty();
+    Runnable onQueued = keepsTurn ? () -> {} : () -> handOver(operations.get(0), reads.epoch());
+    deadline.checkCommit();
+    long start = System.nanoTime();
+    TxConflict conflict;
     try {
-      version =
+      conflict =
           deadline.calls().commitInEpoch(commitKind.apply(writes), parts, reads.epoch(), onQueued);
     } catch (KvException e) {
       end = e.outcome() == Outcome.UNKNOWN ? End.UNKNOWN : End.NOT_APPLIED;
       throw e;
     }
-    if (version != 0 && takesTurns) {
-      turn.committed(writes.keys(), version);
-      gapNanos = pauseNanos(isGapDue ? MAX_PAUSE_ATTEMPTS : losses);
+    if (conflict != null) {
+      deadline.recordCommit(System.nanoTime() - start);
+      record(conflict);
+    } else if (pauses) {
+      idleNanos = pauseNanos(MAX_PAUSE_ATTEMPTS);
     }
-    return version != 0;
-  }
-
-  /** Returns whether this is a put in a chain. After a loss to another client, it goes alone. */
-  private boolean chains() {
-    return isPut && takesTurns && losses == 0;
+    return conflict == null;
   }
 
   private void handOver(Operation put, long epoch) {
-    if (put.getValue().size() <= MAX_EXPECTED_BYTES) {
-      turn.handOver(new Turns.Expected(put.getKey(), put.getValue(), epoch));
-    }
+    boolean isKnown = isPut && losses == 0 && put.getValue().size() <= MAX_EXPECTED_BYTES;
+    turn.handOver(isKnown ? new Turns.Expected(put.getKey(), put.getValue(), epoch) : null);
   }
 
-  /** Waits for a turn before a first commit. That may well succeed, so it keeps half the time. */
-  private void giveWay(Footprint footprint) {
-    takesTurns = true;
+  private void record(TxConflict conflict) {
+    deadline.recordConflict(conflict);
+    calls.reportConflict();
+  }
+
+  private Turns.@Nullable Expected awaitRetry(long pauseNanos) {
+    Turns.Expected expected = null;
+    if (!footprint.written().isEmpty()) {
+      expected = awaitTurn(deadline.leftForRetriesNanos(), pauseNanos);
+    }
+    deadline.checkRetry();
+    return expected;
+  }
+
+  /** Waits for a turn, and returns what replaces the read of a put; null if nothing does. */
+  private Turns.@Nullable Expected awaitTurn(long timeoutNanos, long pauseNanos) {
     long start = System.nanoTime();
-    try {
-      var unused = turn.await(footprint, deadline.leftForRetriesNanos() / 2);
-    } catch (InterruptedException e) {
-      throw deadline.interrupted(e);
+    turn.release();
+    LockSupport.parkNanos(Math.min(pauseNanos, timeoutNanos));
+    if (!isInOuterTurn()) {
+      turn.request(footprint, TURN_NANOS + 2 * (start - attemptStartNanos));
+      try {
+        turn.await(timeoutNanos - (System.nanoTime() - start));
+      } catch (InterruptedException e) {
+        throw deadline.interrupted(e);
+      }
     }
     attemptStartNanos += System.nanoTime() - start;
+    reader.expire();
+    return isPut && losses == 0 ? turn.takeExpected() : null;
   }
 
-  private void awaitTurn(Footprint footprint) {
-    takesTurns = true;
-    try {
-      long pause = ThreadLocalRandom.current().nextLong(pauseNanos(losses) + 1);
-      NANOSECONDS.sleep(Math.min(pause, deadline.leftForRetriesNanos()));
-      if (!turn.await(footprint, deadline.leftForRetriesNanos())) {
-        throw deadline.timedOut("other writers kept changing the data");
-      }
-    } catch (InterruptedException e) {
-      throw deadline.interrupted(e);
-    }
-    attemptStartNanos = System.nanoTime();
+  /** Returns whether a wait could be one for this very thread. */
+  private boolean isInOuterTurn() {
+    return outer != null && (outer.turn.isHeld() || outer.isInOuterTurn());
   }
 
   private long pauseNanos(int attempts) {

@@ -52,6 +52,7 @@ final class ServedState {
   private long fenced;
   private int renewals;
   private boolean checksScans = true;
+  private boolean omitsKnownValues = true;
 
   synchronized List<ServerMessage> answer(ClientMessage message) {
     Command.Builder command = Command.newBuilder();
@@ -182,6 +183,11 @@ final class ServedState {
     int bytes = 0;
     for (int i = 0; i < read.getKeysCount(); i++) {
       ReadResult result = read(read.getKeys(i));
+      if (omitsKnownValues
+          && i < read.getKnownVersionsCount()
+          && read.getKnownVersions(i) == result.getVersion()) {
+        result = result.toBuilder().clearValue().build();
+      }
       page.addResults(result);
       bytes += result.getValue().size();
       if (bytes > Limits.READ_PAGE_BYTES || i == read.getKeysCount() - 1) {
@@ -253,6 +259,11 @@ final class ServedState {
   /** Ignores the conditions of scans, as servers before 0.6.0 do. */
   synchronized void ignoreScanConditions() {
     checksScans = false;
+  }
+
+  /** Ignores the known versions of reads, as servers before 0.7.0 do. */
+  synchronized void ignoreKnownVersions() {
+    omitsKnownValues = false;
   }
 
   /** Starts again without data, in a new epoch whose versions repeat those of the old one. */

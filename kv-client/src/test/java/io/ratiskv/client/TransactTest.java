@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,6 +27,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -147,7 +150,7 @@ class TransactTest {
   @Slow
   @Test
   void aLimitFailsAtOnceAndCatchingItCommitsNothing() {
-    IntStream.range(0, 200).forEach(i -> map.set("" + i, 0L));
+    map.putAll(IntStream.range(0, 10_001).boxed().collect(toMap(i -> "" + i, i -> 0L)));
     kv.put("large", new byte[Limits.MAX_VALUE_BYTES]);
     assertLimit("at most 1024, got 1025", (tx, i) -> tx.put("k" + i, ""));
     assertLimit("request size", (tx, i) -> tx.put("k" + i, new byte[Limits.MAX_VALUE_BYTES]));
@@ -202,7 +205,8 @@ class TransactTest {
   @Test
   void oneDeadlineCoversAllAttempts() {
     KvClient hurried = kv.withTimeout(Duration.ofMillis(200));
-    assertThatThrownBy(() -> hurried.transact(tx -> addOne(tx) + map.merge("a", 0L, Long::sum)))
+    Supplier<Long> rival = () -> kv.increment("n/a", 0);
+    assertThatThrownBy(() -> hurried.transact(tx -> addOne(tx) + inThread(rival).join()))
         .isInstanceOf(DeadlineExceededException.class);
     assertThat(map.getOrDefault("a", 0L)).isZero();
   }
@@ -311,22 +315,91 @@ class TransactTest {
     assertThat(map.get("a")).isEqualTo(writers.size());
   }
 
+  @Slow
   @Test
   void anUpdateWithoutAConflictDoesNotSpendItsTimeoutOnWaitingForATurn() {
-    KvMap<String, Long> hurried =
-        KvMap.of(kv.withTimeout(Duration.ofSeconds(1)), "n/", Codec.strings(), Codec.longs());
+    Set<ByteString> key = Set.of(ByteString.copyFromUtf8("n/a"));
+    Turns.Turn endless = kv.async().calls().turns().new Turn();
+    endless.request(new Footprint(key, List.of(), key), Long.MAX_VALUE);
+    long start = System.nanoTime();
+    // With a round trip of this length, the reserve alone would not be enough to commit.
+    cluster.rule(
+        message -> {
+          if (message.hasBatch()) {
+            work(1_200);
+          }
+          return null;
+        });
+
+    assertThat(kv.withTimeout(Duration.ofSeconds(8)).transact(this::addOne)).isOne();
+
+    assertThat(Duration.ofNanos(System.nanoTime() - start))
+        .as("it has waited")
+        .isGreaterThan(Duration.ofSeconds(3));
+  }
+
+  @Slow
+  @Test
+  void aLongFunctionCommitsBesideShortOnesOfItsClient() {
+    AtomicBoolean isDone = new AtomicBoolean();
+    CompletableFuture<Long> loop = addUntil(isDone);
+    try {
+      run(
+          tx -> {
+            assertThat(attempts).hasValueLessThan(6);
+            addOneIn(tx, 1_500);
+          });
+    } finally {
+      isDone.set(true);
+    }
+    assertThat(loop.join() + 1).isEqualTo(map.get("a"));
+  }
+
+  private CompletableFuture<Long> addUntil(AtomicBoolean isDone) {
+    return inThread(
+        () -> {
+          long commits = 0;
+          for (; !isDone.get(); commits++) {
+            kv.transact(tx -> addOneIn(tx, 10));
+          }
+          return commits;
+        });
+  }
+
+  @Test
+  void incrementsOfAMapCountOnceAndStillRemoveAnExpiry() {
+    map.withExpiry(Expiry.after(Duration.ofMinutes(1))).putAll(Map.of("7", 1L, "few", 1L));
+    run(tx -> tx.map(map).increment("few", 1));
+    run(tx -> IntStream.range(0, 1_000).forEach(i -> tx.map(map).increment("" + i, 1)));
+    cluster.state().advance(Duration.ofMinutes(2));
+    assertThat(map).hasSize(1_001).containsEntry("7", 2L).containsEntry("few", 2L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void overlappingScansCountEachKeyOnce(boolean descends) {
+    map.putAll(IntStream.range(0, 900).boxed().collect(toMap(i -> "" + i, i -> 0L)));
+    Scan page = Scan.of(KeyRange.prefix("n/")).limit(30);
     run(
         tx -> {
-          addOne(tx);
-          if (attempts.get() == 1) {
-            map.set("a", 1L);
-          } else if (attempts.get() == 2) {
-            // A pause of the machine may still cause another kind of timeout.
-            assertThat(inThread(() -> hurried.put("a", 2L)).handle((old, e) -> "" + e).join())
-                .doesNotContain("other writers");
+          for (int i = 0; i <= 30; i++) {
+            tx.scan(descends ? page.descending() : page).forEach(each -> tx.delete(each.key()));
           }
         });
-    assertThat(attempts).hasValueGreaterThan(1);
+    assertThat(map).isEmpty();
+    assertThat(attempts).hasValue(1);
+  }
+
+  @Test
+  void aScanDoesNotEvaluateOwnWritesBeyondItsLimit() {
+    map.putAll(Map.of("a", 1L, "b", 5L));
+    run(
+        tx -> {
+          tx.append("n/b", "00");
+          tx.increment("n/b", 1);
+          assertThat(tx.scan(Scan.of(KeyRange.prefix("n/")).limit(1))).hasSize(1);
+        });
+    assertThat(map.get("b")).isEqualTo(501);
   }
 
   @Slow
@@ -334,15 +407,7 @@ class TransactTest {
   void aLoneThreadInALoopLeavesGapsForASlowerClient() {
     AtomicBoolean isDone = new AtomicBoolean();
     map.set("a", 0L);
-    CompletableFuture<Long> loop =
-        inThread(
-            () -> {
-              long commits = 0;
-              for (; !isDone.get(); commits++) {
-                kv.transact(tx -> addOneIn(tx, 10));
-              }
-              return commits;
-            });
+    CompletableFuture<Long> loop = addUntil(isDone);
     try (KvClient slower =
         KvClient.builder().endpoints(cluster.endpoints()).timeout(Duration.ofMinutes(1)).build()) {
       for (int i = 0; i < 3; i++) {
@@ -356,11 +421,15 @@ class TransactTest {
 
   private long addOneIn(Tx tx, long millis) {
     long next = addOne(tx);
+    work(millis);
+    return next;
+  }
+
+  private static void work(long millis) {
     long end = System.nanoTime() + MILLISECONDS.toNanos(millis);
     while (end - System.nanoTime() > 0) {
       LockSupport.parkNanos(end - System.nanoTime());
     }
-    return next;
   }
 
   @Slow

@@ -2,6 +2,7 @@ package io.ratiskv.micrometer;
 
 import static java.util.Objects.requireNonNull;
 
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.ratiskv.client.CallListener;
@@ -12,7 +13,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Measures the calls of a client with timers named {@value #NAME}, tagged with the call's {@code
- * kind} and {@code end}. Pass it to {@link io.ratiskv.client.KvClientBuilder#callListener}.
+ * kind} and {@code end}. The counter {@code ratiskv.client.conflicts} counts {@linkplain
+ * #conflicted conflicts}. Pass it to {@link io.ratiskv.client.KvClientBuilder#callListener}.
  * Thread-safe; several clients can share one instance.
  */
 public final class MicrometerCallListener implements CallListener {
@@ -20,14 +22,20 @@ public final class MicrometerCallListener implements CallListener {
   public static final String NAME = "ratiskv.client.calls";
 
   private final Map<Kind, Map<End, Timer>> timers = new EnumMap<>(Kind.class);
+  private final Counter conflicts;
 
   /**
-   * Registers all timers, so that each exists before its first call.
+   * Registers all meters, so that each exists before its first call.
    *
    * @param tags further tags, as alternating keys and values; for example, the name of the client
    */
   public MicrometerCallListener(MeterRegistry registry, String... tags) {
     requireNonNull(registry, "registry");
+    conflicts =
+        Counter.builder("ratiskv.client.conflicts")
+            .description("Attempts of transactions and map updates that ended in a conflict")
+            .tags(tags)
+            .register(registry);
     for (Kind kind : Kind.values()) {
       Map<End, Timer> ends = new EnumMap<>(End.class);
       for (End end : End.values()) {
@@ -42,6 +50,11 @@ public final class MicrometerCallListener implements CallListener {
       }
       timers.put(kind, ends);
     }
+  }
+
+  @Override
+  public void conflicted() {
+    conflicts.increment();
   }
 
   @Override

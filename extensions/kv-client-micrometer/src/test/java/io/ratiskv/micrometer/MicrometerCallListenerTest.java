@@ -44,6 +44,13 @@ class MicrometerCallListenerTest {
     assertThat(timer("put", "not_applied").count()).isEqualTo(1);
   }
 
+  @Test
+  void conflictsAreCounted() {
+    listener.conflicted();
+    assertThat(registry.get("ratiskv.client.conflicts").tag("client", "shop").counter().count())
+        .isOne();
+  }
+
   private Timer timer(String kind, String end) {
     return registry
         .get(MicrometerCallListener.NAME)

@@ -1,0 +1,271 @@
+package io.ratiskv.client;
+
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.LimitMessages;
+import io.ratiskv.client.internal.stream.ScanCall;
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.v1.ScanReply;
+import io.ratiskv.protocol.v1.ScanRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.function.Predicate;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the reads of all attempts of a transaction. A retry fetches the last attempt's keys in one
+ * request. Not thread-safe.
+ *
+ * <p>Every result shows a committed state that is no older than the call; {@link ReadSet} decides
+ * which results fit together. Once one read was linearizable, any state of its epoch with at least
+ * its version qualifies, so later reads need no quorum check.
+ */
+final class TxReader {
+  private static final int MAX_SCANNED_BYTES = 16 << 20;
+
+  /** Bounds the work of an attempt whose prefetched keys keep becoming outdated. */
+  private static final int PREFETCHES_PER_ATTEMPT = 3;
+
+  private static final long MIN_FRESH_NANOS = Duration.ofMillis(2).toNanos();
+
+  /** Keys as they were at one store version, which is 0 if the server does not report it. */
+  record Fetched(Map<ByteString, GetResult> results, long epoch, long version) {
+    static final Fetched NONE = new Fetched(Map.of(), 0, 0);
+
+    GetResult get(ByteString key) {
+      return requireNonNull(results.get(key));
+    }
+  }
+
+  /** The result of a scan. It has no entries unless the request's conditions hold. */
+  record Scanned(boolean conditionsHold, List<Entry> entries, long epoch, long version) {}
+
+  private final TxDeadline deadline;
+
+  /** The keys that the attempt will probably read. */
+  private Set<ByteString> likely = Set.of();
+
+  private int prefetchesLeft;
+  private Fetched prefetched = Fetched.NONE;
+
+  /** Whether {@link #prefetched} may replace a request, rather than only its unchanged values. */
+  private boolean isUsable;
+
+  /**
+   * Whether it is usable only for about one round trip. A slow function would otherwise hold a key
+   * that it reads last for all of its duration. But first, the function must get to its end.
+   */
+  private boolean mustBeFresh;
+
+  private long freshUntilNanos;
+
+  /** The latest state that was read. With version 0, the next read is linearizable. */
+  private long epoch;
+
+  private long version;
+  private long scannedBytes;
+
+  TxReader(TxDeadline deadline) {
+    this.deadline = deadline;
+  }
+
+  /**
+   * Prepares for the next attempt.
+   *
+   * @param hasFinished whether the last attempt's function returned, so that it wanted no more keys
+   */
+  void retry(Set<ByteString> read, boolean hasFinished) {
+    likely = hasFinished ? read : fill(read, prefetched.results().keySet());
+    mustBeFresh = hasFinished;
+    prefetchesLeft = PREFETCHES_PER_ATTEMPT;
+    scannedBytes = 0;
+  }
+
+  /** Makes the next read see all writes that the client has sent so far. */
+  void expire() {
+    isUsable = false;
+    version = 0;
+  }
+
+  /** Returns at least the wanted keys, at a version no older than that of the attempt. */
+  Fetched get(List<ByteString> wanted, Fetched attempt) {
+    if (isUsable
+        && prefetched.version() >= attempt.version()
+        && (!mustBeFresh || freshUntilNanos - System.nanoTime() > 0)
+        && prefetched.results().keySet().containsAll(wanted)) {
+      return prefetched;
+    }
+    if (prefetchesLeft > 0 && wanted.stream().anyMatch(likely::contains)) {
+      prefetchesLeft--;
+      return refresh(wanted, attempt);
+    }
+    return send(wanted, attempt);
+  }
+
+  /** Reads the wanted keys and the likely ones in one request. Known values are not transferred. */
+  Fetched refresh(Collection<ByteString> wanted, Fetched attempt) {
+    long start = System.nanoTime();
+    Fetched read = send(List.copyOf(fill(wanted, likely)), attempt);
+    if (read.results().values().stream().anyMatch(GetResult::isDropped)) {
+      // Together, the values exceed the client's limit on buffered reads.
+      likely = Set.of();
+      isUsable = false;
+      return send(List.copyOf(wanted), attempt);
+    }
+    long now = System.nanoTime();
+    freshUntilNanos = now + Math.max(MIN_FRESH_NANOS, now - start);
+    prefetched = read;
+    isUsable = true;
+    return read;
+  }
+
+  /** Returns the required keys, and as many optional ones as fit the same request. */
+  private static Set<ByteString> fill(
+      Collection<ByteString> required, Collection<ByteString> optional) {
+    Set<ByteString> all = new LinkedHashSet<>(required);
+    long room = Limits.MAX_BATCH_BYTES;
+    for (ByteString key : all) {
+      room -= key.size();
+    }
+    for (ByteString key : optional) {
+      if (all.size() < Limits.MAX_BATCH_OPERATIONS && key.size() <= room && all.add(key)) {
+        room -= key.size();
+      }
+    }
+    return all;
+  }
+
+  private Fetched send(List<ByteString> keys, Fetched attempt) {
+    long knownEpoch = attempt.results().isEmpty() ? prefetched.epoch() : attempt.epoch();
+    List<@Nullable GetResult> known = new ArrayList<>(keys.size());
+    List<Long> versions = new ArrayList<>(keys.size());
+    boolean knowsAny = false;
+    for (ByteString key : keys) {
+      GetResult result = attempt.results().get(key);
+      if (result == null && prefetched.epoch() == knownEpoch) {
+        result = prefetched.results().get(key);
+      }
+      known.add(result);
+      versions.add(result == null ? 0 : result.version());
+      knowsAny |= result != null;
+    }
+    Calls.Versioned read = await(keys, knowsAny ? versions : List.of(), version != 0);
+    if (!advanceTo(read.epoch(), read.version()) || (knowsAny && read.epoch() != knownEpoch)) {
+      prefetched = Fetched.NONE;
+      return send(keys, Fetched.NONE);
+    }
+    Map<ByteString, GetResult> results = new HashMap<>();
+    for (int i = 0; i < keys.size(); i++) {
+      GetResult old = known.get(i);
+      GetResult result = read.results().get(i);
+      results.put(keys.get(i), old != null && old.version() == result.version() ? old : result);
+    }
+    return new Fetched(results, read.epoch(), read.version());
+  }
+
+  private Calls.Versioned await(List<ByteString> keys, List<Long> versions, boolean skipsCheck) {
+    Calls calls = deadline.calls();
+    try {
+      return calls.readInTransaction(keys, versions, skipsCheck).await();
+    } catch (DeadlineExceededException e) {
+      throw deadline.explain(e);
+    }
+  }
+
+  /** Returns false if a reply may be stale. The request must then be repeated. */
+  private boolean advanceTo(long foundEpoch, long foundVersion) {
+    if (version != 0 && (foundEpoch != epoch || foundVersion < version)) {
+      expire();
+      return false;
+    }
+    isUsable &= foundEpoch == prefetched.epoch();
+    epoch = foundEpoch;
+    version = foundVersion;
+    return true;
+  }
+
+  /** Returns those keys that have a TTL or a lease now. This is not a read of the attempt. */
+  List<ByteString> expiring(List<ByteString> keys) {
+    List<GetResult> results = await(keys, List.of(), false).results();
+    List<ByteString> expiring = new ArrayList<>();
+    for (int i = 0; i < keys.size(); i++) {
+      if (results.get(i).expiresAfter().isPresent()) {
+        expiring.add(keys.get(i));
+      }
+    }
+    return expiring;
+  }
+
+  /**
+   * Reads a whole scan.
+   *
+   * @param isHidden selects the keys whose values are not needed; these count against no limit
+   */
+  Scanned scan(ScanRequest.Builder request, Predicate<ByteString> isHidden) {
+    long bytesBefore = scannedBytes;
+    while (true) {
+      Scanned scanned = tryScan(request.setSkipsQuorumCheck(version != 0).build(), isHidden);
+      if (scanned != null && advanceTo(scanned.epoch(), scanned.version())) {
+        // A retry must not start from the state that has just turned out to be outdated.
+        isUsable &= scanned.conditionsHold();
+        return scanned;
+      }
+      scannedBytes = bytesBefore;
+    }
+  }
+
+  /** Returns null if the server was lost after the first reply, so that the scan must restart. */
+  private @Nullable Scanned tryScan(ScanRequest request, Predicate<ByteString> isHidden) {
+    Calls calls = deadline.calls();
+    ScanCall call = calls.engine().scan(request, calls.timeoutNanos());
+    // A scan's own timeout starts again with each reply.
+    Future<?> timer = calls.engine().runAt(System.nanoTime() + calls.timeoutNanos(), call::close);
+    ScanReply first = null;
+    try {
+      first = requireNonNull(Calls.next(call));
+      return receive(first, call, isHidden);
+    } catch (UnavailableException e) {
+      if (first == null) {
+        throw e;
+      }
+      return null;
+    } catch (DeadlineExceededException e) {
+      throw deadline.explain(e);
+    } catch (ClientClosedException e) {
+      throw deadline.leftNanos() > 0 ? e : deadline.timedOut("a scan did not complete");
+    } finally {
+      timer.cancel(false);
+      call.close();
+    }
+  }
+
+  private Scanned receive(ScanReply first, ScanCall call, Predicate<ByteString> isHidden) {
+    if (!first.hasEpoch()) {
+      String text =
+          "a scan in a transaction needs feature level %d; upgrade all servers"
+              .formatted(FeatureLevel.RANGE_CONDITION);
+      throw KvException.of("transact", new Failure(Failure.Kind.UNSUPPORTED, text), null);
+    }
+    List<Entry> entries = new ArrayList<>();
+    for (ScanReply reply = first; reply != null; reply = Calls.next(call)) {
+      for (var entry : reply.getEntriesList()) {
+        boolean hides = isHidden.test(entry.getKey());
+        ByteString value = hides ? ByteString.EMPTY : entry.getValue();
+        entries.add(new Entry(entry.getKey(), value, entry.getVersion()));
+        scannedBytes += hides ? 0 : entry.getKey().size() + value.size();
+      }
+      LimitExceededException.check(LimitMessages.SCANNED_BYTES, scannedBytes, MAX_SCANNED_BYTES);
+    }
+    return new Scanned(!first.getConditionFailed(), entries, first.getEpoch(), first.getVersion());
+  }
+}

@@ -1,0 +1,300 @@
+package io.ratiskv.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.protocol.v1.Read;
+import io.ratiskv.protocol.v1.ReadReply;
+import io.ratiskv.protocol.v1.ReadResult;
+import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.testing.Slow;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests what a retry sends and sees, and how a transaction that cannot succeed ends. */
+class TransactRetriesTest {
+  private final AtomicInteger conflicts = new AtomicInteger();
+  private final CallListener listener =
+      new CallListener() {
+        @Override
+        public void ended(Kind kind, End end, long nanos) {}
+
+        @Override
+        public void conflicted() {
+          conflicts.incrementAndGet();
+        }
+      };
+
+  @AutoClose private final FakeCluster cluster = new FakeCluster(1);
+  @AutoClose private final KvClient kv = client();
+  @AutoClose private final KvClient rival = client();
+  private final List<Read> reads = new CopyOnWriteArrayList<>();
+  private final AtomicInteger readBytes = new AtomicInteger();
+  private int attempts;
+
+  private KvClient client() {
+    return KvClient.builder()
+        .endpoints(cluster.endpoints())
+        .timeout(Duration.ofMinutes(1))
+        .callListener(listener)
+        .build();
+  }
+
+  private void run(Consumer<Tx> function) {
+    attempts = 0;
+    kv.transact(
+        tx -> {
+          assertThat(++attempts).isLessThan(10);
+          function.accept(tx);
+          return null;
+        });
+  }
+
+  private void inAttempt(int attempt, String value, String... keys) {
+    if (attempts == attempt) {
+      Transaction all = new Transaction();
+      List.of(keys).forEach(key -> all.put(key, value));
+      rival.commit(all);
+    }
+  }
+
+  private void recordReads() {
+    cluster.rule(
+        message -> {
+          // A ping has no ID.
+          if (message.getRead().getId() == 0) {
+            return null;
+          }
+          reads.add(message.getRead());
+          List<ServerMessage> replies = cluster.state().answer(message);
+          replies.forEach(reply -> readBytes.addAndGet(reply.getSerializedSize()));
+          return replies;
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRetryFetchesTheKeysOfTheLastAttemptTogether(boolean isOldServer) {
+    if (isOldServer) {
+      cluster.state().ignoreKnownVersions();
+    }
+    String[] keys = IntStream.range(0, 20).mapToObj(i -> "k" + i).toArray(String[]::new);
+    inAttempt(0, "x", keys);
+    recordReads();
+    run(
+        tx -> {
+          reads.clear();
+          List.of(keys).forEach(key -> tx.append("all", tx.get(key).valueAsString()));
+          inAttempt(1, "y", "k0");
+        });
+    assertThat(reads.get(0).getKeysCount()).isEqualTo(20);
+    assertThat(reads).hasSizeLessThan(20);
+    assertThat(kv.get("all").valueAsString()).isEqualTo("y" + "x".repeat(19));
+    assertThat(conflicts).hasValue(1);
+  }
+
+  @Test
+  void aPrefetchedKeyThatIsNotReadAgainIsNoCondition() {
+    run(
+        tx -> {
+          tx.put("c", tx.get("a").found() ? "" : tx.get("b").valueAsString());
+          inAttempt(1, "", "a");
+          inAttempt(2, "", "b");
+        });
+    assertThat(attempts).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPrefetchedKeyIsNotCombinedWithALaterState(boolean scans) {
+    inAttempt(0, "0", "a", "b", "c");
+    run(
+        tx -> {
+          tx.get("a");
+          inAttempt(1, "1", "a", "b");
+          if (attempts == 1) {
+            tx.get("b");
+          }
+          inAttempt(2, "2", "b", "c");
+          byte[] c = scans ? tx.scan(KeyRange.prefix("c")).get(0).value() : tx.get("c").value();
+          assertThat(tx.get("b").value()).isEqualTo(c);
+        });
+    assertThat(attempts).isEqualTo(2);
+  }
+
+  @Test
+  void aKnownVersionOfAnotherEpochDoesNotStandForItsValue() {
+    try (FakeCluster two = new FakeCluster(2);
+        KvClient client =
+            KvClient.builder().endpoints(two.endpoints()).timeout(Duration.ofMinutes(1)).build()) {
+      client.put("a", "old");
+      var reader = new TxReader(new TxDeadline(client.async().calls().direct(), "", () -> ""));
+      ByteString key = ByteString.copyFromUtf8("a");
+      long version = reader.refresh(List.of(key), TxReader.Fetched.NONE).get(key).version();
+      two.state().reinitialize();
+      two.lead(1);
+      two.kill(0);
+      client.get("a");
+      assertThat(client.put("a", "new").version()).isEqualTo(version);
+      reader.expire();
+      assertThat(reader.get(List.of(key), TxReader.Fetched.NONE).get(key).valueAsString())
+          .isEqualTo("new");
+    }
+  }
+
+  @Test
+  void aRetrySeesThePlainWritesThatPrecedeItsRead() {
+    run(
+        tx -> {
+          tx.get("a");
+          kv.increment("b", 1);
+          tx.put("c", tx.get("b").valueAsString());
+          inAttempt(1, "", "a");
+        });
+    assertThat(kv.get("c").valueAsString()).isEqualTo("2");
+  }
+
+  @Test
+  void validationDoesNotTransferValuesAgainAndOnlyTheFirstReadNeedsAQuorum() {
+    kv.put("large", new byte[100_000]);
+    recordReads();
+    run(
+        tx -> {
+          for (int i = 0; i < 5; i++) {
+            assertThat(tx.get("large").value()).hasSize(100_000);
+            rival.increment("unrelated", 1);
+            tx.get("missing" + i);
+          }
+        });
+    assertThat(readBytes).hasValueLessThan(110_000);
+    assertThat(reads).filteredOn(read -> !read.getSkipsQuorumCheck()).containsExactly(reads.get(0));
+  }
+
+  @Test
+  void anOlderStateFromADeposedLeaderIsNotUsed() {
+    long old = kv.put("b", "").version();
+    inAttempt(0, "new", "a", "b");
+    cluster.rule(
+        message -> {
+          ReadReply.Builder reply =
+              ReadReply.newBuilder()
+                  .setId(message.getRead().getId())
+                  .setVersion(old)
+                  .addResults(ReadResult.newBuilder().setFound(true).setVersion(old));
+          return message.getRead().getSkipsQuorumCheck()
+              ? List.of(ServerMessage.newBuilder().setRead(reply).build())
+              : null;
+        });
+    run(tx -> assertThat(tx.get("a").value()).isEqualTo(tx.get("b").value()));
+  }
+
+  @Test
+  void aRetryOfAFunctionThatWritesNothingTakesNoTurn() {
+    Footprint put = new Footprint(Set.of(), List.of(), Set.of(ByteString.copyFromUtf8("a")));
+    run(
+        tx -> {
+          assertThat(kv.async().calls().turns().new Turn().mustGiveWay(put)).isFalse();
+          tx.scan(KeyRange.prefix("a"));
+          inAttempt(1, "", "a");
+          tx.scan(KeyRange.prefix("b"));
+        });
+    assertThat(attempts).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"put", "set", "increment", "commit"})
+  void aPlainWriteToAKeyThatWasReadIsNotRepeated(String call) {
+    KvMap<String, Long> stock = KvMap.of(kv, "stock/", Codec.strings(), Codec.longs());
+    stock.set("pears", 20L);
+    Consumer<Tx> sale =
+        tx -> {
+          long left = tx.map(stock).getOrDefault("pears", 0L);
+          switch (call) {
+            case "put" -> stock.put("pears", left - 1);
+            case "set" -> stock.set("pears", left - 1);
+            case "increment" -> kv.async().increment("stock/pears", -1).join();
+            default -> kv.commit(new Transaction().increment("stock/pears", -1));
+          }
+          tx.put("order", "");
+        };
+    assertThatThrownBy(() -> run(sale))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContainingAll("stock/pears", "tx.map");
+    assertThat(stock.get("pears")).isEqualTo(19);
+    assertThat(kv.get("order").found()).isFalse();
+  }
+
+  @Test
+  void aPlainDeletionDoesNotDrainAScannedRange() {
+    inAttempt(0, "", "q/1", "q/2", "q/3");
+    Consumer<Tx> pop =
+        tx -> {
+          kv.delete(tx.scan(Scan.of(KeyRange.prefix("q/")).limit(1)).get(0).key());
+          tx.put("done", "");
+        };
+    assertThatThrownBy(() -> run(pop)).isInstanceOf(IllegalStateException.class);
+    assertThat(kv.count(KeyRange.prefix("q/"))).isEqualTo(2);
+  }
+
+  @Test
+  void plainWritesThatChangeNoReadASecondTimeKeepWorking() {
+    kv.put("old", "");
+    run(
+        tx -> {
+          tx.getAll("default", "old");
+          kv.put("default", "", If.absent());
+          kv.delete("old");
+          kv.increment("attempts", 1);
+          tx.put("done", "");
+        });
+    assertThat(kv.get("attempts").valueAsString()).isEqualTo("2");
+  }
+
+  @Test
+  void anInterruptBeforeTheCommitSendsNothing() {
+    Consumer<Tx> cancelled =
+        tx -> {
+          tx.put("a", tx.get("a").value());
+          Thread.currentThread().interrupt();
+        };
+    kv.put("session", "");
+    assertThatThrownBy(() -> run(cancelled))
+        .isInstanceOf(KvInterruptedException.class)
+        .hasMessageContaining("NOT_APPLIED");
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(kv.get("a").found()).isFalse();
+  }
+
+  @Slow
+  @Test
+  void aRetryDoesNotCommitJustBeforeTheDeadlineAndNamesItsConflicts() {
+    long late = System.nanoTime() + Duration.ofMillis(3_900).toNanos();
+    assertThatThrownBy(
+            () ->
+                kv.withTimeout(Duration.ofSeconds(4))
+                    .transact(
+                        tx -> {
+                          tx.put("out", tx.getAll("cold", "hot").toString());
+                          if (++attempts <= 2) {
+                            return rival.increment("hot", 1);
+                          }
+                          while (late - System.nanoTime() > 0) {
+                            LockSupport.parkNanos(late - System.nanoTime());
+                          }
+                          return 0L;
+                        }))
+        .isInstanceOf(DeadlineExceededException.class)
+        .hasMessageContainingAll("2 attempts", "key \"hot\"", "NOT_APPLIED");
+  }
+}
