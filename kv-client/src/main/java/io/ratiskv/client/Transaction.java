@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import java.util.ArrayList;
@@ -7,6 +8,7 @@ import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
@@ -28,6 +30,11 @@ public final class Transaction {
   private static final Set<Operation.Kind> INCLUDABLE =
       Set.of(Operation.Kind.PUT, Operation.Kind.DELETE, Operation.Kind.EXPIRE);
 
+  private static final ClientLog LOG = ClientLog.of(Transaction.class);
+
+  /** The ambiguous places of a job that this process has warned about. */
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+
   private final io.ratiskv.protocol.v1.Transaction.Builder parts =
       io.ratiskv.protocol.v1.Transaction.newBuilder();
 
@@ -37,6 +44,7 @@ public final class Transaction {
   private final BitSet included = new BitSet();
 
   private boolean otherwise;
+  private boolean selects;
 
   /**
    * Adds conditions on a key, which need not be a key that the transaction writes. All conditions
@@ -180,9 +188,11 @@ public final class Transaction {
 
   /**
    * Selects a key, which {@link TransactionResult#selected} returns. If there is none, the
-   * remaining operations of this branch are skipped; those before still take effect.
+   * remaining operations of this branch are skipped; those before still take effect. So do jobs and
+   * other {@linkplain #include included} writes.
    */
   public Transaction select(KeySelector selector) {
+    selects = true;
     return add(
         Operation.newBuilder()
             .setKind(Operation.Kind.SELECT)
@@ -293,8 +303,30 @@ public final class Transaction {
   }
 
   private void addIncluded(Operation operation) {
+    if (otherwise) {
+      warnOfJob(operation, "otherwise()", "if the conditions hold, and not if they fail");
+    } else if (selects) {
+      warnOfJob(operation, "select()", "even if the selection finds no key");
+    }
     included.set(parts.getThenCount());
     parts.addThen(operation);
+  }
+
+  /** Warns once that a job is not queued where its position suggests. */
+  private static void warnOfJob(Operation operation, String place, String meaning) {
+    // The keys of recipes contain '#', and a job is the only put that they include.
+    if (operation.getKind() == Operation.Kind.PUT
+        && operation.getKey().toStringUtf8().contains("#")
+        && WARNED.add(place)) {
+      LOG.warn(
+          "The job \"{}\" was added to a transaction after {}. It is queued {}. If you mean that,"
+              + " add it before {}. If not, decide inside transact and use queue.add(tx, job)."
+              + " This warning is logged once",
+          operation.getKey().toStringUtf8(),
+          place,
+          meaning,
+          place);
+    }
   }
 
   private Transaction add(Operation operation) {

@@ -5,12 +5,14 @@ import io.ratiskv.client.Expiry;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.If;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvException;
 import io.ratiskv.client.Lease;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.SelectedKey;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
 import io.ratiskv.client.Tx;
+import io.ratiskv.internal.Releasable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -43,6 +45,20 @@ final class JobClaims {
                   .delete(key + JobKeys.TRIES)
                   .delete(key));
       return closesInTransaction ? with.close(lease) : with;
+    }
+
+    /** Closes the lease if this claim no longer exists. Throws no {@link KvException}. */
+    @SuppressWarnings("unchecked") // Every lease of a recipe comes from the client.
+    void closeIfRemoved() {
+      if (closesInTransaction && lease.isHeld()) {
+        Transaction check = new Transaction().when(key + JobKeys.CLAIM, If.version(token));
+        try {
+          ((Releasable<Transaction>) lease).releaseBy(check.otherwise().close(lease));
+        } catch (KvException e) {
+          // Do not wait for an unavailable cluster a second time.
+          Recipes.close(lease, Duration.ZERO);
+        }
+      }
     }
 
     void remove(Tx with) {

@@ -123,6 +123,9 @@ public final class KvWorkQueue {
    * Adds a job to a transaction, so that it is queued if and only if the transaction applies. Add
    * it before any selection or range deletion that covers the queue's own keys; see {@link
    * Transaction#include}.
+   *
+   * <p>That also holds after {@link Transaction#otherwise}, and after a selection that finds no
+   * key. Both forms log one warning. To make a job depend on either, use {@link #add(Tx, String)}.
    */
   public Transaction add(Transaction to, String text) {
     return add(to, text, Duration.ZERO);
@@ -231,6 +234,9 @@ public final class KvWorkQueue {
     private final AtomicBoolean isClosed = new AtomicBoolean();
     private volatile boolean isFinished;
 
+    /** Whether a function of transact has finished the job. It may not have committed. */
+    private volatile boolean mayBeFinished;
+
     private Job(KvWorkQueue queue, Claim claim) {
       this.queue = queue;
       this.claim = claim;
@@ -294,7 +300,7 @@ public final class KvWorkQueue {
      *     transaction then cannot commit
      */
     public void finish(Tx in) {
-      // If the transaction commits, the claim is gone, so close() requeues nothing.
+      mayBeFinished = true;
       claim.remove(in);
     }
 
@@ -306,6 +312,10 @@ public final class KvWorkQueue {
     public void close() {
       if (!isClosed.compareAndSet(false, true)) {
         return;
+      }
+      if (mayBeFinished) {
+        // Once the lease is closed, the payload is not sent back.
+        claim.closeIfRemoved();
       }
       if (isFinished) {
         Recipes.close(claim.lease());
