@@ -1,5 +1,7 @@
 package io.ratiskv.client;
 
+import static java.util.Objects.requireNonNullElse;
+
 /**
  * Stored bytes do not represent an object of the type that a {@link Codec} expects.
  *
@@ -15,12 +17,18 @@ public final class DecodingException extends RuntimeException {
 
   DecodingException(String key, String typeName, int bytes, RuntimeException failure) {
     super(
-        ("Cannot decode the %d bytes at key \"%s\" as %s (%s). Use the codec that wrote them, or"
-                + " delete the key.")
-            .formatted(bytes, key, typeName, failure.getClass().getSimpleName()));
+        ("Cannot decode the %d bytes at key \"%s\" as %s (%s). Another codec or another version of"
+                + " the class may have written them; use a codec that reads that format."
+                + " DecodingException.failure() has the details, which may quote the value.")
+            .formatted(bytes, key, typeName, parserException(failure)));
     this.key = key;
     this.typeName = typeName;
     this.failure = failure;
+  }
+
+  /** Names the parser's own exception. A codec must wrap that one if it is checked. */
+  private static String parserException(RuntimeException failure) {
+    return requireNonNullElse(failure.getCause(), failure).getClass().getSimpleName();
   }
 
   /** Returns the key in the store, as UTF-8 text. */

@@ -51,6 +51,21 @@ class JacksonCodecsTest {
     }
   }
 
+  @Test
+  void anAddedFieldIsReportedWithTheParsersExceptionAndNoAdviceToDelete() {
+    byte[] newer = "{\"item\":\"secret\",\"count\":3,\"paid\":true}".getBytes(UTF_8);
+    JsonMapper strict =
+        JsonMapper.builder().enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
+    for (Codec<Order> codec :
+        List.of(
+            Jackson2Codec.of(new ObjectMapper(), Order.class),
+            Jackson3Codec.of(strict, Order.class))) {
+      assertThatThrownBy(() -> codec.decode(newer, "orders/1"))
+          .hasMessageContainingAll("UnrecognizedPropertyException", "failure()")
+          .hasMessageNotContainingAny("delete", "secret");
+    }
+  }
+
   @JsonDeserialize(as = Line.class)
   @tools.jackson.databind.annotation.JsonDeserialize(as = Line.class)
   public interface Item {
