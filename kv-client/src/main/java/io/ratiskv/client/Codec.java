@@ -55,7 +55,31 @@ public interface Codec<T> {
    */
   static <T> Codec<T> of(
       Class<T> type, Function<? super T, byte[]> encoder, Function<byte[], ? extends T> decoder) {
-    return new FunctionCodec<>(type.getTypeName(), encoder, decoder);
+    return new FunctionCodec<>(type.getTypeName(), /* isNumberAsText= */ false, encoder, decoder);
+  }
+
+  /**
+   * Creates a codec for keys that sort by value, and that {@link KvMap#select} can scan by their
+   * leading components. The keys are stored as text, such as {@code anna#b42}.
+   *
+   * <pre>{@code
+   * record OrderKey(String customer, long number) {}
+   *
+   * KvMap<OrderKey, Order> orders = KvMap.of(kv, "orders/", Codec.ordered(OrderKey.class), json);
+   * }</pre>
+   *
+   * <p>Records sort by their components, in the order of declaration; no component may be null.
+   * Strings sort by code point, and UUIDs as their text. A {@code BigDecimal} loses the trailing
+   * zeros of its fraction, so 1.50 and 1.5 are one key.
+   *
+   * @param type {@code byte}, {@code short}, {@code int}, {@code long}, {@code float}, {@code
+   *     double}, {@code boolean} or a wrapper of one; {@code BigInteger}, {@code BigDecimal},
+   *     {@code String}, {@code Instant}, {@code LocalDate} or {@code UUID}; or a record of those
+   *     and of such records
+   * @throws IllegalArgumentException for any other type, or a record that its module hides
+   */
+  static <T> Codec<T> ordered(Class<T> type) {
+    return new OrderedCodec<>(type);
   }
 
   /** Returns the codec for UTF-8 text. It rejects malformed bytes and unpaired surrogates. */
@@ -68,12 +92,18 @@ public interface Codec<T> {
     return of(byte[].class, Function.identity(), Function.identity());
   }
 
-  /** Returns the codec for 64-bit integers as decimal text, the format of {@code increment}. */
+  /**
+   * Returns the codec for 64-bit integers as decimal text, the format of {@code increment}. As
+   * keys, 10 precedes 9; see {@link #ordered}.
+   */
   static Codec<Long> longs() {
     return asText(Long.class, Long::valueOf);
   }
 
-  /** Returns the codec for 32-bit integers as decimal text, the format of {@code increment}. */
+  /**
+   * Returns the codec for 32-bit integers as decimal text, the format of {@code increment}. As
+   * keys, 10 precedes 9; see {@link #ordered}.
+   */
   static Codec<Integer> integers() {
     return asText(Integer.class, Integer::valueOf);
   }
@@ -89,8 +119,9 @@ public interface Codec<T> {
    */
   static <T> Codec<T> asText(Class<T> type, Function<String, ? extends T> parser) {
     requireNonNull(parser, "parser");
-    return of(
-        type,
+    return new FunctionCodec<>(
+        type.getTypeName(),
+        Number.class.isAssignableFrom(type),
         value -> Calls.utf8(type.cast(value).toString(), "string"),
         bytes -> parser.apply(text(bytes)));
   }

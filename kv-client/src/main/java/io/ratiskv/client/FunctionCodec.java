@@ -6,7 +6,10 @@ import java.util.function.Function;
 
 /** A codec that delegates to two functions. */
 record FunctionCodec<T>(
-    String typeName, Function<? super T, byte[]> encoder, Function<byte[], ? extends T> decoder)
+    String typeName,
+    boolean isNumberAsText,
+    Function<? super T, byte[]> encoder,
+    Function<byte[], ? extends T> decoder)
     implements Codec<T> {
   FunctionCodec {
     requireNonNull(encoder, "encoder");

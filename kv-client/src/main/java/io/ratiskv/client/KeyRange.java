@@ -115,6 +115,14 @@ public final class KeyRange {
     return isBeforeEnd(key) ? new KeyRange(from, key) : this;
   }
 
+  /** Returns the part of this range that does not sort before a key. */
+  KeyRange notBefore(ByteString key) {
+    if (!isBeforeEnd(key)) {
+      return new KeyRange(key, key);
+    }
+    return ORDER.compare(key, from) > 0 ? new KeyRange(key, end) : this;
+  }
+
   /** Returns the part of this range that sorts after a key. */
   KeyRange after(ByteString key) {
     // The immediate successor of a key is that key followed by a zero byte.

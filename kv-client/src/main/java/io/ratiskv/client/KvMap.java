@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Errors.</b> The client's timeout bounds each operation on one key, including its retries. A
  * failed call throws a {@link KvException}, whose {@link KvException#outcome outcome} reports
  * whether the write may have taken effect. A method that reads a key or value that its codec cannot
- * decode throws a {@link DecodingException} and changes nothing; {@link #set} and {@link #delete}
- * do not read the old value.
+ * decode throws a {@link DecodingException} and leaves that entry unchanged, but a bulk method may
+ * have changed earlier ones. {@link #set} and {@link #delete} do not read the old value.
  *
  * <p><b>Iteration</b> is in the order of the encoded keys and weakly consistent: it reads one page
  * at a time, and may or may not show concurrent changes. It resumes after a lost connection. A
@@ -116,6 +116,18 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
   public List<Map.Entry<K, V>> page(@Nullable K after, int limit) {
     Scan scan = Scan.of(store.range()).limit(limit);
     return store.scan(after == null ? scan : scan.after(store.encodeKey(after)));
+  }
+
+  /**
+   * Returns a scan of the entries whose {@linkplain Codec#ordered ordered keys} have these first
+   * components. Components match exactly: {@code "ann"} does not select {@code "anna"}.
+   *
+   * @param leading none for all entries, with any codec. A nested record may be given whole or as
+   *     its components, and an {@code int} or {@code long} may stand for any number
+   * @throws IllegalArgumentException if the key has no such components
+   */
+  public MapScan<K, V> select(Object... leading) {
+    return MapScan.of(store, null, List.of(leading));
   }
 
   /** Returns the remaining TTL of an entry; empty if it never expires or does not exist. */

@@ -47,10 +47,17 @@ public sealed class ReadMap<K, V> permits TxMap {
 
   /**
    * Returns the entries from one key (inclusive) to another (exclusive), in the order of the
-   * <em>encoded</em> keys, where the number 10 precedes 9; see {@link ReadView#scan(Scan)}.
+   * <em>encoded</em> keys; see {@link ReadView#scan(Scan)}. Numbers need {@link Codec#ordered}:
+   * with {@link Codec#longs}, 10 precedes 9, and the first such scan logs a warning.
    */
   public List<Map.Entry<K, V>> scan(K from, K end) {
+    MapBounds.warnIfMisordered(store);
     return store.decode(view.scan(KeyRange.of(store.encodeKey(from), store.encodeKey(end))));
+  }
+
+  /** Returns a scan of this view by the first components of the keys; see {@link KvMap#select}. */
+  public MapScan<K, V> select(Object... leading) {
+    return MapScan.of(store, view, List.of(leading));
   }
 
   /** Streams all entries, in the order of their encoded keys; see {@link ReadView#stream}. */

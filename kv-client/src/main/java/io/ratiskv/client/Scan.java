@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import io.ratiskv.protocol.v1.ScanRequest;
+import java.util.function.UnaryOperator;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** The range and the options of a scan. Immutable. */
@@ -20,6 +21,11 @@ public final class Scan {
 
   private Scan with(ScanRequest.Builder changed) {
     return new Scan(range, after, changed);
+  }
+
+  /** Returns this scan over a part of its range. */
+  Scan narrow(UnaryOperator<KeyRange> part) {
+    return new Scan(part.apply(range), after, options.toBuilder());
   }
 
   /** Returns a scan of all entries of a range, in key order. */

@@ -1,0 +1,213 @@
+package io.ratiskv.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.ratiskv.protocol.Limits;
+import io.ratiskv.testing.TestSeed;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+class MapScanTest {
+  @AutoClose private static final FakeCluster CLUSTER = new FakeCluster(1);
+
+  record Order(String customer, long number) {}
+
+  record Line(Order order, int position) {}
+
+  @AutoClose
+  private final KvClient kv =
+      KvClient.builder().endpoints(CLUSTER.endpoints()).timeout(Duration.ofMinutes(1)).build();
+
+  private <K> KvMap<K, String> map(String prefix, Codec<K> codec, List<K> keys) {
+    KvMap<K, String> map = KvMap.of(kv, prefix, codec, Codec.strings());
+    keys.forEach(key -> map.set(key, "value"));
+    return map;
+  }
+
+  private static <K> List<K> keys(MapScan<K, ?> scan) {
+    return scan.list().stream().map(Map.Entry::getKey).toList();
+  }
+
+  @Test
+  void randomScansEqualAFilterOfTheSortedKeysInsideAndOutsideATransaction() {
+    List<String> customers = List.of("", "a", "a\0", "a ", "a#", "a#a1", "a$", "a%", "aa");
+    List<Order> all =
+        customers.stream()
+            .flatMap(name -> Stream.of(-10, -9, -1, 0, 1, 9, 10).map(n -> new Order(name, n)))
+            .toList();
+    KvMap<Order, String> orders = map("random/", Codec.ordered(Order.class), all);
+    long seed = TestSeed.next();
+    Random random = new Random(seed);
+    for (int trial = 0; trial < TestSeed.trials(200); trial++) {
+      String customer = customers.get(random.nextInt(customers.size()));
+      int from = random.nextInt(-12, 3);
+      int until = random.nextInt(-2, 13);
+      int limit = random.nextInt(1, 6);
+      boolean descending = random.nextBoolean();
+      Order after = random.nextBoolean() ? null : all.get(random.nextInt(all.size()));
+      List<Order> sorted = new ArrayList<>(all);
+      if (descending) {
+        Collections.reverse(sorted);
+      }
+      List<Order> expected =
+          sorted.stream()
+              .skip(sorted.indexOf(after) + 1L)
+              .filter(key -> key.customer().equals(customer))
+              .filter(key -> key.number() >= from && key.number() < until)
+              .toList();
+      List<Order> page = expected.stream().limit(limit).toList();
+      Consumer<MapScan<Order, String>> check =
+          selected -> {
+            assertThat(selected.count()).as("seed %d", seed).isEqualTo(7);
+            var bounded = selected.after(after).until(until).from(from);
+            var scan = descending ? bounded.descending() : bounded;
+            assertThat(scan.stream().map(Map.Entry::getKey))
+                .as("seed %d", seed)
+                .isEqualTo(expected);
+            assertThat(scan.count()).as("seed %d", seed).isEqualTo(expected.size());
+            assertThat(keys(scan.limit(limit))).as("seed %d", seed).isEqualTo(page);
+            assertThat(scan.limit(limit).count()).as("seed %d", seed).isEqualTo(page.size());
+          };
+      check.accept(orders.select(customer));
+      kv.transact(
+          tx -> {
+            check.accept(tx.map(orders).select(customer));
+            return null;
+          });
+    }
+  }
+
+  @Test
+  void aNestedRecordIsSelectedWholeOrByItsComponents() {
+    Line line = new Line(new Order("anna", 1), 1);
+    Line other = new Line(new Order("anna", 10), 1);
+    var lines = map("lines/", Codec.ordered(Line.class), List.of(line, other));
+
+    assertThat(keys(lines.select(line.order()))).containsExactly(line);
+    assertThat(keys(lines.select("anna", 1))).containsExactly(line);
+    assertThat(keys(lines.select(line))).containsExactly(line);
+    assertThat(keys(lines.select().from(line.order(), 2))).containsExactly(other);
+    assertThat(lines.select("ann").first()).isEmpty();
+  }
+
+  @Test
+  void aKeyOfTheMaximumLengthCanBeSelected() {
+    String key = "k".repeat(Limits.MAX_KEY_BYTES - "long/".length());
+    var map = map("long/", Codec.ordered(String.class), List.of(key, key.substring(1)));
+
+    assertThat(keys(map.select(key))).containsExactly(key);
+    assertThat(keys(map.select(key.substring(1)))).containsExactly(key.substring(1));
+  }
+
+  @Test
+  void componentsThatTheKeyLacksAreRejected() {
+    var orders = map("wrong/", Codec.ordered(Order.class), List.of());
+
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> orders.select(7))
+        .withMessageContainingAll("Order.customer", "String", "Integer");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> orders.select("anna", 7).from(1))
+        .withMessageContaining("too many components");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> map("wrong/", Codec.strings(), List.of()).select("anna"))
+        .withMessageContaining("Codec.ordered");
+  }
+
+  @Test
+  void readingTheNewestOrderConflictsOnlyWithThatOrderAndNewerOnes() {
+    var orders = map("newest/", Codec.ordered(Order.class), List.of(new Order("ann", 10)));
+
+    assertThat(attemptsDuringAWrite(orders, new Order("ann", 9))).isEqualTo(1);
+    assertThat(attemptsDuringAWrite(orders, new Order("anna", 11))).isEqualTo(1);
+    assertThat(attemptsDuringAWrite(orders, new Order("ann", 10))).isEqualTo(2);
+    assertThat(attemptsDuringAWrite(orders, new Order("ann", 11))).isEqualTo(2);
+    assertThat(kv.get("newest-seen").valueAsString()).isEqualTo("11");
+  }
+
+  private int attemptsDuringAWrite(KvMap<Order, String> orders, Order written) {
+    AtomicInteger attempts = new AtomicInteger();
+    return kv.transact(
+        tx -> {
+          Order newest = tx.map(orders).select("ann").descending().first().orElseThrow().getKey();
+          if (attempts.incrementAndGet() == 1) {
+            CompletableFuture.runAsync(
+                    () -> orders.set(written, "changed"), task -> new Thread(task).start())
+                .join();
+          }
+          tx.put("newest-seen", Long.toString(newest.number()));
+          return attempts.get();
+        });
+  }
+
+  @Test
+  void oneRequestFetchesFromSeveralMapsAndServesLaterReads() {
+    var names = map("names/", Codec.strings(), List.of("anna"));
+    var items = map("items/", Codec.ordered(Long.class), List.of(1L));
+    AtomicInteger reads = new AtomicInteger();
+    CLUSTER.rule(
+        message -> {
+          reads.addAndGet(
+              message.hasRead() && message.toString().matches("(?s).*(names|items)/.*") ? 1 : 0);
+          return null;
+        });
+
+    Fetched rows =
+        kv.transact(
+            tx -> {
+              Fetched fetched = tx.fetch(names.key("anna"), items.keys(List.of(1L, 2L, 1L)));
+              assertThat(tx.map(items).get(1L)).isEqualTo("value");
+              assertThat(tx.map(items).get(2L)).isNull();
+              return fetched;
+            });
+
+    assertThat(reads).hasValue(1);
+    assertThat(rows.get(names, "anna")).isEqualTo("value");
+    assertThat(rows.get(items, 2L)).isNull();
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> rows.get(items, 3L))
+        .withMessageContaining("items/a3");
+  }
+
+  @Test
+  void rangesOverNumbersAsTextKeepTheirResultsAndWarnOnce() {
+    List<Long> numbers = List.of(1L, 2L, 10L, 99L, 100L);
+    var text = map("text/", Codec.longs(), numbers);
+    var ordered = map("ordered/", Codec.ordered(Long.class), numbers);
+    Logger logger = (Logger) LoggerFactory.getLogger(KvMap.class);
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+    try {
+      assertThat(kv.<List<?>>transact(tx -> tx.map(ordered).scan(1L, 100L))).hasSize(4);
+      assertThat(text.select().list()).hasSize(5);
+      assertThat(log.list).isEmpty();
+
+      assertThat(kv.<List<?>>transact(tx -> tx.map(text).scan(1L, 100L))).hasSize(2);
+      assertThat(log.list).hasSize(1);
+      var again = map("text/", Codec.longs(), List.of());
+      assertThat(keys(again.select().from(1L).until(100L))).containsExactly(1L, 10L);
+      assertThat(log.list)
+          .singleElement()
+          .asString()
+          .contains("text/", "Codec.ordered(Long.class)");
+    } finally {
+      logger.detachAppender(log);
+    }
+  }
+}
