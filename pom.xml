@@ -952,6 +952,7 @@
       <id>benchmarks</id>
       <modules>
         <module>benchmarks/jmh</module>
+        <module>benchmarks/tpcc</module>
       </modules>
     </profile>
     <profile>

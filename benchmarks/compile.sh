@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 #
 # compile.sh [MAVEN_COMMAND...]: checks that the Java harnesses outside the Maven build compile, against the libraries
-# of the last "mvn package". The profile "benchmarks" compiles jmh.
+# of the last "mvn package". The profile "benchmarks" compiles jmh and tpcc.
 
 set -euo pipefail
 maven=("${1:-mvn}" "${@:2}" -q -B -ntp)
@@ -15,6 +15,6 @@ classes=$here/target/compiled
 
 # All other sources at once. The libraries of coordination include jetcd, which the other etcd drivers need.
 rm -rf "$classes"
-find "$here" \( -path "$here/jmh" -o -path "$here/stores" -o -name target \) -prune -o -name '*.java' -exec \
+find "$here" \( -path "$here/jmh" -o -path "$here/tpcc" -o -path "$here/stores" -o -name target \) -prune -o -name '*.java' -exec \
   "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -J-XX:TieredStopAtLevel=1 -proc:none -encoding UTF-8 -d "$classes" \
   -cp "$lib/*:$here/stores/core/target/classes:$(< "$here/coordination/target/classpath")" {} +
