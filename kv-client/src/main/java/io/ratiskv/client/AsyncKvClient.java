@@ -31,10 +31,20 @@ import java.util.function.Supplier;
 public final class AsyncKvClient implements AutoCloseable {
   private final Calls calls;
   private final long closeTimeoutNanos;
+  private final SnapshotRunner snapshots;
 
   AsyncKvClient(Calls calls, long closeTimeoutNanos) {
+    this(calls, closeTimeoutNanos, new SnapshotRunner());
+  }
+
+  private AsyncKvClient(Calls calls, long closeTimeoutNanos, SnapshotRunner snapshots) {
+    this.snapshots = snapshots;
     this.calls = calls;
     this.closeTimeoutNanos = closeTimeoutNanos;
+  }
+
+  SnapshotRunner snapshots() {
+    return snapshots;
   }
 
   /** Returns a builder for a new client. */
@@ -49,7 +59,7 @@ public final class AsyncKvClient implements AutoCloseable {
    */
   public AsyncKvClient withTimeout(Duration timeout) {
     long nanos = KvClientBuilder.positiveNanos(timeout, "timeout");
-    return new AsyncKvClient(calls.withTimeout(nanos), closeTimeoutNanos);
+    return new AsyncKvClient(calls.withTimeout(nanos), closeTimeoutNanos, snapshots);
   }
 
   /** Returns the executor that runs this client's callbacks. */

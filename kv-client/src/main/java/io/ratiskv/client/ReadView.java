@@ -5,9 +5,10 @@ import java.util.stream.Stream;
 
 /**
  * Reads that all show one state of the cluster. A method that only reads can take this type, and
- * then works both in a transaction and in a snapshot. Strings are encoded as UTF-8.
+ * then works in both {@link KvClient#transact} and {@link KvClient#read}. The results report no
+ * expiry. Strings are encoded as UTF-8.
  */
-public sealed interface ReadView permits Tx {
+public sealed interface ReadView permits Tx, SnapshotView {
   /**
    * Returns a map's entries in this view. The map only supplies its prefix and codecs; its client
    * is not used.

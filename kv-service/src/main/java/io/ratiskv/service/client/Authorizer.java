@@ -30,22 +30,33 @@ final class Authorizer {
   private final Supplier<AccessRules> rules;
   private final Raft raft;
   private final Quotas quotas;
+  private final Quotas.Kind kind;
 
   /** Null if the principal has too many open streams. */
   private final Quotas.@Nullable Use use;
 
   /** Counts the call against the principal's stream limit until {@link #end} is called. */
   Authorizer(Principal principal, Supplier<AccessRules> rules, Raft raft, Quotas quotas) {
+    this(principal, rules, raft, quotas, Quotas.Kind.ORDINARY);
+  }
+
+  Authorizer(
+      Principal principal,
+      Supplier<AccessRules> rules,
+      Raft raft,
+      Quotas quotas,
+      Quotas.Kind kind) {
+    this.kind = kind;
     this.principal = principal;
     this.rules = rules;
     this.raft = raft;
     this.quotas = quotas;
-    this.use = quotas.begin(principal);
+    this.use = quotas.begin(principal, kind);
   }
 
   void end() {
     if (use != null) {
-      quotas.end(use);
+      quotas.end(use, kind);
     }
   }
 
@@ -131,6 +142,13 @@ final class Authorizer {
     public boolean mayWriteRange(ByteString from, ByteString end) {
       return rules.allowsRange(principal, Action.WRITE, from, end);
     }
+  }
+
+  /** Returns a refusal unless the client may read at least one key. */
+  Refusal.@Nullable Builder checkReadAccess() {
+    return rules.get().allowsAny(principal, Action.READ)
+        ? null
+        : Refusals.of(Code.DENIED, principal + " is not permitted to read");
   }
 
   /** Returns a refusal unless the client may read every key in the range. */

@@ -100,7 +100,12 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
 
   /** Identifies the caller, and counts the current call against its quota until the call closes. */
   private Authorizer begin() {
-    Authorizer access = new Authorizer(Authentication.caller(), rules, committer.raft(), quotas);
+    return begin(Quotas.Kind.ORDINARY);
+  }
+
+  private Authorizer begin(Quotas.Kind kind) {
+    Authorizer access =
+        new Authorizer(Authentication.caller(), rules, committer.raft(), quotas, kind);
     // gRPC cancels a call's context whenever the call closes, even on success.
     Context.current().addListener(ended -> access.end(), Runnable::run);
     return access;
@@ -118,7 +123,12 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
 
   @Override
   public void scan(ScanRequest request, StreamObserver<ScanReply> out) {
-    scans.begin(request, begin(), (ServerCallStreamObserver<ScanReply>) out);
+    var replies = (ServerCallStreamObserver<ScanReply>) out;
+    switch (request.getViewCase()) {
+      case OPEN_VIEW -> scans.sharedViews.openView(request, begin(Quotas.Kind.VIEW), replies);
+      case IN_VIEW -> scans.sharedViews.read(request, begin(Quotas.Kind.VIEW_READ), replies);
+      case VIEW_NOT_SET -> scans.begin(request, begin(), replies);
+    }
   }
 
   @Override

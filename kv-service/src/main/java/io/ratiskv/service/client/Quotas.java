@@ -7,6 +7,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.apache.ratis.thirdparty.com.google.common.collect.EnumMultiset;
+import org.apache.ratis.thirdparty.com.google.common.collect.Multiset;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +26,16 @@ public final class Quotas {
 
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
+  /**
+   * What a stream is for. The limit applies to each kind separately, so that open views displace
+   * neither other calls nor their own reads.
+   */
+  enum Kind {
+    ORDINARY,
+    VIEW,
+    VIEW_READ
+  }
+
   private final ClientLimits limits;
   private final LongSupplier nanoClock;
 
@@ -40,19 +52,25 @@ public final class Quotas {
   }
 
   /** Counts a new stream, or returns null if the principal is at its stream limit. */
-  synchronized @Nullable Use begin(Principal principal) {
+  @Nullable Use begin(Principal principal) {
+    return begin(principal, Kind.ORDINARY);
+  }
+
+  synchronized @Nullable Use begin(Principal principal, Kind kind) {
     if (principal.id().isEmpty() || principal.role() == Role.PEER) {
       return new Use(0);
     }
     if (uses.size() > MAX_TRACKED) {
-      uses.values().removeIf(use -> use.streams == 0);
+      uses.values().removeIf(use -> use.streams.isEmpty());
     }
     Use use = uses.computeIfAbsent(principal.id(), id -> new Use(limits.requestsPerSecond()));
-    if (use.streams == limits.streams()) {
-      warn(principal);
+    if (use.streams.count(kind) == limits.streams()) {
+      if (kind == Kind.ORDINARY) {
+        warn(principal);
+      }
       return null;
     }
-    use.streams++;
+    use.streams.add(kind);
     return use;
   }
 
@@ -79,8 +97,12 @@ public final class Quotas {
     return use.tryAcquireRequest();
   }
 
-  synchronized void end(Use use) {
-    use.streams--;
+  void end(Use use) {
+    end(use, Kind.ORDINARY);
+  }
+
+  synchronized void end(Use use, Kind kind) {
+    use.streams.remove(kind);
   }
 
   /** Returns the maximum number of open streams per principal. */
@@ -93,8 +115,8 @@ public final class Quotas {
     /** The allowed requests per second, or 0 for no limit. */
     final int perSecond;
 
-    /** The number of open streams. Guarded by the enclosing {@link Quotas}. */
-    private int streams;
+    /** The number of open streams of each kind. Guarded by the enclosing {@link Quotas}. */
+    private final Multiset<Kind> streams = EnumMultiset.create(Kind.class);
 
     /**
      * A token bucket: the time since this instant, capped at one second, is the unused quota.

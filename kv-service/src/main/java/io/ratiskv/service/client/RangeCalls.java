@@ -11,7 +11,6 @@ import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.DaemonThreads;
-import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;
@@ -140,10 +139,13 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
 
   /** Returns whether a call must fail so that the old values of its view can be freed. */
   final boolean retainsTooMuch(ScanPages view) {
-    KvState current = committer.raft().state();
+    return view.retainedBytes(committer.raft().state(), views) > maxRetainedBytes();
+  }
+
+  /** Returns how much heap the old values of all calls may take. */
+  final long maxRetainedBytes() {
     // If max-data is raised above the default, scans still get a sixth of the budget.
-    long free = Math.max(heapBudget - current.heapBytes(), heapBudget / 6);
-    return view.retainedBytes(current, views) > free;
+    return Math.max(heapBudget - committer.raft().state().heapBytes(), heapBudget / 6);
   }
 
   /** Registers a call as open. If the limit is reached, rejects the call and returns false. */

@@ -28,6 +28,7 @@ final class ScanPages implements AutoCloseable {
   static final int DELETED_KEYS_PER_TURN = 1024;
 
   private final ScanRequest request;
+  private final FrozenValues view;
   private final KeyWalk walk;
   private final RangeCheck check;
   private final long version;
@@ -47,7 +48,7 @@ final class ScanPages implements AutoCloseable {
 
   /** Captures a view of the state, which must not change meanwhile. Any thread may then read it. */
   ScanPages(ScanRequest request, KvState state) {
-    this(request, List.of(), state, null);
+    this(request, List.of(), state, state.freeze(), state.version(), null);
   }
 
   /**
@@ -55,21 +56,29 @@ final class ScanPages implements AutoCloseable {
    * of {@code clusterMillis}.
    */
   ScanPages(ScanRequest request, List<Condition> conditions, KvState state, long clusterMillis) {
-    this(request, conditions, state, value -> ttlMillis(state.expiryMillis(value), clusterMillis));
+    this(
+        request,
+        conditions,
+        state,
+        state.freeze(),
+        state.version(),
+        value -> ttlMillis(state.expiryMillis(value), clusterMillis));
   }
 
   private ScanPages(
       ScanRequest request,
       List<Condition> conditions,
       KvState state,
+      FrozenValues view,
+      long version,
       @Nullable ToLongFunction<Value> ttlMillis) {
     this.ttlMillis = ttlMillis;
     KeyRange range = new KeyRange(Bytes.copyOf(request.getFrom()), Bytes.copyOf(request.getEnd()));
     this.request = request;
-    FrozenValues view = state.freeze();
+    this.view = view;
     this.walk = view.walk(range, request.getDescending());
     this.check = new RangeCheck(conditions, checked -> view.walk(checked, false));
-    this.version = state.version();
+    this.version = version;
     this.page = ScanReply.newBuilder().setVersion(version);
     if (request.hasConditions()) {
       page.setEpoch(state.clusterEpoch());
@@ -77,6 +86,19 @@ final class ScanPages implements AutoCloseable {
     this.state = state;
     this.initialBytes = state.heapBytes();
     this.initiallyReplacedBytes = state.replacedBytes();
+  }
+
+  /**
+   * Starts another scan of the same view, without TTLs. This object must be open, and only it knows
+   * the view's {@link #retainedBytes}.
+   */
+  ScanPages scan(ScanRequest other) {
+    return new ScanPages(other, List.of(), state, view, version, null);
+  }
+
+  /** Returns any key's value in the view, or null. It is readable while this object is open. */
+  @Nullable Value get(Bytes key) {
+    return view.get(key);
   }
 
   /**

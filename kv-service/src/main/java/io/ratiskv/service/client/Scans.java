@@ -34,18 +34,16 @@ public final class Scans extends RangeCalls<Scans.Scan> {
   public static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   /** How often open scans are checked. Short, as writes can replace much of a small heap in 1 s. */
-  private static final Duration CHECK_PERIOD = Duration.ofMillis(200);
+  static final Duration CHECK_PERIOD = Duration.ofMillis(200);
 
   private final Duration timeout;
   private final AtomicLong timeouts = new AtomicLong();
 
   /** Computes the delay between pages; tests replace it. Called only by the scan thread. */
-  LongBinaryOperator pace =
-      new Pace(
-              Runtime.getRuntime().availableProcessors(),
-              ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)::getCpuLoad,
-              System::nanoTime)
-          ::delayNanos;
+  LongBinaryOperator pace = Pace.ofThisMachine(1)::delayNanos;
+
+  /** Serves the requests that open or read a view. */
+  final Views sharedViews;
 
   public Scans(
       ServerIdentity identity,
@@ -55,6 +53,13 @@ public final class Scans extends RangeCalls<Scans.Scan> {
       Duration timeout) {
     super("scans", identity, committer, requests, limit, CHECK_PERIOD);
     this.timeout = timeout;
+    this.sharedViews = new Views(identity, committer, requests, limit, open::size);
+  }
+
+  @Override
+  public void close() {
+    sharedViews.close();
+    super.close();
   }
 
   /** Starts a scan, or rejects it. Called from the gRPC method handler. */
@@ -211,6 +216,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
      */
     private static final long MAX_DELAY_NANOS = Duration.ofMillis(100).toNanos();
 
+    private final int shares;
     private final int processors;
     private final DoubleSupplier load;
     private final LongSupplier clock;
@@ -228,6 +234,20 @@ public final class Scans extends RangeCalls<Scans.Scan> {
      * @param load supplies the CPU load since its last call, from 0 to 1; negative if unknown
      */
     Pace(int processors, DoubleSupplier load, LongSupplier clock) {
+      this(1, processors, load, clock);
+    }
+
+    /** Returns a throttle that allows {@code shares} times the usual work. */
+    static Pace ofThisMachine(int shares) {
+      return new Pace(
+          shares,
+          Runtime.getRuntime().availableProcessors(),
+          ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)::getCpuLoad,
+          System::nanoTime);
+    }
+
+    private Pace(int shares, int processors, DoubleSupplier load, LongSupplier clock) {
+      this.shares = shares;
       this.processors = processors;
       this.load = load;
       this.clock = clock;
@@ -251,7 +271,8 @@ public final class Scans extends RangeCalls<Scans.Scan> {
         isCoreIdle = processors * (1 - load.getAsDouble()) >= 1;
       }
       if (!isCoreIdle && writes != lastWrites) {
-        owedNanos = Math.min(owedNanos + workNanos * TIME_PER_WORK, MAX_DELAY_NANOS);
+        owedNanos =
+            Math.min(owedNanos + workNanos * TIME_PER_WORK / shares, MAX_DELAY_NANOS / shares);
       }
       lastWrites = writes;
       return owedNanos;

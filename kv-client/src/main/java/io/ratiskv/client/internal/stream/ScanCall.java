@@ -7,6 +7,7 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,10 +16,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Most scans fit in one reply, so every scan starts on a shared connection. A larger scan
  * restarts on a dedicated connection, where its unread replies cannot block other calls. The
- * replies of a count are always small.
+ * replies of a count are always small, and a read in a view has only one.
+ *
+ * <p>A call that opens a view is bound once the view's ID arrives. It then stays open, without
+ * further replies, until it is closed.
  */
 public final class ScanCall extends StreamCall<ScanReply> {
   private final ScanRequest request;
+  private final long createdNanos = System.nanoTime();
 
   /** Whether the first reply was partial. Guarded by {@code this}, as are the fields below. */
   private boolean isLarge;
@@ -29,6 +34,8 @@ public final class ScanCall extends StreamCall<ScanReply> {
   /** The number of entries received. */
   private long entries;
 
+  private boolean holdsView;
+
   public ScanCall(
       ScanRequest request, LeaderConnection leader, Executor executor, long timeoutNanos) {
     super(leader, executor, Long.MAX_VALUE, timeoutNanos);
@@ -38,7 +45,20 @@ public final class ScanCall extends StreamCall<ScanReply> {
   @Override
   Transport.Stream<?> openStream(Route route, Transport.Listener<ScanReply> replies) {
     isDedicated = isLarge;
-    return route.scan(request, isDedicated, replies);
+    return route.scan(request.hasOpenView() ? withTimeLeft() : request, isDedicated, replies);
+  }
+
+  private ScanRequest withTimeLeft() {
+    long usedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - createdNanos);
+    ScanRequest.Builder open = request.toBuilder();
+    open.getOpenViewBuilder()
+        .setTimeoutMillis(Math.max(0, request.getOpenView().getTimeoutMillis() - usedMillis));
+    return open.build();
+  }
+
+  /** Returns whether a reply to a read in a view comes from a server that lacks the view. */
+  public boolean lacksView(ScanReply reply) {
+    return request.hasInView() && reply.getView() != request.getInView().getId();
   }
 
   @Override
@@ -48,12 +68,17 @@ public final class ScanCall extends StreamCall<ScanReply> {
 
   @Override
   @Nullable Refusal refusal(ScanReply reply) {
-    return reply.hasRefusal() ? reply.getRefusal() : null;
+    return reply.hasRefusal() && !lacksView(reply) ? reply.getRefusal() : null;
   }
 
   @Override
   @Nullable ScanReply arrived(ScanReply reply) {
-    if (!isDedicated && !reply.getDone() && !request.getCountOnly()) {
+    if (request.hasOpenView()) {
+      holdsView |= reply.getView() != 0;
+    } else if (!isDedicated
+        && !reply.getDone()
+        && !request.getCountOnly()
+        && !request.hasInView()) {
       isLarge = true;
       return null;
     }
@@ -71,7 +96,12 @@ public final class ScanCall extends StreamCall<ScanReply> {
 
   @Override
   boolean isBound() {
-    return entries > 0;
+    return entries > 0 || holdsView;
+  }
+
+  @Override
+  boolean expectsReply() {
+    return !holdsView;
   }
 
   @Override

@@ -14,6 +14,7 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
@@ -125,6 +126,11 @@ public abstract class StreamCall<A extends MessageLite> {
   /** Returns whether a new stream may be opened although replies are buffered. */
   boolean isPaced() {
     return false;
+  }
+
+  /** Returns false while the stream only has to stay open, so that silence is no failure. */
+  boolean expectsReply() {
+    return true;
   }
 
   /** Runs when a reply has arrived, and when the caller has taken one. */
@@ -254,7 +260,7 @@ public abstract class StreamCall<A extends MessageLite> {
       if (over) {
         return true;
       }
-      long waited = pages.isEmpty() ? now - waitingSinceNanos : 0;
+      long waited = pages.isEmpty() && expectsReply() ? now - waitingSinceNanos : 0;
       if (waited > timeoutNanos) {
         Failure timeout = timedOut(timeoutNanos);
         end = failsAfter(timeout) ? timeout : null;
@@ -313,6 +319,19 @@ public abstract class StreamCall<A extends MessageLite> {
     synchronized (this) {
       while (pages.isEmpty() && !over) {
         wait();
+      }
+    }
+    return poll();
+  }
+
+  /** Like {@link #take()}, but also returns null after this time. */
+  public final @Nullable A take(long nanos) throws InterruptedException {
+    long start = System.nanoTime();
+    synchronized (this) {
+      long left = nanos;
+      while (pages.isEmpty() && !over && left > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, left);
+        left = nanos - (System.nanoTime() - start);
       }
     }
     return poll();

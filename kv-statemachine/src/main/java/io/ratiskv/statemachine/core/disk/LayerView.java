@@ -30,6 +30,14 @@ record LayerView(RadixNode active, RadixNode sealed, Base base) implements Froze
     return new MergedWalk(this, Rows.data(range), descending, false);
   }
 
+  @Override
+  public @Nullable Value get(Bytes key) {
+    Bytes row = Rows.data(key);
+    return RadixTree.get(active, row) instanceof RowChange change
+        ? fromActive(row, change)
+        : below(row);
+  }
+
   /** Returns the value of a data row in the two lower layers; null if there is none. */
   @Nullable Value below(Bytes row) {
     if (RadixTree.get(sealed, row) instanceof RowChange change) {

@@ -54,6 +54,11 @@ public final class RadixNode extends Branch implements FrozenValues {
     return new RadixWalk(this, range, descending);
   }
 
+  @Override
+  public @Nullable Value get(Bytes key) {
+    return RadixTree.get(this, key);
+  }
+
   /**
    * Returns the slot of the child with this label; if there is none, the negated insertion slot.
    */

@@ -1,0 +1,63 @@
+package io.ratiskv.client;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the functions of {@link KvClient#read} for one client. Thread-safe. */
+final class SnapshotRunner {
+  /** Bounds the client's connections, and leaves some of the leader's 100 views to others. */
+  private static final int MAX_THREADS = 64;
+
+  private final Semaphore turns = new Semaphore(MAX_THREADS, true);
+
+  /** The threads that have a turn. A nested call shares it, or all could wait for each other. */
+  private final Set<Thread> readers = ConcurrentHashMap.newKeySet();
+
+  <R extends @Nullable Object> R read(
+      Calls calls, Function<? super ReadView, ? extends R> function) {
+    SnapshotCalls timed = new SnapshotCalls(calls);
+    boolean isOutermost = !readers.contains(Thread.currentThread());
+    if (isOutermost) {
+      awaitTurn(timed);
+    }
+    try {
+      for (var view = SnapshotView.open(timed); view != null; view = SnapshotView.open(timed)) {
+        try {
+          R result = function.apply(view);
+          if (!view.isLost()) {
+            return result;
+          }
+        } catch (Throwable e) {
+          // The function may have wrapped or replaced the signal, with anything.
+          if (!view.isLost()) {
+            throw e;
+          }
+        } finally {
+          view.close();
+        }
+      }
+    } finally {
+      if (isOutermost) {
+        readers.remove(Thread.currentThread());
+        turns.release();
+      }
+    }
+    return TxRunner.read(calls.withTimeout(timed.leftNanos()), function);
+  }
+
+  private void awaitTurn(SnapshotCalls timed) {
+    try {
+      if (!turns.tryAcquire(timed.leftNanos(), TimeUnit.NANOSECONDS)) {
+        throw timed.timedOut(
+            "this client stayed at its limit of " + MAX_THREADS + " open snapshots");
+      }
+    } catch (InterruptedException e) {
+      throw SnapshotCalls.interrupted(e);
+    }
+    readers.add(Thread.currentThread());
+  }
+}
