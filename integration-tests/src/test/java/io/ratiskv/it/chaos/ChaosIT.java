@@ -25,6 +25,7 @@ class ChaosIT {
           Event.SESSION_EXPIRED,
           Event.INDETERMINATE,
           Event.CONFLICT,
+          Event.SNAPSHOT_READ,
           Event.LEASE_HELD,
           Event.KEY_EXPIRED,
           Event.READ_AT_NEW_LEADER);

@@ -30,6 +30,8 @@ final class Coverage {
     RESOLVED_NEVER,
     /** A transaction's condition failed because another client had changed the key. */
     CONFLICT,
+    /** A read-only function completed on a snapshot. */
+    SNAPSHOT_READ,
     /** A client held a key with a lease for as long as it wanted. */
     LEASE_HELD,
     /** A client lost its lease before it was done. */

@@ -10,6 +10,7 @@ import io.ratiskv.client.LabNetwork;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.chaos.Coverage.Event;
+import io.ratiskv.it.check.RecordedView;
 import io.ratiskv.it.check.Token;
 import io.ratiskv.it.check.TransactionChecker;
 import io.ratiskv.it.check.TransactionHistory;
@@ -31,7 +32,7 @@ import java.util.stream.Stream;
  * missing account has a balance of 0 and money is only moved, so the balances always sum to 0.
  *
  * <p>After each transfer, a client runs one of the {@link TxWorkloads}, on these accounts or on
- * lists.
+ * lists. Then it audits both in a snapshot.
  */
 final class Transfers implements AutoCloseable {
   private static final int CLIENTS = 3;
@@ -91,6 +92,8 @@ final class Transfers implements AutoCloseable {
               random.nextBoolean()
                   ? tx -> TxWorkloads.bank(tx, ACCOUNTS, NAMES.size(), random)
                   : tx -> TxWorkloads.listAppend(tx, ALL + "list/", element, random));
+          history.snapshot(kv, view -> audit(view, random));
+          coverage.count(Event.SNAPSHOT_READ);
         } catch (KvException e) {
           var unused = ExpectedFailures.of(e);
         }
@@ -99,6 +102,15 @@ final class Transfers implements AutoCloseable {
     } catch (RuntimeException | AssertionError e) {
       problems.add("a client of the transfers broke its contract: " + e);
     }
+  }
+
+  /** Reads in several requests, and pauses so that writes and faults fall between them. */
+  private static void audit(RecordedView view, Random random) {
+    view.scan(ACCOUNTS);
+    Pause.millis(random.nextInt(MAX_PAUSE_MILLIS));
+    NAMES.forEach(name -> view.get(name, "0"));
+    view.count(ACCOUNTS);
+    view.scan(ALL + "list/");
   }
 
   private Map<String, Cell> scan(KvClient kv, String prefix) {

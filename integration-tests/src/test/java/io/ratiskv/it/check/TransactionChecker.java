@@ -8,6 +8,7 @@ import io.ratiskv.it.check.TransactionHistory.Commit;
 import io.ratiskv.it.check.TransactionHistory.Event;
 import io.ratiskv.it.check.TransactionHistory.Read;
 import io.ratiskv.it.check.TransactionHistory.Seen;
+import io.ratiskv.it.check.TransactionHistory.Snapshot;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -26,7 +27,8 @@ import java.util.TreeMap;
  * <ul>
  *   <li>every acknowledged transaction must have left its mark, and no failed one;
  *   <li>replaying them in version order on a sequential store must give the same results;
- *   <li>each read must show all its keys as of one version;
+ *   <li>each read, and all gets, scans and counts of a snapshot, must show the keys as of one
+ *       version;
  *   <li>so must all reads of an attempt of {@code transact}: if it has committed, as of the version
  *       before its own;
  *   <li>no event may be ordered before one that had returned when it was called. A read gets its
@@ -112,6 +114,8 @@ public final class TransactionChecker {
       if (called instanceof Read read) {
         inFlight.add(
             new Placed(read, place(read, List.of(new Seen(read.prefix(), read.cells())), latest)));
+      } else if (called instanceof Snapshot snapshot) {
+        inFlight.add(new Placed(snapshot, place(snapshot, snapshot.seen(), latest)));
       } else if (called instanceof Attempt attempt) {
         inFlight.add(new Placed(attempt, place(attempt, attempt.seen(), latest)));
         Cell mark = last.cells().get(attempt.mark());
@@ -131,7 +135,7 @@ public final class TransactionChecker {
   /** Returns the first version, not before {@code latest}, at which the store matches the read. */
   private long place(Event read, List<Seen> seen, Placed latest) {
     long version = latest.version();
-    while (!matches(seen, version)) {
+    while (!matches(seen, version) || !countsMatch(read, version)) {
       Long next = order.higherKey(version);
       if (next == null) {
         found.add(
@@ -141,6 +145,12 @@ public final class TransactionChecker {
       version = next;
     }
     return version;
+  }
+
+  private boolean countsMatch(Event read, long version) {
+    return !(read instanceof Snapshot snapshot)
+        || snapshot.counts().stream()
+            .allMatch(count -> store.at(version, count.getKey()).size() == count.getValue());
   }
 
   private boolean matches(List<Seen> seen, long version) {

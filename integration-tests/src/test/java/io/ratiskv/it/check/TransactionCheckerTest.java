@@ -13,6 +13,7 @@ import io.ratiskv.it.check.TransactionHistory.Commit;
 import io.ratiskv.it.check.TransactionHistory.Event;
 import io.ratiskv.it.check.TransactionHistory.Read;
 import io.ratiskv.it.check.TransactionHistory.Seen;
+import io.ratiskv.it.check.TransactionHistory.Snapshot;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -183,6 +184,21 @@ class TransactionCheckerTest {
     nanos = 40;
     assertThat(check()).singleElement().asString().startsWith("came before what had returned");
     assertThat(second.returnNanos()).isLessThan(40);
+  }
+
+  @Test
+  void aTornMiscountedOrStaleSnapshotIsDetected() {
+    transfer(1);
+    Seen old = new Seen("account/a", store.at(version, "account/a"));
+    transfer(2);
+    Seen current = new Seen("account/b", store.at(version, "account/b"));
+    history.add(new Snapshot(List.of(old), List.of(Map.entry("mark/", 1L)), 0, nanos));
+    assertThat(check()).isEmpty();
+
+    history.add(new Snapshot(List.of(old, current), List.of(), 0, nanos));
+    history.add(new Snapshot(List.of(old), List.of(Map.entry("mark/", 2L)), 0, nanos));
+    history.add(new Snapshot(List.of(old), List.of(), nanos, nanos + 1));
+    assertThat(check()).hasSize(3).allMatch(problem -> problem.startsWith("not how the keys were"));
   }
 
   @Test

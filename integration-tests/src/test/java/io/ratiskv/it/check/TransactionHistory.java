@@ -88,6 +88,15 @@ public final class TransactionHistory {
    */
   record Attempt(List<Seen> seen, String mark, long callNanos, long returnNanos) implements Event {}
 
+  /**
+   * The reads of one run of a function of {@code read}, even if it ran again.
+   *
+   * @param counts the results of counts, by prefix
+   */
+  record Snapshot(
+      List<Seen> seen, List<Map.Entry<String, Long>> counts, long callNanos, long returnNanos)
+      implements Event {}
+
   private long nowNanos() {
     return System.nanoTime() - originNanos;
   }
@@ -156,6 +165,21 @@ public final class TransactionHistory {
     } finally {
       add(new Attempt(tx.seen, mark, call, nowNanos()));
     }
+  }
+
+  /** Runs a function on a snapshot. */
+  public void snapshot(KvClient kv, Consumer<RecordedView> function) {
+    long call = nowNanos();
+    kv.read(
+        view -> {
+          RecordedView recorded = new RecordedView(view);
+          try {
+            function.accept(recorded);
+            return null;
+          } finally {
+            add(new Snapshot(recorded.seen, recorded.counts, call, nowNanos()));
+          }
+        });
   }
 
   private static Answer answer(Transaction parts, TransactionResult result) {

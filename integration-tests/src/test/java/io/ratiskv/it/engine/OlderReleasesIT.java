@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.ClusterMembers;
+import io.ratiskv.client.Firewall;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
+import io.ratiskv.client.Tx;
 import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.engine.ReplayedDisk.Image;
@@ -22,11 +24,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the programs of releases without the rocksdb engine on what that engine writes. */
+/** Tests the programs of older releases together with a server on the rocksdb engine. */
 @Slow
 class OlderReleasesIT {
   private static final int DATA_UNUSABLE = 7;
@@ -73,6 +76,47 @@ class OlderReleasesIT {
     assertThat(run(release, start)).as(output()).isEqualTo(DATA_UNUSABLE);
     assertThat(output()).contains("format");
     assertThat(withoutLock(directory.resolve("n0"))).isEqualTo(before);
+  }
+
+  @Test
+  void anOlderServerRelaysASnapshotAndAsTheLeaderServesItAsATransaction() throws Exception {
+    Release release = Release.V0_6_0;
+    String older = members.get(1).client().toString();
+    try (Servers servers = new Servers(directory, members.subList(0, 1))) {
+      servers.start(
+          servers
+              .config(0, ROCKSDB)
+              .featureLevel(release.featureLevel)
+              .electionTimeout(ServerConfig.DEFAULT_ELECTION_TIMEOUT));
+      Process process = release.start(server(1, "--join"), directory.resolve("output"));
+      try (KvClient kv =
+          Firewall.around(KvClient.builder(), null, other -> !other.equals(older))
+              .endpoints(older)
+              .timeout(Eventually.TIMEOUT)
+              .build()) {
+        Eventually.until("the release responds", () -> responds(servers, older));
+        var member = new ClusterMembers.Member("n1", older, members.get(1).raft().toString());
+        servers.admin.addMember(servers.endpoint(0), member);
+        servers.elect(0);
+        kv.put("k", "old");
+        List<String> seen = new ArrayList<>();
+
+        kv.read(
+            view -> {
+              if (seen.isEmpty()) {
+                kv.put("k", "new");
+                seen.add(view.get("k").valueAsString());
+                servers.admin.transferLeadership(servers.endpoint(0), "n1");
+              }
+              String value = view.scan(KeyRange.all()).get(0).valueAsString();
+              return seen.add(value + (view instanceof Tx ? " in a transaction" : ""));
+            });
+
+        assertThat(seen).containsExactly("old", "new in a transaction");
+      } finally {
+        process.destroyForcibly().waitFor();
+      }
+    }
   }
 
   /** Adds a server of the release, which gets its data from a snapshot, and stops it again. */

@@ -125,6 +125,21 @@ enum CallKind {
           .containsExactly(PASSWORD);
     }
   },
+  /** Older leaders serve this as a transaction. */
+  VIEW_GET(Needs.LEADER, "") {
+    @Override
+    void make(Caller c) {
+      String value = c.kv().read(view -> view.get(SECRET).valueAsString());
+      assertThat(value).isEqualTo(PASSWORD);
+    }
+  },
+  VIEW_SCAN(Needs.LEADER, "", FeatureLevel.RANGE_CONDITION) {
+    @Override
+    void make(Caller c) {
+      List<Entry> entries = c.kv().read(view -> view.scan(KeyRange.prefix(SECRET)));
+      assertThat(entries).map(Entry::valueAsString).containsExactly(PASSWORD);
+    }
+  },
   WATCH(Needs.LEADER, "Watch PacedWatch") {
     @Override
     void make(Caller c) {
