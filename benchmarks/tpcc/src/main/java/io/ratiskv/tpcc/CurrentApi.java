@@ -36,17 +36,17 @@ final class CurrentApi implements Api {
 
   @Override
   public <R> R readOnly(KvClient kv, Function<Reads, R> function) {
-    return kv.transact(view -> function.apply(new ViewReads(view)));
+    return kv.read(view -> function.apply(new ViewReads(view)));
   }
 
   @Override
   public boolean hasSnapshots() {
-    return false;
+    return true;
   }
 
   @Override
   public <R> R report(KvClient kv, Function<Tables, R> function) {
-    return new BaselineApi().report(kv, function);
+    return kv.read(view -> function.apply(new ViewReads(view)));
   }
 
   private record ViewReads(ReadView view) implements Reads, Tables {
