@@ -26,6 +26,7 @@
       <item name="Quickstart" href="docs/quickstart.html"/>
       <item name="Java client" href="docs/client.html"/>
       <item name="Typed values" href="docs/typed-values.html"/>
+      <item name="Data modelling" href="docs/data-modelling.html"/>
       <item name="API reference" href="apidocs/index.html"/>
       <item name="Embedded members" href="docs/embedded.html"/>
       <item name="Spring Boot" href="docs/spring.html"/>

@@ -1,0 +1,113 @@
+package io.ratiskv.manual;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.ratiskv.client.Codec;
+import io.ratiskv.client.Fetched;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvMap;
+import io.ratiskv.client.ReadView;
+import io.ratiskv.json.Jackson2Codec;
+import io.ratiskv.recipes.KvTypedQueue;
+import io.ratiskv.recipes.KvWorkQueue;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** The code of {@code docs/data-modelling.md}. */
+final class Shop {
+  record Customer(String email, long credit) {}
+
+  record OrderKey(long customer, Instant placed, UUID id) {}
+
+  record Order(String item, long cents) {}
+
+  final KvMap<Long, Customer> customers;
+  final KvMap<OrderKey, Order> orders;
+  final KvMap<String, Long> prices;
+  final KvMap<String, Long> idsByEmail;
+  final KvTypedQueue<OrderKey> outbox;
+  private final KvClient kv;
+
+  Shop(KvClient kv) {
+    this.kv = kv;
+    ObjectMapper json = new ObjectMapper();
+    customers =
+        KvMap.of(
+            kv,
+            "shop/customers/",
+            Codec.ordered(Long.class),
+            Jackson2Codec.of(json, Customer.class));
+    orders =
+        KvMap.of(
+            kv, "shop/orders/", Codec.ordered(OrderKey.class), Jackson2Codec.of(json, Order.class));
+    prices = KvMap.of(kv, "shop/prices/", Codec.strings(), Codec.longs());
+    idsByEmail = KvMap.of(kv, "shop/ids-by-email/", Codec.strings(), Codec.longs());
+    outbox =
+        new KvWorkQueue(kv, "shop/outbox", Duration.ofSeconds(10))
+            .typed(Codec.ordered(OrderKey.class));
+  }
+
+  boolean setEmail(long id, String email) {
+    return kv.transact(
+        tx -> {
+          Long owner = tx.map(idsByEmail).get(email);
+          if (owner != null) {
+            return owner == id;
+          }
+          Customer old = tx.map(customers).get(id);
+          if (old != null) {
+            tx.map(idsByEmail).delete(old.email());
+          }
+          tx.map(idsByEmail).put(email, id);
+          tx.map(customers).put(id, new Customer(email, old == null ? 0 : old.credit()));
+          return true;
+        });
+  }
+
+  Optional<Map.Entry<OrderKey, Order>> newestOrder(ReadView view, long customer) {
+    return view.map(orders).select(customer).descending().first();
+  }
+
+  List<Map.Entry<OrderKey, Order>> page(long customer, OrderKey lastSeen) {
+    return orders.select(customer).descending().after(lastSeen).limit(20).list();
+  }
+
+  boolean placeOrder(OrderKey key, String item) {
+    return kv.transact(
+        tx -> {
+          Fetched rows = tx.fetch(orders.key(key), customers.key(key.customer()), prices.key(item));
+          if (rows.get(orders, key) != null) {
+            return true;
+          }
+          Customer customer = rows.get(customers, key.customer());
+          Long price = rows.get(prices, item);
+          if (customer == null || price == null || customer.credit() < price) {
+            return false;
+          }
+          tx.map(customers)
+              .put(key.customer(), new Customer(customer.email(), customer.credit() - price));
+          tx.map(orders).put(key, new Order(item, price));
+          outbox.add(tx, key);
+          return true;
+        });
+  }
+
+  void publishNext(Consumer<OrderKey> broker) throws InterruptedException {
+    try (KvTypedQueue.Job<OrderKey> job = outbox.take()) {
+      broker.accept(job.value());
+      job.finish();
+    }
+  }
+
+  long creditAndSales() {
+    return kv.withTimeout(Duration.ofMinutes(1))
+        .read(
+            view ->
+                view.map(customers).stream().mapToLong(row -> row.getValue().credit()).sum()
+                    + view.map(orders).stream().mapToLong(row -> row.getValue().cents()).sum());
+  }
+}
