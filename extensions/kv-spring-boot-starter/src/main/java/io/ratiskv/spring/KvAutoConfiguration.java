@@ -1,12 +1,10 @@
 package io.ratiskv.spring;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.observation.ObservationRegistry;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.micrometer.MicrometerCallListener;
-import io.ratiskv.micrometer.MicrometerCallTracer;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -34,13 +32,15 @@ public class KvAutoConfiguration {
   @Scope("prototype")
   @ConditionalOnMissingBean
   KvClientBuilder kvClientBuilder(
-      KvProperties properties,
-      ObjectProvider<MeterRegistry> metrics,
-      ObjectProvider<ObservationRegistry> observations) {
+      KvProperties properties, ObjectProvider<MeterRegistry> metrics, ClientTracing tracing) {
     KvClientBuilder builder = properties.builder();
     metrics.ifUnique(registry -> builder.callListener(new MicrometerCallListener(registry)));
-    observations.ifUnique(registry -> builder.callTracer(new MicrometerCallTracer(registry)));
-    return builder;
+    return builder.callTracer(tracing.tracer());
+  }
+
+  @Bean
+  ClientTracing ratiskvClientTracing(ConfigurableListableBeanFactory beans) {
+    return new ClientTracing(beans);
   }
 
   @Bean
