@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
 public final class MemberNames {
   private static final Pattern RANDOM_SUFFIX = Pattern.compile("(-[0-9a-f]{8})*");
   private static final Pattern ANY_SUFFIX = Pattern.compile("(-[0-9a-f]{8}|-\\d{1,7})*");
+  private static final Pattern RANDOM_ID = Pattern.compile("(.*)-[0-9a-f]{8}");
   private static final Pattern NUMBERED = Pattern.compile("(.*)-(\\d{1,9})");
 
   private MemberNames() {}
@@ -63,6 +64,24 @@ public final class MemberNames {
   /** Returns whether {@code id} is the name itself, or a random or numbered id of it. */
   public static boolean mayBeOf(String id, String name) {
     return hasSuffix(id, name, ANY_SUFFIX);
+  }
+
+  /**
+   * Returns whether {@code id} is a random id of the name before this one, as {@code kv-3-3fa94c21}
+   * is for {@code kv-4}. Up to release 0.5.0, a rejoin always took the next number, and scripts for
+   * those releases still start the server under it. Like a numbered id, the form alone selects no
+   * member.
+   */
+  public static boolean isRenumbered(String id, String name) {
+    Matcher random = RANDOM_ID.matcher(id);
+    if (!random.matches()) {
+      return false;
+    }
+    Matcher numbered = NUMBERED.matcher(random.group(1));
+    return name.equals(
+        numbered.matches()
+            ? numbered.group(1) + "-" + (Integer.parseInt(numbered.group(2)) + 1)
+            : random.group(1) + "-2");
   }
 
   private static boolean hasSuffix(String id, String name, Pattern suffix) {

@@ -55,4 +55,12 @@ class MemberNamesTest {
           .matches(name + "-[0-9a-f]{8}");
     }
   }
+
+  @Test
+  void onlyARandomIdGoesByTheNextNumberOfItsName() {
+    assertThat(MemberNames.isRenumbered("kv-09-0123abcd", "kv-10")).isTrue();
+    assertThat(MemberNames.isRenumbered("db-01234567", "db-2")).isTrue();
+    assertThat(MemberNames.isRenumbered("kv-3-0123abcd", "kv-5")).isFalse();
+    assertThat(MemberNames.isRenumbered("kv-3", "kv-4")).isFalse();
+  }
 }

@@ -43,6 +43,17 @@ class ServersSettingTest {
     assertThat(ServersSetting.identity(config("n1=a:1", "n1-2=b:1")).server()).isEqualTo("n1");
   }
 
+  @Test
+  void aRejoinedServerStartsUnderItsNameOrTheNextNumberButNotAsItsNeighbour() throws IOException {
+    DataDirectory.open(data, new ServerIdentity("c", "kv-3-0123abcd")).close();
+    for (String name : List.of("kv-3", "kv-4")) {
+      assertThat(ServersSetting.identity(config("n1=a:1", "kv-2=b:1").as(name)).server())
+          .isEqualTo("kv-3-0123abcd");
+    }
+    assertThat(ServersSetting.identity(config("n1=a:1", "kv-3=b:1").as("kv-4")).server())
+        .isEqualTo("kv-4");
+  }
+
   private ServerConfig config(String... members) {
     return ServerConfig.builder("c", "n1", Stream.of(members).map(Member::parse).toList(), data)
         .build();
