@@ -62,13 +62,14 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
         if (!isBlank && header.isData(line, twoColumns(row), followsBlankRow)) {
           String key = row.getField(header.keyColumn());
           String value = row.getField(1 - header.keyColumn());
+          Row entry = new Row(line, Row.utf8(line, key), Row.utf8(line, value), 0);
           if (isPadded(key) || isPadded(value)) {
             warnings.count(
-                line,
+                entry,
                 "had a space, a tab or an invisible character around the key or the value, which"
                     + " is kept");
           }
-          rows.accept(new Row(line, Row.utf8(line, key), Row.utf8(line, value), 0));
+          rows.accept(entry);
         }
         followsBlankRow = isBlank;
       }

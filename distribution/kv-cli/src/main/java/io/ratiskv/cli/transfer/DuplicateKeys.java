@@ -30,7 +30,7 @@ final class DuplicateKeys {
     }
     long hash = Hashing.murmur3_128().hashBytes(row.key()).asLong() | Long.MIN_VALUE;
     if (order == 0 || hashes[slot(hash)] == hash) {
-      warnings.count(row.line(), "occurred before in the file; the last row wins");
+      warnings.count(row, "occurred before in the file; the last row wins");
     } else if (size < MAX_KEYS) {
       remember(hash);
     } else {

@@ -55,6 +55,9 @@ final class JsonRows {
   /** The partition and the namespace of the first Consul entry. */
   private List<String> consulScope = List.of();
 
+  /** The key of the entry that is being read, for errors; empty until it is known. */
+  private byte[] currentKey = {};
+
   private JsonRows(JsonParser parser, Consumer<Row> rows, Warnings warnings) {
     this.parser = parser;
     this.rows = rows;
@@ -70,7 +73,9 @@ final class JsonRows {
           reader.readTopLevel();
         }
       } catch (JsonProcessingException e) {
-        throw reader.syntaxError(e);
+        throw reader.syntaxError(e).withKey(reader.currentKey);
+      } catch (BadFileException e) {
+        throw e.withKey(reader.currentKey);
       }
     }
   }
@@ -94,7 +99,7 @@ final class JsonRows {
   private void readTopLevel() throws IOException {
     if (parser.currentToken() == JsonToken.START_ARRAY) {
       while (parser.nextToken() != JsonToken.END_ARRAY) {
-        rows.accept(consulRow(readFields(startObject(), CONSUL_FIELDS)));
+        accept(consulRow(readFields(startObject(), CONSUL_FIELDS)));
       }
       return;
     }
@@ -103,8 +108,13 @@ final class JsonRows {
         && ETCD_REPLY_FIELDS.contains(parser.currentName())) {
       readEtcdReply();
     } else {
-      rows.accept(ownRow(readFields(line, OWN_FIELDS)));
+      accept(ownRow(readFields(line, OWN_FIELDS)));
     }
+  }
+
+  private void accept(Row row) {
+    currentKey = new byte[0];
+    rows.accept(row);
   }
 
   private void readEtcdReply() throws IOException {
@@ -140,10 +150,11 @@ final class JsonRows {
       Fields fields = readFields(startObject(), ETCD_FIELDS);
       hasKeys = true;
       hasValues |= fields.has("value");
+      Row row = new Row(fields.line, fields.base64("key"), fields.base64("value"), 0);
       if (fields.isSet("lease")) {
-        warnings.count(fields.line, "had an etcd lease and will not expire here");
+        warnings.count(row, "had an etcd lease and will not expire here");
       }
-      rows.accept(new Row(fields.line, fields.base64("key"), fields.base64("value"), 0));
+      accept(row);
     }
     if (hasKeys && !hasValues) {
       warnings.rejectUnlessForced(
@@ -182,6 +193,10 @@ final class JsonRows {
       if (fields.byName.put(name, new Field(type, parser.getText())) != null) {
         throw new BadFileException(line(), "the field \"" + name + "\" occurs twice");
       }
+      if (type == JsonToken.VALUE_STRING && name.startsWith("key")) {
+        boolean isBase64 = name.equals("keyBase64") || known.equals(ETCD_FIELDS);
+        currentKey = isBase64 ? fields.base64(name) : Row.utf8(line, fields.text(name));
+      }
       parser.skipChildren();
     }
     return fields;
@@ -211,9 +226,6 @@ final class JsonRows {
           "an array must be the output of 'consul kv export', whose entries have \"flags\"."
               + " For other data, write one JSON object per line");
     }
-    if (fields.isSet("flags")) {
-      warnings.count(fields.line, "had Consul flags, which are not imported");
-    }
     List<String> scope = List.of(scope(fields, "partition"), scope(fields, "namespace"));
     if (consulScope.isEmpty()) {
       consulScope = scope;
@@ -225,7 +237,11 @@ final class JsonRows {
           "Export one namespace at a time");
     }
     byte[] key = Row.utf8(fields.line, fields.text("key"));
-    return new Row(fields.line, key, fields.base64("value"), 0);
+    Row row = new Row(fields.line, key, fields.base64("value"), 0);
+    if (fields.isSet("flags")) {
+      warnings.count(row, "had Consul flags, which are not imported");
+    }
+    return row;
   }
 
   private static String scope(Fields fields, String name) {

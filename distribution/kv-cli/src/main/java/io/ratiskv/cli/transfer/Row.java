@@ -3,6 +3,8 @@ package io.ratiskv.cli.transfer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.protocol.Limits;
+import java.util.Arrays;
+import java.util.Base64;
 
 /**
  * One key to import. The constructor throws a {@link BadFileException} if the store would reject
@@ -13,19 +15,37 @@ import io.ratiskv.protocol.Limits;
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are never compared.
 record Row(long line, byte[] key, byte[] value, long ttlMillis) {
+  private static final int SHOWN_KEY_CHARS = 200;
+
   Row {
     if (key.length == 0) {
       throw new BadFileException(line, "the key is empty");
     }
-    checkLength(line, "key", key, Limits.MAX_KEY_BYTES);
-    checkLength(line, "value", value, Limits.MAX_VALUE_BYTES);
+    checkLength(line, key, "key", key, Limits.MAX_KEY_BYTES);
+    checkLength(line, key, "value", value, Limits.MAX_VALUE_BYTES);
   }
 
-  private static void checkLength(long line, String name, byte[] bytes, int limit) {
+  private static void checkLength(long line, byte[] key, String name, byte[] bytes, int limit) {
     if (bytes.length > limit) {
       throw new BadFileException(
-          line, "the %s has %d bytes, limit %d".formatted(name, bytes.length, limit));
+          line, key, "the %s has %d bytes, limit %d".formatted(name, bytes.length, limit));
     }
+  }
+
+  /** Names a key in a message, on one line and without control characters. */
+  static String describe(byte[] key) {
+    String text = new String(key, UTF_8);
+    if (!Arrays.equals(text.getBytes(UTF_8), key)
+        || text.chars().anyMatch(Character::isISOControl)) {
+      return "Base64 key " + quote(Base64.getEncoder().encodeToString(key));
+    }
+    return "key " + quote(text);
+  }
+
+  private static String quote(String text) {
+    return text.length() > SHOWN_KEY_CHARS
+        ? "\"" + text.substring(0, SHOWN_KEY_CHARS) + "\"..."
+        : "\"" + text + "\"";
   }
 
   /** Encodes text as UTF-8, rejecting unpaired surrogates with an error for the given line. */

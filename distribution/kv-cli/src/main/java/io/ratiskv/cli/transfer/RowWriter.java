@@ -96,7 +96,11 @@ final class RowWriter {
       }
       if (attempt > MAX_ATTEMPTS) {
         throw new CommandException(
-            exitCode(), "another client keeps writing the key in line " + left.get(0).row.line());
+            exitCode(),
+            "another client keeps writing the "
+                + Row.describe(left.get(0).row.key())
+                + " in line "
+                + left.get(0).row.line());
       }
       left = withoutLeased(commit(batches(left, batchRows)));
       if (attempt > 1) {

@@ -40,10 +40,7 @@ record TextFile(Path path, Charset charset) {
     try (InputStream in = Files.newInputStream(path)) {
       start = in.readNBytes(BUFFER);
     }
-    if (startsWith(start, 0x1F, 0x8B) || startsWith(start, 'P', 'K', 3, 4)) {
-      throw new BadFileException(
-          1, "the file is compressed or a workbook. Decompress it, or save it as CSV");
-    }
+    BinaryFormats.reject(start);
     // Check UTF-32LE before UTF-16LE: its byte order mark starts with the same two bytes.
     for (Charset charset : new Charset[] {UTF_8, UTF_32LE, UTF_16LE, UTF_16BE}) {
       byte[] mark = String.valueOf(JoinedText.BOM).getBytes(charset);
@@ -68,15 +65,6 @@ record TextFile(Path path, Charset charset) {
 
   private static int countLineBreaks(String text) {
     return (int) text.chars().filter(c -> c == '\n' || c == '\r').count();
-  }
-
-  private static boolean startsWith(byte[] bytes, int... start) {
-    for (int i = 0; i < start.length; i++) {
-      if (i >= bytes.length || bytes[i] != (byte) start[i]) {
-        return false;
-      }
-    }
-    return true;
   }
 
   /**

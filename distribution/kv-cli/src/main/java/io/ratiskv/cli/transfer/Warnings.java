@@ -15,7 +15,7 @@ final class Warnings {
    *
    * @param keys the number of affected keys; 0 if the warning is about the whole file
    */
-  private record Finding(long line, long keys) {}
+  private record Finding(String place, long keys) {}
 
   private final boolean isForced;
   private final Map<String, Finding> findings = new LinkedHashMap<>();
@@ -30,14 +30,18 @@ final class Warnings {
   }
 
   /** Counts one key for a warning. The text is printed after a count such as "3 keys". */
-  void count(long line, String text) {
-    findings.merge(
-        text, new Finding(line, 1), (first, next) -> new Finding(first.line, first.keys + 1));
+  void count(Row row, String text) {
+    findings.compute(
+        text,
+        (unused, first) ->
+            first == null
+                ? new Finding("line " + row.line() + ", " + Row.describe(row.key()), 1)
+                : new Finding(first.place, first.keys + 1));
   }
 
   /** Adds a warning about a line. */
   void note(long line, String text) {
-    findings.putIfAbsent(text, new Finding(line, 0));
+    findings.putIfAbsent(text, new Finding("line " + line, 0));
   }
 
   /** Rejects the file with a {@link BadFileException}, or warns if the import is forced. */
@@ -56,7 +60,7 @@ final class Warnings {
 
   private static String sentence(Finding finding, String text) {
     return finding.keys == 0
-        ? "line " + finding.line + ": " + text
-        : Count.of(finding.keys, "key") + " " + text + " (first at line " + finding.line + ")";
+        ? finding.place + ": " + text
+        : Count.of(finding.keys, "key") + " " + text + " (first at " + finding.place + ")";
   }
 }
