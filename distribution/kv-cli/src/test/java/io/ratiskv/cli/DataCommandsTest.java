@@ -134,6 +134,27 @@ class DataCommandsTest {
     assertThat(kv("delete", "--all").out()).isEqualTo("2 keys deleted\n");
   }
 
+  @Test
+  void deleteWarnsOfAnEmptyStartButNotOfAnOmittedOne() {
+    kv("put", "k", "x");
+    Result result = kv("delete", "--from", "", "--to", "x");
+    assertThat(result.out()).isEqualTo("1 key deleted\n");
+    assertThat(result.err()).startsWith("warning: --from is empty");
+    assertThat(kv("delete", "--to", "x")).isEqualTo(new Result(0, "0 keys deleted\n", ""));
+  }
+
+  @Test
+  void deleteOnlyCountsInADryRun() {
+    kv("put", "a", "x");
+    kv("put", "b", "x");
+    assertThat(kv("delete", "--prefix", "a", "--dry-run"))
+        .isEqualTo(new Result(0, "1 key would be deleted\n", ""));
+    assertThat(kv("delete", "--all", "--dry-run", "--json").out())
+        .isEqualToIgnoringWhitespace("{\"wouldDelete\":2}");
+    assertThat(kv("delete", "a", "--dry-run").exitCode()).isEqualTo(2);
+    assertThat(kv("scan", "--keys").out()).isEqualTo("a\nb\n");
+  }
+
   /** An empty prefix typically comes from {@code kv delete --prefix "$UNSET"} in a script. */
   @Test
   void deleteRejectsAnEmptyPrefix() {

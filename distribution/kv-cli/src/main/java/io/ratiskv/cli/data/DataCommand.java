@@ -104,6 +104,11 @@ public abstract class DataCommand implements Callable<Integer> {
       return from != null || to != null;
     }
 
+    /** Returns whether the start is empty, as it is if a script's variable is not set. */
+    boolean hasEmptyStart() {
+      return from != null && from.isEmpty();
+    }
+
     /** Returns the range for the prefix or these options, or all keys if neither is given. */
     KeyRange with(@Nullable String prefix) {
       if (prefix != null && isGiven()) {

@@ -12,6 +12,7 @@ import io.ratiskv.client.AppendResult;
 import io.ratiskv.client.DeleteResult;
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.If;
+import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.PutResult;
 import io.ratiskv.protocol.Limits;
@@ -276,6 +277,11 @@ public final class WriteCommands {
     @Option(names = "--all", description = "Delete all keys in the cluster.")
     private boolean all;
 
+    @Option(
+        names = "--dry-run",
+        description = "With a range: only count the keys that would be deleted.")
+    private boolean dryRun;
+
     @Option(names = "--json", description = "With a range: print the number as a JSON object.")
     private boolean json;
 
@@ -290,6 +296,9 @@ public final class WriteCommands {
       }
       If[] required = conditions.all();
       if (key != null) {
+        if (dryRun) {
+          throw usage("--dry-run applies only to a range, not to a single KEY");
+        }
         DeleteResult result = kv.delete(key, required);
         if (result.applied()) {
           return ExitCode.DONE.number();
@@ -299,7 +308,24 @@ public final class WriteCommands {
       if (required.length > 0) {
         throw usage("conditions apply only to a single KEY, not to a range");
       }
-      long deleted = kv.deleteRange(range.with(prefix));
+      return deleteRange(kv, range.with(prefix));
+    }
+
+    private int deleteRange(KvClient kv, KeyRange keys) {
+      if (range.hasEmptyStart()) {
+        shell.note(
+            "warning: --from is empty, so the range has every key before --to."
+                + " Omit --from if that is intended");
+      }
+      if (dryRun) {
+        long count = kv.count(keys);
+        shell.say(
+            json
+                ? new Json().put("wouldDelete", count).toString()
+                : Count.of(count, "key") + " would be deleted");
+        return ExitCode.DONE.number();
+      }
+      long deleted = kv.deleteRange(keys);
       shell.say(
           json
               ? new Json().put("deleted", deleted).toString()
