@@ -1,6 +1,6 @@
 """A client in Python: a put and a get, with the protocol that kv.proto describes.
 
-On Debian: apt install python3-grpcio protobuf-compiler. Then, in the root of the repository:
+On Debian: apt install python3-grpcio protobuf-compiler. Then, in the root of the repository or the archive:
 
     protoc -I kv-protocol/src/main/proto --python_out=/tmp ratiskv/v1/kv.proto
     PYTHONPATH=/tmp python3 examples/client.py 127.0.0.1:7001

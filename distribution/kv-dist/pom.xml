@@ -275,7 +275,7 @@
                 <data>
                   <type>directory</type>
                   <src>${tree}</src>
-                  <includes>NOTICE,*.md,*.json,*.txt,docs/**,examples/**,monitoring/**</includes>
+                  <includes>NOTICE,*.md,*.json,*.txt,docs/**,examples/**,kv-protocol/**,monitoring/**</includes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/usr/share/doc/ratis-kv</prefix>

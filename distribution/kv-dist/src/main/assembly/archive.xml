@@ -54,6 +54,7 @@
         <include>examples/pom.xml</include>
         <include>examples/spring-boot/pom.xml</include>
         <include>examples/spring-boot/src/**</include>
+        <include>kv-protocol/src/main/proto/**/*.proto</include>
       </includes>
       <fileMode>0644</fileMode>
     </fileSet>

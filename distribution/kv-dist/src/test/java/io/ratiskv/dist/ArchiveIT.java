@@ -41,4 +41,13 @@ class ArchiveIT {
     assertThat(Bash.run(directory, script, Packages.ARCHIVE, Ports.freeBlock(32_400) + 1))
         .isEqualToIgnoringNewLines("hello, world");
   }
+
+  @Test
+  void theProtocolFilesAreWhereTheGrpcExampleExpectsThem() {
+    String include = "kv-protocol/src/main/proto";
+    assertThat(Packages.TREE.resolve("examples/client.py")).content().contains("-I " + include);
+    assertThat(Packages.TREE.resolve(include + "/ratiskv/v1"))
+        .isDirectoryContaining("glob:**/kv.proto")
+        .isDirectoryContaining("glob:**/admin.proto");
+  }
 }
