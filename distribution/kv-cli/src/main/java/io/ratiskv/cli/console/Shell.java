@@ -40,7 +40,7 @@ public record Shell(
   public static Shell ofProcess() {
     return new Shell(
         new FileInputStream(FileDescriptor.in),
-        new Output(new FileOutputStream(FileDescriptor.out)),
+        new Output(new FileOutputStream(StandardOutput.descriptor())),
         System.err,
         System.getenv(),
         Boolean.getBoolean("kv.terminal.in"),

@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.SignalHook;
+import io.ratiskv.cli.console.StandardOutput;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.recipes.KvLock;
 import java.io.IOException;
@@ -193,7 +194,8 @@ public final class LockCommand extends DataCommand {
     Running(KvLock.Held held, String mark) throws IOException {
       this.held = held;
       this.mark = mark;
-      ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+      ProcessBuilder builder =
+          new ProcessBuilder(command).inheritIO().redirectOutput(StandardOutput.ofChild());
       if (!shell.hasInput() && !shell.inputIsTerminal()) {
         // In "kv shell < file", the command would otherwise consume the script's remaining lines.
         builder.redirectInput(Redirect.PIPE);

@@ -5,6 +5,7 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.ShellWords;
+import io.ratiskv.cli.console.StandardOutput;
 import io.ratiskv.cli.server.ServerOptions;
 import io.ratiskv.cli.server.Servers;
 import io.ratiskv.service.config.Member;
@@ -72,6 +73,7 @@ final class ChildServers implements Servers {
     ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
         // Two processes cannot share a debug port.
         .filter(flag -> !flag.startsWith("-agentlib:"))
+        .filter(flag -> !flag.startsWith("-D" + StandardOutput.PROPERTY + "="))
         .forEach(command::add);
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
     command.addAll(words.subList(1, words.size()));

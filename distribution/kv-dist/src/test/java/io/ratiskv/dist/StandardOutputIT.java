@@ -1,0 +1,78 @@
+package io.ratiskv.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.testing.Slow;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that the launcher keeps logs out of the commands' output. */
+@Slow
+class StandardOutputIT {
+  private static final String INSTALL =
+      """
+      cp -r "$1/bin" .; ln -s "$1/lib" lib; touch cache
+      quick='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
+      """;
+
+  @TempDir Path directory;
+
+  @Test
+  void onlyAServerPrintsTheLogOfItsJvmToStandardOutput() throws Exception {
+    List<Integer> ports = FreePorts.next(2);
+    String script =
+        """
+        export KV_JAVA_OPTS="$quick -Xlog:gc" KV_ENDPOINTS=127.0.0.1:$2 KV_TIMEOUT=3m
+        bin/kv server --id n1 --servers n1=$KV_ENDPOINTS/127.0.0.1:$3 --data data > server.out &
+        echo before
+        bin/kv import /dev/fd/5 5< <(echo greeting,hello)
+        bin/kv shell << END
+        lock a -- echo child
+        scan
+        lock a -- echo again
+        END
+        bin/kv backup - 2> log | cat > backup
+        bin/kv offline verify backup >&2
+        grep -l 'Using Serial' server.out log
+        """;
+
+    assertThat(Bash.run(directory, INSTALL + script, Packages.TREE, ports.get(0), ports.get(1)))
+        .isEqualTo("before\nchild\ngreeting\thello\nagain\nserver.out\nlog\n");
+  }
+
+  @Test
+  void noVariableOfTheJvmAddsToAnAppendedFile() throws Exception {
+    String script =
+        """
+        for variable in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS; do
+          env $variable='-Xlog:gc -XX:+PrintCommandLineFlags' bin/kv --version >> versions
+        done
+        cat versions
+        """;
+
+    assertThat(Bash.run(directory, INSTALL + script, Packages.TREE)).matches("(kv \\S+\n){3}");
+  }
+
+  @Test
+  void aCommandWritesToASocketDuringAFlightRecordingWithoutStandardError() throws Exception {
+    String script =
+        """
+        export JAVA_TOOL_OPTIONS=-XX:StartFlightRecording=disk=false
+        bin/kv backup -h > /dev/tcp/127.0.0.1/$2 2>&-
+        """;
+    try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Bash.run(directory, INSTALL + script, Packages.TREE, port.getLocalPort());
+      try (Socket socket = port.accept()) {
+        assertThat(socket.getInputStream().readAllBytes())
+            .asString()
+            .startsWith("Writes a consistent backup");
+      }
+    }
+  }
+}
