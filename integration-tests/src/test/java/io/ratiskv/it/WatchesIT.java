@@ -108,6 +108,21 @@ class WatchesIT {
     }
   }
 
+  @Test
+  void aNewWatchOfChangesSeesItsClientsNextWriteEvenIfThatExceedsTheHistory() {
+    for (int round = 0; round < 3; round++) {
+      try (KvClient kv = cluster.client()) {
+        for (int i = 0; i < 6; i++) {
+          kv.put(round + "/" + i, new byte[1 << 20]);
+        }
+        Heard heard = new Heard();
+        kv.watchChanges(KeyRange.prefix(round + "/"), "", heard);
+        kv.deleteRange(KeyRange.prefix(round + "/"));
+        Eventually.until("the deletions", () -> heard.values.size() == 6);
+      }
+    }
+  }
+
   private boolean transferTo(String next) {
     try {
       return cluster.transferLeadership(cluster.leader(), next, Eventually.TIMEOUT);

@@ -302,7 +302,9 @@ public final class AsyncKvClient implements AutoCloseable {
    *
    * <p>Returns immediately, even if the cluster is unavailable. The watch keeps connecting until it
    * is closed or the servers reject it permanently, and logs a warning if it has not started within
-   * the timeout. The initial state may already include writes that are called later.
+   * the timeout. To limit the start, wait for the first {@link WatchListener#reached}, and close
+   * the watch if that takes too long. The initial state may already include writes that are called
+   * later.
    */
   public Watch watch(KeyRange range, WatchListener listener) {
     return watch(range, WatchRequest.newBuilder(), listener);
@@ -322,9 +324,10 @@ public final class AsyncKvClient implements AutoCloseable {
    * are no longer retained: it is too far behind in its range, or it resumes on a server whose
    * {@code watch-history} lacks them.
    *
-   * <p>The watch sees every write that this client is given after this call. Without a position,
-   * those writes therefore wait until the watch has started. If the leader is reachable but does
-   * not answer the watch for five seconds, they proceed and the watch fails.
+   * <p>The watch sees every write that this client is given after this call, and no write waits for
+   * it. If a write overtakes a watch without a position, the watch resumes from just before that
+   * write. It can miss only a write that fails with an unknown outcome because its session has
+   * ended.
    *
    * @param after the {@link Watch#position} to resume after, which may come from another client;
    *     empty to start with the next change

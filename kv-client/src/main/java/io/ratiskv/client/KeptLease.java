@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import io.ratiskv.client.internal.engine.PendingWrite;
+import io.ratiskv.internal.ClientLog;
 import io.ratiskv.internal.Releasable;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Operation;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,7 @@ final class KeptLease implements Lease, Releasable<Transaction> {
     CLOSED
   }
 
+  private static final ClientLog LOG = ClientLog.of(Lease.class);
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final long MIN_TTL_MILLIS = 1_000;
 
@@ -44,6 +47,9 @@ final class KeptLease implements Lease, Releasable<Transaction> {
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private final Runnable onClientClose = this::closeSoon;
   private final Runnable onClusterReset = this::lose;
+
+  /** Whether the lease was opened, and neither its release nor a warning has followed. */
+  private final AtomicBoolean needsRelease = new AtomicBoolean();
 
   /** Guarded by {@code this}, as are the fields below. */
   private State state = State.UNOPENED;
@@ -114,6 +120,7 @@ final class KeptLease implements Lease, Releasable<Transaction> {
         return;
       }
       state = State.HELD;
+      needsRelease.set(true);
       opening = null;
       extended(sentNanos);
     }
@@ -140,6 +147,7 @@ final class KeptLease implements Lease, Releasable<Transaction> {
   }
 
   void closedByTransaction() {
+    needsRelease.set(false);
     synchronized (this) {
       if (state == State.LOST) {
         return;
@@ -218,12 +226,44 @@ final class KeptLease implements Lease, Releasable<Transaction> {
 
   @Override
   public void releaseBy(Transaction transaction) {
-    calls.commit(transaction).awaitRelease(Duration.ofNanos(Long.MAX_VALUE));
+    awaitRelease(calls.commit(transaction), Duration.ofNanos(Long.MAX_VALUE));
   }
 
   @Override
   public void release(Duration maxWait) {
-    closeSoon().ifPresent(call -> call.awaitRelease(maxWait));
+    closeSoon().ifPresent(call -> awaitRelease(call, maxWait));
+  }
+
+  private void awaitRelease(KvFuture<?> call, Duration maxWait) {
+    try {
+      call.awaitRelease(maxWait);
+    } catch (DeadlineExceededException e) {
+      warnNotReleased(e.getMessage());
+      throw e;
+    }
+    if (!call.isDone() && maxWait.compareTo(Duration.ofNanos(calls.timeoutNanos())) >= 0) {
+      // The shared wait is over. The request continues, but the process may exit before it ends.
+      warnNotReleased("the cluster has not responded in time");
+    }
+  }
+
+  private void closed(@Nullable Throwable failure) {
+    if (failure == null) {
+      needsRelease.set(false);
+    } else {
+      warnNotReleased(failure.getMessage());
+    }
+  }
+
+  private void warnNotReleased(@Nullable String why) {
+    if (needsRelease.getAndSet(false)) {
+      LOG.warn(
+          "The release of a lease is unconfirmed, so its lock, job or keys may stay taken for its"
+              + " TTL of {} ms. To wait longer, raise the client's timeout and close timeout."
+              + " Cause: {}",
+          millis,
+          why);
+    }
   }
 
   /** Closes the lease without waiting. Returns the call, or empty if no request is needed. */
@@ -250,6 +290,7 @@ final class KeptLease implements Lease, Releasable<Transaction> {
     // Send the request even if another thread has just marked the lease as closed: that thread's
     // request may be submitted too late.
     KvFuture<Long> call = calls.lease(Operation.Kind.CLOSE_LEASE, id, 0);
+    var unused = call.whenComplete((sentNanos, failure) -> closed(failure));
     synchronized (this) {
       isCloseSent = true;
     }

@@ -89,8 +89,10 @@ public final class KvClientBuilder {
   }
 
   /**
-   * Sets how long {@code close} waits for pending calls. Without a leader, it waits at most 4 s for
-   * those that only renew or close leases, unless this timeout exceeds the default of 5 s.
+   * Sets how long {@code close} waits for pending calls. Default: 5 s.
+   *
+   * <p>Without a leader, the recipes of a client together wait for one {@link #timeout}, up to a
+   * minute, to release their locks and jobs. A close timeout below the default cuts that to 4 s.
    */
   public KvClientBuilder closeTimeout(Duration timeout) {
     closeTimeoutNanos = positiveNanos(timeout, "closeTimeout");
@@ -209,7 +211,7 @@ public final class KvClientBuilder {
             maxBufferedReadBytes,
             callbacks,
             tuning);
-    Engine engine = new Engine(settings, transport.get());
+    Engine engine = new Engine(settings, transport.get(), closeTimeoutNanos);
     Calls.Shared shared = new Calls.Shared(engine, callListener, callTracer);
     Calls calls = new Calls(shared, timeoutNanos, false);
     return new AsyncKvClient(calls, closeTimeoutNanos);

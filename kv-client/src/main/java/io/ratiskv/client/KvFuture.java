@@ -127,15 +127,12 @@ public final class KvFuture<T> extends CompletableFuture<T> {
     }
   }
 
-  /** Waits like {@link #awaitUninterruptibly(Duration)}, but not throughout an outage. */
+  /** Waits like {@link #awaitUninterruptibly(Duration)}, but shares its timeout in an outage. */
   void awaitRelease(Duration maxWait) {
-    if (call instanceof PendingWrite write) {
-      write.markAsRelease();
-    }
     long nanos = TimeUnit.NANOSECONDS.convert(maxWait);
     long start = System.nanoTime();
     for (long left = nanos;
-        left > 0 && !isDone() && engine.mayAwaitRelease();
+        left > 0 && !isDone() && engine.mayAwaitRelease(requireNonNull(call));
         left = nanos - (System.nanoTime() - start)) {
       awaitUninterruptibly(Duration.ofNanos(Math.min(left, OUTAGE_CHECK_NANOS)));
     }

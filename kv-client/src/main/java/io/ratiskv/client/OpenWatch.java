@@ -107,7 +107,7 @@ final class OpenWatch implements Watch {
     while (!hasEnded) {
       WatchReply whole;
       try {
-        whole = Calls.taken(call.poll(), call);
+        whole = Calls.taken(call.nextReply(), call);
       } catch (KvException e) {
         end(e);
         return;

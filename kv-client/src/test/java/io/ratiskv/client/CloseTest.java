@@ -134,7 +134,7 @@ class CloseTest {
             .timeout(Duration.ofHours(1))
             .closeTimeout(closeTimeout)
             .buildAsync();
-    client.commit(new Transaction().delete("lock")).awaitRelease(Duration.ofHours(1));
+    client.commit(new Transaction().delete("lock")).awaitRelease(Duration.ofMillis(1));
     return client;
   }
 

@@ -57,6 +57,9 @@ final class FakeCluster implements AutoCloseable {
   private volatile int leader;
   private volatile Rule rule = message -> null;
 
+  /** How the servers reject a paced watch. */
+  volatile Status pacedWatchStatus = Status.UNIMPLEMENTED;
+
   FakeCluster(int size) {
     for (int i = 0; i < size; i++) {
       nodes.add(new Node(i));
@@ -176,6 +179,21 @@ final class FakeCluster implements AutoCloseable {
         out.onNext(ScanReply.newBuilder().setRefusal(refusal).build());
       }
       out.onCompleted();
+    }
+
+    @Override
+    public StreamObserver<WatchRequest> pacedWatch(StreamObserver<WatchReply> out) {
+      out.onError(pacedWatchStatus.asException());
+      return new StreamObserver<>() {
+        @Override
+        public void onNext(WatchRequest request) {}
+
+        @Override
+        public void onError(Throwable cause) {}
+
+        @Override
+        public void onCompleted() {}
+      };
     }
 
     /** Reports an empty state for every range. A follower never responds. */

@@ -4,6 +4,9 @@ import static io.ratiskv.client.Harness.result;
 import static io.ratiskv.client.Messages.applied;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.Operation;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tests how a client renews a lease, and how long it considers the lease held. Each test plays the
@@ -184,6 +188,36 @@ class LeaseKeepingTest {
     client.close();
     assertThat(lease.isHeld()).isFalse();
     assertThat(lease.lost()).isCancelled();
+  }
+
+  @Test
+  void eachReleaseThatIsGivenUpLogsOneWarning() {
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    Logger logger = (Logger) LoggerFactory.getLogger(Lease.class);
+    log.start();
+    logger.addAppender(log);
+    try {
+      ScriptedTransport.Session stream = Harness.ready(transport, client);
+      open(stream, TTL, 0).closeSoon();
+      stream.reply(applied(stream.takeBatch(), 11));
+      open(stream, Duration.ofSeconds(2000), 0);
+      try (AsyncKvClient leaderless =
+          Harness.scripted(new ScriptedTransport()).tuning(Harness.SHORT_TIMEOUTS).buildAsync()) {
+        KeptLease lease =
+            new KeptLease(leaderless.calls(), Duration.ofMinutes(50), System::nanoTime);
+        lease.opened(System.nanoTime());
+        lease.release(Duration.ofHours(1));
+      }
+      client.close();
+
+      assertThat(log.list)
+          .extracting(ILoggingEvent::getFormattedMessage)
+          .satisfiesExactly(
+              line -> assertThat(line).contains("TTL of 3000000 ms", "not responded"),
+              line -> assertThat(line).contains("TTL of 2000000 ms", "closed"));
+    } finally {
+      logger.detachAppender(log);
+    }
   }
 
   @Test

@@ -12,6 +12,8 @@ import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.stream.WatchCall;
 import io.ratiskv.internal.MustStartInTime;
+import io.ratiskv.protocol.v1.Batch;
+import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.WatchReply;
@@ -232,19 +234,96 @@ class WatchTest {
     }
   }
 
-  @Test
-  void aWriteWaitsUntilAnEarlierWatchOfTheNextChangeHasStarted() {
-    var unusedBefore = client.async().put("a1", "before");
+  /** Opens a watch of the next change, and returns a batch that is sent before it has started. */
+  private Batch writeDuringAStart() {
     client.watchChanges(RANGE, "", recorder);
-    var unusedAfter = client.async().put("a1", "after");
-    ScriptedTransport.Session leader = transport.leader();
-    leader.open(9);
-    assertThat(Messages.values(leader.takeBatch())).containsExactly("before");
-    leader.assertNothingSent();
+    var unused = client.async().put("a1", "after");
+    transport.leader().open(9);
+    ClientMessage message = transport.leader().take();
+    assertThat(message.getStartingWatches(0).getFrom().toStringUtf8()).isEqualTo("a");
+    return message.getBatch();
+  }
 
-    transport.acceptWatch().reply(changes(5));
+  /** Builds a reply like {@link #changes}, in the epoch of the main connection. */
+  private static WatchReply current(long version, String... keys) {
+    return changes(version, keys).toBuilder().clearEpoch().build();
+  }
 
-    assertThat(Messages.values(leader.takeBatch())).containsExactly("after");
+  private void assertStartsAgainBeforeVersionSix() {
+    ServerEnd<WatchRequest, WatchReply> again = transport.acceptWatch();
+    WatchRequest request = again.take();
+    assertThat(request.getStart()).isEqualTo(WatchRequest.Start.CHANGES);
+    assertThat(request.getAfterVersion()).isEqualTo(5);
+    again.reply(current(6, "a1"));
+    awaitCalls("changed a1", "reached 6");
+  }
+
+  private void awaitCalls(String... expected) {
+    await().untilAsserted(() -> assertThat(recorder.calls).containsExactly(expected));
+  }
+
+  @Test
+  void aWatchStartsBeforeAWriteThatHasOvertakenIt() {
+    Batch batch = writeDuringAStart();
+    transport.leader().reply(Messages.applied(batch, 6));
+    transport.acceptWatch().paced().reply(current(6));
+
+    assertStartsAgainBeforeVersionSix();
+  }
+
+  @Test
+  void aWatchDeliversNothingUntilItKnowsTheFirstWriteThatHasOvertakenIt() {
+    Batch first = writeDuringAStart();
+    var unused = client.async().put("a2", "later");
+    transport.leader().reply(Messages.applied(transport.leader().takeBatch(), 8));
+    ServerEnd<WatchRequest, WatchReply> late = transport.acceptWatch();
+    late.reply(current(7));
+    late.reply(current(8, "a2"));
+    transport.leader().reply(Messages.applied(first, 6));
+
+    assertStartsAgainBeforeVersionSix();
+  }
+
+  @Test
+  void anOvertakenWatchAlsoReplacesAStreamThatWasReconnecting() {
+    Batch batch = writeDuringAStart();
+    transport.acceptWatch().reply(refusal(Code.OVERLOADED).toBuilder().setVersion(7).build());
+    ServerEnd<WatchRequest, WatchReply> retry = transport.acceptWatch();
+    transport.leader().reply(Messages.applied(batch, 6));
+    retry.reply(current(8, "a2"));
+
+    assertStartsAgainBeforeVersionSix();
+  }
+
+  @Test
+  void aWatchThatStartsBeforeARacingWriteKeepsItsStream() {
+    Batch batch = writeDuringAStart();
+    ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
+    server.reply(current(5));
+    server.reply(current(6, "a1"));
+    transport.leader().reply(Messages.applied(batch, 6));
+
+    awaitCalls("reached 5", "changed a1", "reached 6");
+    assertThat(server.isCancelled()).isFalse();
+  }
+
+  @Test
+  void aWatchStartsAlthoughARacingWriteFails() {
+    Batch batch = writeDuringAStart();
+    transport.acceptWatch().reply(current(5));
+    transport.leader().reply(Messages.refused(batch, Code.SESSION_EXPIRED));
+
+    awaitCalls("reached 5");
+  }
+
+  @Test
+  void aWatchThatIsRejectedBeforeItsStartIsDecidedEnds() {
+    var unused = writeDuringAStart();
+    ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
+    server.reply(current(7));
+    server.reply(refusal(Code.DENIED));
+
+    awaitCalls("ended AccessDeniedException");
   }
 
   @Test
@@ -273,20 +352,6 @@ class WatchTest {
     transport.leader().open(9);
 
     assertThat(Messages.values(transport.leader().takeBatch())).containsExactly("of another user");
-  }
-
-  @Slow
-  @Test
-  void aWatchThatHoldsBackAWriteForTooLongFails() {
-    Tuning tuning = new Tuning(1L << 40, 6_000_000_000L, 1L << 40, 5_000_000, 1_000_000, 5_000_000);
-    try (KvClient other = Harness.scripted(transport).tuning(tuning).build()) {
-      ScriptedTransport.Session leader = Harness.ready(transport, other.async());
-      other.watchChanges(RANGE, "", recorder);
-      var unused = other.async().put("a1", "after");
-
-      assertThat(Messages.values(leader.takeBatch())).containsExactly("after");
-      await().until(() -> recorder.end instanceof DeadlineExceededException);
-    }
   }
 
   @Test

@@ -162,7 +162,7 @@ final class Recipes {
     }
   }
 
-  /** Closes a lease, and waits up to the client's timeout, but not throughout an outage. */
+  /** Closes a lease, and waits up to the client's timeout, which releases share in an outage. */
   static void close(Lease lease) {
     close(lease, Duration.ofNanos(Long.MAX_VALUE));
   }

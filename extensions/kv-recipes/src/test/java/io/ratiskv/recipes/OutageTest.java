@@ -19,14 +19,14 @@ class OutageTest {
 
   @Test
   @Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void recipesAndTheirClientCloseWithoutWaitingForAnyTimeoutWhileTheClusterIsDown(
-      @TempDir Path directory) throws Exception {
+  void recipesAndTheirClientShareOneTimeoutToCloseWhileTheClusterIsDown(@TempDir Path directory)
+      throws Exception {
     List<KvLock.Held> locks = new ArrayList<>();
     KvClient kv;
     KvGroup group;
     LeaderElection election;
     try (OneServer server = new OneServer(directory, settings -> settings)) {
-      kv = server.client().timeout(HOUR).build();
+      kv = server.client().timeout(Duration.ofSeconds(10)).build();
       for (int i = 0; i < 50; i++) {
         locks.add(new KvLock(kv, "lock" + i, HOUR).acquire());
       }

@@ -52,6 +52,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
   private final OpenSessions sessions;
   private final Scans scans;
   private final Watches watches;
+  private final ExpectedWatches expectedWatches;
   private final Supplier<AccessRules> rules;
   private final Quotas quotas;
 
@@ -92,6 +93,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     this.sessions = sessions;
     this.scans = scans;
     this.watches = watches;
+    this.expectedWatches = new ExpectedWatches(watches);
     this.rules = security == null ? () -> AccessRules.OPEN : security::rules;
     this.quotas =
         new Quotas(
@@ -183,6 +185,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
         case OPEN -> write(Command.newBuilder().setOpen(withoutUnknownFields(message.getOpen())));
         case BATCH -> {
           stream.uses(message.getBatch().getSession());
+          expectedWatches.announce(message.getStartingWatchesList(), access);
           write(Command.newBuilder().setBatch(withoutUnknownFields(message.getBatch())));
         }
         case CLOSE ->

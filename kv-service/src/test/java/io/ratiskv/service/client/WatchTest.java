@@ -423,6 +423,30 @@ class WatchTest {
     assertResumesWithTheFlood();
   }
 
+  private void announce(WatchRequest.Builder request) throws Exception {
+    Quotas quotas = new Quotas(ClientLimits.DEFAULT, () -> 0);
+    new ExpectedWatches(watches)
+        .announce(List.of(request.build()), new Authorizer(BILLING, () -> rules, raft, quotas));
+    awaitDispatch();
+  }
+
+  @Test
+  void anAnnouncedWatchStartsBeyondTheHistory() throws Exception {
+    keepChangesIndefinitely();
+    announce(range());
+    flood("b/");
+
+    assertResumesWithTheFlood();
+  }
+
+  @Test
+  void nothingIsKeptForAnAnnouncedWatchThatWouldBeRejected() throws Exception {
+    announce(range().clearEnd());
+    announce(range().setFrom(ByteString.copyFromUtf8("b/" + "k".repeat(4096))));
+
+    assertThat(raft.state().history().watched().isActive()).isFalse();
+  }
+
   @Test
   void aServerThatSharesItsHeapHasAsMuchMemoryForWatchesAsAnyOther() {
     assertThat(ServiceLimits.forEachOf(4).watchBytes())

@@ -10,10 +10,10 @@ import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.client.internal.stream.StreamCall;
 import io.ratiskv.client.internal.stream.WatchCall;
+import io.ratiskv.client.internal.stream.WatchStart;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchRequest;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -64,6 +64,7 @@ public final class Engine implements Connection.Owner {
   private final PendingCalls calls;
   private final LeaderConnection leader;
   private final StaleGets stale;
+  private final ReleaseWait releaseWait;
 
   /** The scans and watches that are still open, as of the last tick. */
   private final Set<StreamCall<?>> streams = ConcurrentHashMap.newKeySet();
@@ -86,9 +87,10 @@ public final class Engine implements Connection.Owner {
   /** When the client last had work other than keeping its leases, watches and connection. */
   private long activeNanos = System.nanoTime();
 
-  public Engine(ClientSettings settings, Transport transport) {
+  public Engine(ClientSettings settings, Transport transport, long closeTimeoutNanos) {
     this.transport = transport;
     this.tuning = settings.tuning();
+    this.releaseWait = new ReleaseWait(tuning, closeTimeoutNanos < DEFAULT_CLOSE_NANOS);
     this.completions =
         new Completions(
             settings.maxPendingOperations(),
@@ -152,9 +154,11 @@ public final class Engine implements Connection.Owner {
             completions::execute,
             timeoutNanos,
             mustStartInTime,
-            () -> step(now -> activeNanos = now));
-    if (watch.isStarting()) {
-      step(now -> calls.holdWritesFor(watch, now));
+            () -> step(now -> activeNanos = now),
+            this::runSoon);
+    WatchStart start = watch.start();
+    if (start != null) {
+      step(now -> calls.addWatch(start));
     }
     return begin(watch);
   }
@@ -187,9 +191,11 @@ public final class Engine implements Connection.Owner {
 
   /** Schedules the reset tasks. They take other locks, so must not run under the engine's lock. */
   private void clusterReset() {
-    for (Runnable task : resetTasks) {
-      var unused = ticker.runAt(System.nanoTime(), task);
-    }
+    resetTasks.forEach(this::runSoon);
+  }
+
+  private void runSoon(Runnable task) {
+    var unused = ticker.runAt(System.nanoTime(), task);
   }
 
   /** Unregisters a task of {@link #onClose} or {@link #onReset}. */
@@ -217,11 +223,12 @@ public final class Engine implements Connection.Owner {
     }
   }
 
-  /** See {@link LeaderConnection#mayAwaitRelease}. */
-  public boolean mayAwaitRelease() {
+  /** Returns whether a recipe should keep waiting for a release; see {@link ReleaseWait}. */
+  public boolean mayAwaitRelease(PendingCall<?> release) {
     lock.lock();
     try {
-      return leader.mayAwaitRelease(System.nanoTime());
+      return leader.route() != null
+          || releaseWait.hasTimeLeft(release.timeoutNanos(), System.nanoTime());
     } finally {
       lock.unlock();
     }
@@ -249,6 +256,7 @@ public final class Engine implements Connection.Owner {
           if (from == leader.connection()) {
             if (leader.received(from, message, now)) {
               calls.connected(from);
+              releaseWait.leaderReached();
               if (!streams.isEmpty()) {
                 // A tick moves the streams that still wait for a hung leader.
                 ticker.scheduleBy(now + tuning.sweepNanos());
@@ -287,14 +295,12 @@ public final class Engine implements Connection.Owner {
     long start = System.nanoTime();
     streams.removeIf(stream -> stream.tick(start));
     boolean hasTimeouts = streams.stream().anyMatch(StreamCall::hasTimeout);
-    long holdNanos = tuning.stallNanos() / 2;
-    List<WatchCall> late = new ArrayList<>();
     step(
         now -> {
           calls.fail(
               call -> call.isStale() ? stale.overdue(call, now) : overdue(call, now),
               leader.connection());
-          late.addAll(calls.overdueWatches(leader.route() != null, now - holdNanos));
+          calls.removeStartedWatches();
           if (hasTimeouts || !calls.areOnlyForLeases()) {
             activeNanos = now;
           }
@@ -304,7 +310,6 @@ public final class Engine implements Connection.Owner {
             ticker.scheduleBy(now + tuning.sweepNanos());
           }
         });
-    late.forEach(watch -> watch.failToStart(holdNanos));
   }
 
   /** Fails the overdue calls, except stale gets: another server may be about to serve those. */
@@ -415,7 +420,7 @@ public final class Engine implements Connection.Owner {
         });
     closeTasks.forEach(Runnable::run);
     CloseDeadline deadline = new CloseDeadline(end);
-    if (await(() -> checkDrained(timeoutNanos), deadline)) {
+    if (await(this::checkDrained, deadline)) {
       step(now -> calls.closeSession(leader.connection()));
       deadline.shorten();
       await(calls::isSessionClosed, deadline);
@@ -437,16 +442,9 @@ public final class Engine implements Connection.Owner {
     }
   }
 
-  /**
-   * Returns whether a close has nothing left to wait for. Leases also end by their TTL, so only an
-   * application that has raised the timeout waits for them throughout an outage.
-   */
-  private boolean checkDrained(long timeoutNanos) {
-    drained |=
-        completions.unsettled() == 0
-            || (timeoutNanos <= DEFAULT_CLOSE_NANOS
-                && !mayAwaitRelease()
-                && calls.areOnlyForLeases());
+  /** Returns whether a close has nothing left to wait for. */
+  private boolean checkDrained() {
+    drained |= completions.unsettled() == 0;
     return drained;
   }
 

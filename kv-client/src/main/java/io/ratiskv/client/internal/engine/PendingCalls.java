@@ -3,14 +3,13 @@ package io.ratiskv.client.internal.engine;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.leader.Tuning;
-import io.ratiskv.client.internal.stream.WatchCall;
+import io.ratiskv.client.internal.stream.WatchStart;
 import io.ratiskv.protocol.v1.BatchReply;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Fenced;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -66,14 +65,13 @@ final class PendingCalls {
     }
   }
 
-  /** Makes the writes that are added from now on wait until a watch has started. */
-  void holdWritesFor(WatchCall watch, long now) {
-    writes.watches.add(watch, lastTicket, now);
+  /** Lets a watch start before the writes that are sent from now on. */
+  void addWatch(WatchStart watch) {
+    writes.watches.add(watch);
   }
 
-  /** See {@link StartingWatches#overdue}. */
-  List<WatchCall> overdueWatches(boolean isConnected, long before) {
-    return writes.watches.overdue(writes.queue, isConnected, before);
+  void removeStartedWatches() {
+    writes.watches.removeIf(WatchStart::precedesNewBatches);
   }
 
   private void includeDeadline(PendingCall<?> call, long now) {

@@ -40,7 +40,6 @@ public final class PendingWrite extends PendingCall<BatchResponse> {
   private final Operation.Kind kind;
   private final int weight;
   private final int featureLevel;
-  private volatile boolean isRelease;
 
   /**
    * The session's flag that keeps it open for resolves. Written before {@link #id}, as is the next
@@ -112,14 +111,9 @@ public final class PendingWrite extends PendingCall<BatchResponse> {
     return featureLevel;
   }
 
-  /** Marks a transaction whose purpose the expiry of its lease also serves. */
-  public void markAsRelease() {
-    isRelease = true;
-  }
-
   /** Returns whether the write only renews or releases a lease. */
   boolean isForLease() {
-    return isRelease || kind == Operation.Kind.RENEW_LEASE || kind == Operation.Kind.CLOSE_LEASE;
+    return kind == Operation.Kind.RENEW_LEASE || kind == Operation.Kind.CLOSE_LEASE;
   }
 
   /** Returns whether the write skips the queue. Its order relative to others must not matter. */

@@ -2,7 +2,9 @@ package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.leader.Connection;
+import io.ratiskv.client.internal.stream.WatchStart;
 import io.ratiskv.protocol.Fingerprint;
+import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.ClientMessage;
 import java.nio.ByteBuffer;
@@ -19,6 +21,9 @@ final class WriteBatch {
   private final BatchId id;
   private final List<PendingWrite> writes;
 
+  /** The watches that this batch may overtake. */
+  private final List<WatchStart> watches;
+
   /** How many times the batch was sent, on all streams. */
   private int sends;
 
@@ -27,8 +32,9 @@ final class WriteBatch {
   /** Built on the first send. Two transport threads may race to build it, with the same result. */
   private @Nullable ByteString operations;
 
-  WriteBatch(BatchId id, List<PendingWrite> writes) {
+  WriteBatch(BatchId id, List<PendingWrite> writes, List<WatchStart> watches) {
     this.id = id;
+    this.watches = watches;
     this.writes = writes;
   }
 
@@ -67,6 +73,11 @@ final class WriteBatch {
       fail(mismatch.asUnknown(), completions);
       return;
     }
+    for (WatchStart watch : watches) {
+      // A fenced batch has no version.
+      long first = response.version(0);
+      watch.batchEnded(first == 0 ? null : new WatchStart.Position(id.epoch(), first - 1));
+    }
     for (int i = 0; i < writes.size(); i++) {
       PendingWrite write = writes.get(i);
       if (!write.isAwaited()) {
@@ -77,12 +88,17 @@ final class WriteBatch {
   }
 
   void fail(Failure failure, Completions completions) {
+    watches.forEach(watch -> watch.batchEnded(null));
     writes.forEach(write -> completions.fail(write, failure));
   }
 
   /** Called by the transport, without the lock. */
   private ClientMessage message(long firstUnanswered) {
-    return ClientMessage.newBuilder()
+    ClientMessage.Builder message = ClientMessage.newBuilder();
+    for (int i = 0; i < Math.min(watches.size(), Limits.MAX_STARTING_WATCHES); i++) {
+      message.addStartingWatches(watches.get(i).range());
+    }
+    return message
         .setBatch(
             Batch.newBuilder()
                 .setSession(id.session())

@@ -6,6 +6,7 @@ import io.ratiskv.client.internal.Refusals;
 import io.ratiskv.client.internal.leader.Backoff;
 import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.leader.Tuning;
+import io.ratiskv.client.internal.stream.WatchStart;
 import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.ClientMessage;
@@ -16,6 +17,7 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.SessionOpened;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -73,7 +75,10 @@ final class Writes {
   }
 
   final CallQueue<PendingWrite> queue = new CallQueue<>();
-  final StartingWatches watches = new StartingWatches();
+
+  /** The watches that a new batch may overtake. */
+  final List<WatchStart> watches = new ArrayList<>();
+
   final Backoff backoff;
   private final Completions completions;
   private final Resolves resolves;
@@ -127,7 +132,6 @@ final class Writes {
   /** Prepares the session for a new stream, or abandons it if the cluster's epoch has changed. */
   void connected(Connection to) {
     backoff.stop();
-    watches.connected(System.nanoTime());
     if (session.id != 0 && session.epoch != to.epoch()) {
       // In the new epoch, another session may have the same ID.
       String epochs = Resolves.epochs(session.epoch, to);
@@ -153,11 +157,9 @@ final class Writes {
         batch.send(to, session.firstUnanswered(), now);
       }
     }
-    long lastFree = watches.lastFreeTicket();
     while (session.nextSequence - session.firstUnanswered() < Limits.SESSION_WINDOW
-        && queue.holdsUpTo(lastFree)
         && queue.isDue(session.inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)) {
-      List<PendingWrite> writes = queue.take(write -> write.ticket() <= lastFree, now);
+      List<PendingWrite> writes = queue.take(write -> true, now);
       for (PendingWrite write : writes) {
         if (!write.isValidIn(session.epoch)) {
           completions.fail(write, PendingWrite.OTHER_EPOCH);
@@ -198,7 +200,8 @@ final class Writes {
     for (int i = 0; i < writes.size(); i++) {
       writes.get(i).assignId(new WriteId(id, i), session.isResolvable, now);
     }
-    WriteBatch batch = new WriteBatch(id, writes);
+    watches.removeIf(watch -> !watch.racesWithBatch());
+    WriteBatch batch = new WriteBatch(id, writes, List.copyOf(watches));
     session.inFlight.add(batch);
     return batch;
   }

@@ -70,9 +70,6 @@ public final class LeaderConnection {
   /** Whether a fatal failure has occurred since the leader was last reached. */
   private boolean hasGivenUp;
 
-  /** When a release first waited during the current outage; null if none has. */
-  private @Nullable Long releaseWaitNanos;
-
   /** The most recent reason why calls have no response, for error messages. */
   private volatile Failure lastFailure =
       new Failure(Kind.UNAVAILABLE, "no server has responded yet");
@@ -144,20 +141,6 @@ public final class LeaderConnection {
   /** Returns whether even an idle client reconnects, so that it keeps learning the members. */
   public boolean followsCluster() {
     return guard.hasCluster() && !hasGivenUp;
-  }
-
-  /**
-   * Returns whether the release of a lease is still worth waiting for. During an outage, all
-   * releases together wait as long as a failover can take, from the first call of this method.
-   */
-  public boolean mayAwaitRelease(long now) {
-    if (route != null) {
-      return true;
-    }
-    if (releaseWaitNanos == null) {
-      releaseWaitNanos = now;
-    }
-    return now - releaseWaitNanos < 2 * tuning.silenceNanos();
   }
 
   /** Keeps standby connections to the followers; see {@link Followers#connectIfDue}. */
@@ -272,7 +255,6 @@ public final class LeaderConnection {
   private void reachedLeader(Connection by, Welcome welcome, Route admitted, long now) {
     by.setReady(welcome);
     hasGivenUp = false;
-    releaseWaitNanos = null;
     refusal = null;
     needsLeaderCheck = false;
     search.stop();

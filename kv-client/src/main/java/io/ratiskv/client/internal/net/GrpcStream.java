@@ -46,13 +46,15 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   /** What to do with the call once it has left the queue; in practice, its first message. */
   private final List<Consumer<ClientCall<M, A>>> deferred = new ArrayList<>();
 
-  /** The method to call if the server lacks {@link #method}; null if there is none. */
+  /** The method to call if the server or a proxy rejects {@link #method}; null if there is none. */
   private @Nullable MethodDescriptor<M, A> fallback;
 
   /** The first message, if there is a fallback. */
   private @Nullable M first;
 
   private boolean hasEnded;
+  private boolean hasReplied;
+  private boolean isStopped;
 
   /** The connection's message count when this stream started. */
   private long receivedBefore;
@@ -168,6 +170,10 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   }
 
   private void stop(boolean halfCloses) {
+    if (isStopped) {
+      return;
+    }
+    isStopped = true;
     ConnectQueue connects = waitingIn;
     if (connects != null) {
       connects.remove(attempt);
@@ -237,16 +243,14 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
 
   @Override
   public void onMessage(A message) {
+    hasReplied = true;
     link.onMessage();
     listener.onMessage(message, () -> act(from -> from.request(1)));
   }
 
   @Override
   public void onClose(Status status, Metadata trailers) {
-    if (status.getCode() == Status.Code.UNIMPLEMENTED
-        && fallback != null
-        && isDuplex()
-        && !hasEnded) {
+    if (mayRejectMethod(status) && !hasReplied && fallback != null && isDuplex() && !hasEnded) {
       method = fallback;
       run(this::restart);
       return;
@@ -258,6 +262,18 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
           default -> TlsFailures.isFinal(status.getCause()) ? Kind.UNTRUSTED : Kind.UNAVAILABLE;
         };
     listener.onClosed(new Failure(kind, describe(status), status.getCause()));
+  }
+
+  /**
+   * Returns whether a status may come from an older server, or from a proxy that allows methods by
+   * name. gRPC reports HTTP's 400 as INTERNAL, and statuses such as 405 and 501 as UNKNOWN.
+   */
+  private static boolean mayRejectMethod(Status status) {
+    return switch (status.getCode()) {
+      case UNIMPLEMENTED, PERMISSION_DENIED, UNAUTHENTICATED, NOT_FOUND -> true;
+      case INTERNAL, UNKNOWN -> status.getCause() == null;
+      default -> false;
+    };
   }
 
   private String describe(Status status) {

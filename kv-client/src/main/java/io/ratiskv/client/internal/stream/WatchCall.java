@@ -29,11 +29,17 @@ public final class WatchCall extends StreamCall<WatchReply> {
   private final boolean mustStartInTime;
   private final Runnable wake;
 
-  /** Whether the watch starts with the next change, and no server has said yet which that is. */
-  private volatile boolean isStarting;
+  /** Null unless the watch starts with the next change, and which that is has yet to be decided. */
+  private volatile @Nullable WatchStart start;
 
-  /** The latest stream. Guarded by {@code this}, as is the next field. */
+  /** The latest stream. Guarded by {@code this}, as are the next three fields. */
   private Transport.@Nullable Stream<WatchRequest> stream;
+
+  /** Whether that stream has had a reply. */
+  private boolean hasReplied;
+
+  /** Whether that stream begins after a write that the watch must see. */
+  private boolean isTooLate;
 
   /** The credit granted on that stream, less the replies that have arrived. */
   private long creditBytes;
@@ -48,10 +54,10 @@ public final class WatchCall extends StreamCall<WatchReply> {
    * Creates a watch that has not started yet.
    *
    * @param timeoutNanos the timeout for the first reply
-   * @param mustStartInTime whether that timeout ends the watch; otherwise it is only logged. Writes
-   *     do not wait for such a watch
-   * @param wake runs without the lock when {@link #isStarting} has turned false, and when a retry
-   *     needs a {@link #tick}
+   * @param mustStartInTime whether that timeout ends the watch; otherwise it is only logged. Only
+   *     in the latter case does the watch have a {@link #start}
+   * @param wake runs without the lock when a retry needs a {@link #tick}
+   * @param soon runs a short task on another thread
    */
   public WatchCall(
       WatchRequest.Builder request,
@@ -59,24 +65,25 @@ public final class WatchCall extends StreamCall<WatchReply> {
       Executor executor,
       long timeoutNanos,
       boolean mustStartInTime,
-      Runnable wake) {
+      Runnable wake,
+      Executor soon) {
     super(leader, executor, leader.tuning().quietNanos(), timeoutNanos);
     this.next = request;
     this.mustStartInTime = mustStartInTime;
     this.wake = wake;
-    this.isStarting = !mustStartInTime && request.getStart() == WatchRequest.Start.NEXT_CHANGE;
-  }
-
-  /** Returns whether writes must wait, because the watch could miss them. Takes no lock. */
-  public boolean isStarting() {
-    return isStarting;
-  }
-
-  /** Fails a watch that is still starting after this time, because writes can wait no longer. */
-  public void failToStart(long nanos) {
-    if (isStarting) {
-      fail(timedOut(nanos).withPrefix("could not start before this client's next write: "));
+    if (!mustStartInTime && request.getStart() == WatchRequest.Start.NEXT_CHANGE) {
+      start = new WatchStart(request.build(), () -> soon.execute(this::changed));
     }
+  }
+
+  /** Returns the undecided start, which must learn of the client's writes; otherwise null. */
+  public @Nullable WatchStart start() {
+    return start;
+  }
+
+  /** Returns the next reply like {@link #poll}, but none until the start is decided. */
+  public @Nullable WatchReply nextReply() {
+    return start == null ? poll() : null;
   }
 
   /**
@@ -124,19 +131,55 @@ public final class WatchCall extends StreamCall<WatchReply> {
 
   @Override
   void afterEvent() {
-    if (isStarting && hasStartedOrEnded()) {
-      isStarting = false;
-      wake.run();
+    WatchStart undecided = start;
+    if (undecided != null) {
+      decide(undecided);
+    }
+  }
+
+  private synchronized void decide(WatchStart undecided) {
+    WatchStart.Position position = undecided.decision();
+    if (start == null || (position == null && !isOver())) {
+      return;
+    }
+    if (position == null) {
+      undecided.cancel();
+      discardReplies();
+    } else if (!undecided.isProposed(position)) {
+      rewindTo(position);
+    }
+    start = null;
+  }
+
+  /** Starts again at an earlier position. A stream without a reply is replaced at its first. */
+  private void rewindTo(WatchStart.Position position) {
+    next.setAfterVersion(position.version()).setEpoch(position.epoch());
+    isTooLate = true;
+    // This may open a new stream, which resets both flags.
+    discardReplies();
+    if (hasReplied) {
+      finishStream();
+      renew();
+    }
+  }
+
+  private void discardReplies() {
+    WatchReply discarded;
+    do {
+      discarded = poll();
+    } while (discarded != null);
+  }
+
+  /** Closes the stream explicitly, because a server keeps more for a broken one. */
+  private void finishStream() {
+    if (stream != null && isOpen()) {
+      stream.finish();
     }
   }
 
   @Override
   void afterFailure() {
     wake.run();
-  }
-
-  private synchronized boolean hasStartedOrEnded() {
-    return isOver() || next.getStart() != WatchRequest.Start.NEXT_CHANGE;
   }
 
   @Override
@@ -155,6 +198,8 @@ public final class WatchCall extends StreamCall<WatchReply> {
   @Override
   Transport.Stream<?> openStream(Route route, Transport.Listener<WatchReply> replies) {
     point.clear();
+    hasReplied = false;
+    isTooLate = false;
     creditBytes = Math.max(0, MAX_WAITING_BYTES - waitingBytes());
     stream = route.watch(next.setCreditBytes((int) creditBytes).build(), replies);
     return stream;
@@ -167,6 +212,11 @@ public final class WatchCall extends StreamCall<WatchReply> {
 
   @Override
   @Nullable WatchReply arrived(WatchReply reply) {
+    hasReplied = true;
+    if (isTooLate) {
+      finishStream();
+      return null;
+    }
     creditBytes -= sizeOf(reply);
     if (reply.getIsState() && !point.getIsState()) {
       // A state supersedes the changes received before it.
@@ -189,11 +239,15 @@ public final class WatchCall extends StreamCall<WatchReply> {
     next.setAfterVersion(whole.getVersion()).setEpoch(whole.getEpoch());
     if (next.getStart() == WatchRequest.Start.NEXT_CHANGE) {
       next.setStart(WatchRequest.Start.CHANGES);
+      WatchStart undecided = start;
+      if (undecided != null) {
+        undecided.propose(new WatchStart.Position(whole.getEpoch(), whole.getVersion()));
+      }
     }
   }
 
   @Override
   boolean shouldRestart(long waitingBytes) {
-    return !isPaced() && waitingBytes > MAX_WAITING_BYTES;
+    return isTooLate || (!isPaced() && waitingBytes > MAX_WAITING_BYTES);
   }
 }
