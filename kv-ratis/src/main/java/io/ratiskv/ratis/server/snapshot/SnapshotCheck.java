@@ -13,7 +13,10 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Iterator;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.statemachine.SnapshotInfo;
@@ -25,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * acknowledge a corrupt file, replace its own data with it, and halt.
  *
  * <p>Another thread verifies the file, because the chunks take the place of heartbeats. Only the
- * last chunk waits for it. Used only by the thread of the log appender.
+ * end of the file waits for it, while empty chunks keep the follower responding. Used only by the
+ * thread of the log appender.
  */
 public final class SnapshotCheck {
   /** A transfer to a follower that is down never gets this far, and so costs no verification. */
@@ -88,6 +92,9 @@ public final class SnapshotCheck {
     private final @Nullable Object sentFile;
     private @Nullable Check check;
 
+    /** The chunk that completes the file, while it waits for the verification. */
+    private @Nullable InstallSnapshotRequestProto end;
+
     Chunks(
         SnapshotInfo snapshot,
         KvStateMachine machine,
@@ -100,7 +107,7 @@ public final class SnapshotCheck {
 
     @Override
     public boolean hasNext() {
-      return chunks.hasNext();
+      return end != null || chunks.hasNext();
     }
 
     @Override
@@ -114,15 +121,41 @@ public final class SnapshotCheck {
       return chunk;
     }
 
+    private boolean awaitBriefly(Check running) throws InterruptedException, ExecutionException {
+      try {
+        var unused =
+            running.task().get(Timeouts.of(leader).heartbeat().toNanos(), TimeUnit.NANOSECONDS);
+        return true;
+      } catch (TimeoutException e) {
+        return false;
+      }
+    }
+
+    /** Returns the data of the last chunk as an ordinary chunk, and keeps an empty last one. */
+    private InstallSnapshotRequestProto postponeEnd(InstallSnapshotRequestProto chunk) {
+      InstallSnapshotRequestProto.Builder rest = chunk.toBuilder();
+      FileChunkProto.Builder file = rest.getSnapshotChunkBuilder().getFileChunksBuilder(0);
+      file.setOffset(file.getOffset() + file.getData().size()).clearData();
+      end = rest.build();
+      InstallSnapshotRequestProto.Builder data = chunk.toBuilder();
+      data.getSnapshotChunkBuilder()
+          .setDone(false)
+          .getFileChunksBuilder(0)
+          .setDone(false)
+          .clearFileDigest();
+      return data.build();
+    }
+
     private InstallSnapshotRequestProto nextVerified() {
       try {
-        InstallSnapshotRequestProto chunk = chunks.next();
+        InstallSnapshotRequestProto chunk = end == null ? chunks.next() : end;
+        end = null;
         boolean isLast = chunk.getSnapshotChunk().getDone();
         if (isLast || chunk.getSnapshotChunk().getRequestIndex() == FIRST_CHUNK) {
           Check running = check == null ? begin(snapshot) : check;
           check = running;
-          if (isLast) {
-            var unused = running.task().get();
+          if (isLast && !awaitBriefly(running)) {
+            return postponeEnd(chunk);
           }
         }
         return chunk;

@@ -75,7 +75,8 @@ public final class SnapshotChunks {
       InstallSnapshotRequestProto last = chunks.next();
       long offset = file(last).getOffset();
       ByteString data = inBuffer(last);
-      for (int i = 1; i < count && !file(last).getDone(); i++) {
+      // An empty chunk stands for a heartbeat, and must leave now.
+      for (int i = 1; i < count && !file(last).getDone() && !file(last).getData().isEmpty(); i++) {
         last = chunks.next();
         data = data.concat(inBuffer(last));
       }

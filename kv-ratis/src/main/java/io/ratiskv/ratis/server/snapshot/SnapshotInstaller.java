@@ -7,6 +7,7 @@ import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.KvStateMachine;
+import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -19,8 +20,12 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.thirdparty.io.grpc.Context;
+import org.apache.ratis.util.FileUtils;
 import org.apache.ratis.util.IOUtils;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Applies the rules of the Raft paper's Figure 13 to a follower that receives a snapshot.
@@ -38,6 +43,14 @@ import org.jspecify.annotations.Nullable;
  * with a log that ends before it, which the next start deletes.
  */
 public final class SnapshotInstaller {
+  /**
+   * Set in the gRPC context of a chunk: waits for the sync of the earlier chunks, and returns
+   * whether it succeeded.
+   */
+  public static final Context.Key<BooleanSupplier> IS_STORED =
+      Context.keyWithDefault("kv-snapshot-stored", () -> true);
+
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotInstaller.class);
   private static final long CHECK_MILLIS = 2;
 
   private record Position(String transfer, int index) {}
@@ -83,11 +96,31 @@ public final class SnapshotInstaller {
           "chunk " + position.index() + " is from an abandoned snapshot transfer");
     }
     expected = null;
+    if (position.index() == 0) {
+      deleteAbandonedTransfers(server);
+    }
     InstallSnapshotReplyProto reply = installNext(request, chunk, server);
     if (reply.getResult() != InstallSnapshotResult.NOT_LEADER) {
       expected = new Position(position.transfer(), position.index() + 1);
     }
     return reply;
+  }
+
+  /**
+   * Frees the space of earlier transfers, which cannot continue. After a silently dropped
+   * connection, their streams stay open until a keepalive fails.
+   */
+  private static void deleteAbandonedTransfers(RaftServer.Division server) {
+    File temporary = server.getRaftStorage().getStorageDir().getTmpDir();
+    File[] transfers = temporary.listFiles((parent, name) -> name.startsWith("snapshot-"));
+    for (File transfer : transfers == null ? new File[0] : transfers) {
+      try {
+        FileUtils.deleteFully(transfer);
+      } catch (IOException e) {
+        // The end of its stream deletes it too, perhaps at this moment.
+        LOG.debug("cannot delete {}", transfer, e);
+      }
+    }
   }
 
   private InstallSnapshotReplyProto installNext(
@@ -110,6 +143,10 @@ public final class SnapshotInstaller {
     if (!applying.isRunning()) {
       // At the end of a load, Ratis would overwrite the request for the next one.
       throw new IOException("the previous snapshot is still being loaded");
+    }
+    // Under the lock, the install completes however long the disk takes.
+    if (!IS_STORED.get().getAsBoolean()) {
+      throw new IOException("cannot store the snapshot");
     }
     RaftLog log = server.getRaftLog();
     await(() -> log.getFlushIndex() >= log.getNextIndex() - 1, server);

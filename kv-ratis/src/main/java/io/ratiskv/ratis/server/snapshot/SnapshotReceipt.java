@@ -42,6 +42,13 @@ public final class SnapshotReceipt implements AutoCloseable {
     return !machine.isInstalling();
   }
 
+  /** Delays a chunk by up to a heartbeat interval if the disk is slower than the transfer. */
+  public void pace(RaftServer.@Nullable Division server) throws InterruptedException {
+    if (writeback != null && server != null) {
+      writeback.pace(Timeouts.of(server).heartbeat());
+    }
+  }
+
   /**
    * Must precede Ratis's handling of a chunk. The last chunk may block on the disk.
    *

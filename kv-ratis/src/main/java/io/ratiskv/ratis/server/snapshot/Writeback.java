@@ -6,9 +6,12 @@ import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Syncs a snapshot file in small steps while it arrives. The operating system would write hundreds
@@ -19,6 +22,9 @@ import java.util.concurrent.Executor;
  */
 final class Writeback {
   static final long STEP_BYTES = 4 << 20;
+
+  /** Beyond this many bytes that wait for the next sync, the disk paces the transfer. */
+  static final long PACED_BYTES = 4 * STEP_BYTES;
 
   private final Path file;
   private final Executor syncing;
@@ -43,6 +49,20 @@ final class Writeback {
     if (unsyncedBytes >= STEP_BYTES && latest.isDone()) {
       unsyncedBytes = 0;
       latest = latest.thenRunAsync(this::sync, syncing);
+    }
+  }
+
+  /**
+   * Waits for the sync in progress if the disk has fallen behind. Otherwise each sync would take
+   * longer than the one before, and the leader gets no response during the last one.
+   */
+  void pace(Duration atMost) throws InterruptedException {
+    if (unsyncedBytes >= PACED_BYTES) {
+      try {
+        var unused = latest.get(atMost.toNanos(), TimeUnit.NANOSECONDS);
+      } catch (ExecutionException | TimeoutException e) {
+        // The next check reports a failure, and the next chunk waits again.
+      }
     }
   }
 

@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server.transport;
 
+import io.ratiskv.ratis.server.snapshot.SnapshotInstaller;
 import io.ratiskv.ratis.server.snapshot.SnapshotReceipt;
 import io.ratiskv.statemachine.KvStateMachine;
 import java.io.IOException;
@@ -7,6 +8,7 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +38,7 @@ final class IncomingSnapshot {
 
   /**
    * Returns whether Ratis may handle a chunk. If not, the call is closed. The first chunk blocks
-   * while the previous snapshot is being loaded, and the last while the file is being synced.
+   * while the previous snapshot is being loaded, and the others briefly if the disk is slow.
    */
   boolean admit(InstallSnapshotRequestProto request) throws InterruptedException {
     transfer = transfer == null ? transferDirectory(request) : transfer;
@@ -52,8 +54,19 @@ final class IncomingSnapshot {
       call.fail(Status.UNAVAILABLE, "the previous snapshot is still being loaded");
       return false;
     }
+    receipt.pace(division(request));
+    // The installer checks the last chunk, once no new term or transfer can invalidate it.
+    return request.getSnapshotChunk().getDone() || isStored(request);
+  }
+
+  /** Returns whether the chunks before this one could be stored. If not, the call is closed. */
+  private boolean isStored(InstallSnapshotRequestProto request) {
     try {
       receipt.checkStored(request.getSnapshotChunk());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      call.fail(Status.UNAVAILABLE, "the server is stopping");
+      return false;
     } catch (IOException e) {
       LOG.warn("{}. The leader will send it again; check the disk", e.getMessage());
       call.fail(Status.UNAVAILABLE, "cannot store the snapshot");
@@ -62,8 +75,9 @@ final class IncomingSnapshot {
     return true;
   }
 
-  /** Called after Ratis has handled a chunk. */
-  void handled(InstallSnapshotRequestProto request) {
+  /** Passes an admitted chunk to Ratis, on the calling thread. */
+  void handle(InstallSnapshotRequestProto request, Runnable ratis) {
+    Context.current().withValue(SnapshotInstaller.IS_STORED, () -> isStored(request)).run(ratis);
     Path directory = transfer;
     if (directory != null) {
       RaftServer.Division division = division(request);

@@ -91,9 +91,10 @@ final class PeerInterceptor implements ServerInterceptor {
     @Override
     public void onMessage(Q message) {
       if (call.checkParties(message) && admit(message)) {
-        super.onMessage(message);
         if (message instanceof InstallSnapshotRequestProto chunk) {
-          snapshot.handled(chunk);
+          snapshot.handle(chunk, () -> super.onMessage(message));
+        } else {
+          super.onMessage(message);
         }
       }
     }

@@ -117,6 +117,20 @@ class InstallFaultsTest extends ScriptedLeader {
     assertThat(halts).isEmpty();
   }
 
+  @Test
+  void aNewTransferFreesTheSpaceOfOneWhoseStreamIsStillOpen() throws Exception {
+    var first = part(0, SnapshotFile.name(2, 5), emptyState(5), false);
+    var unusedAbandoned = send(first);
+    assertThat(reply()).isEqualTo(InstallSnapshotResult.SUCCESS);
+
+    first.getSnapshotChunkBuilder().setRequestId("retry");
+    var unusedRetry = send(first);
+
+    assertThat(reply()).isEqualTo(InstallSnapshotResult.SUCCESS);
+    assertThat(n1().getRaftStorage().getStorageDir().getTmpDir().list())
+        .containsExactly("snapshot-retry");
+  }
+
   /** Sends an empty state at an index, and returns the result or the failure. */
   private Object install(long index) throws Exception {
     InstallSnapshotRequestProto.Builder request =

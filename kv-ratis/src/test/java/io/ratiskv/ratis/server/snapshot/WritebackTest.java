@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.FutureTask;
@@ -47,6 +48,29 @@ class WritebackTest {
     assertThat(syncs).isEmpty();
     writeback.written(1);
     assertThat(syncs).hasSize(1);
+  }
+
+  @Test
+  void chunksWaitForTheDiskOnlyWhileItIsFarBehind() throws Exception {
+    Duration forever = Duration.ofDays(1);
+    writeback.written(Writeback.STEP_BYTES);
+    writeback.written(Writeback.PACED_BYTES - 1);
+    writeback.pace(forever);
+    writeback.written(1);
+    writeback.pace(Duration.ofMillis(1));
+
+    FutureTask<Boolean> paced =
+        new FutureTask<>(
+            () -> {
+              writeback.pace(forever);
+              return true;
+            });
+    Thread receiver = new Thread(paced);
+    receiver.start();
+    await().until(() -> receiver.getState() == Thread.State.TIMED_WAITING);
+    syncs.remove().run();
+
+    assertThat(paced.get()).isTrue();
   }
 
   @Test
