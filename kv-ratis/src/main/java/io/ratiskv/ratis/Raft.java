@@ -64,7 +64,8 @@ public interface Raft {
   SortedMap<String, String> endpoints();
 
   /**
-   * Returns whether this server is the leader, and a quorum responded within the election timeout.
+   * Returns whether this server is the leader, and a quorum of members with all committed entries
+   * responded within the election timeout.
    */
   boolean hasQuorum();
 

@@ -78,6 +78,8 @@ class RatisInternalsTest {
       PendingTruncations
         server.raftlog.segmented.SegmentedRaftLog fileLogWorker:SegmentedRaftLogWorker
         server.raftlog.segmented.SegmentedRaftLogWorker flushIndex:RaftLogIndex
+      Promotion
+        server.impl.LeaderStateImpl stagingCatchupGap:int
       RatisTimers
         util.TimeoutTimer timers:List
         util.MemoizedBase value:Object

@@ -18,6 +18,7 @@ import io.ratiskv.service.admin.DefaultDataLimit;
 import io.ratiskv.service.admin.FeatureLevelUpgrade;
 import io.ratiskv.service.admin.Membership;
 import io.ratiskv.service.admin.ReplicatedParameters;
+import io.ratiskv.service.admin.ServerReports;
 import io.ratiskv.service.bootstrap.PeerAdminClient;
 import io.ratiskv.service.client.KvGrpcService;
 import io.ratiskv.service.client.OpenSessions;
@@ -170,25 +171,24 @@ public final class KvService implements AutoCloseable {
                     ? others.of(cluster.get()).otherStates(self, raft.endpoints())
                     : List.of(Optional.empty()),
             committer.dataLimit()::setDerived);
+    ServerReports reports = new ServerReports(raft, () -> others.of(cluster.get()));
+    raft.membership().checkNewServersWith(reports);
     AdminHandler admin =
         new AdminHandler(
             status,
             parameters,
             snapshots,
-            new Membership(raft, parameters),
+            new Membership(raft, parameters, reports, reports::featureLevel),
             leadershipTransfer,
             () -> defaultLimit.addTo(self),
             endpoint -> others.of(cluster.get()).status(endpoint));
     FeatureLevelUpgrade featureLevel =
         new FeatureLevelUpgrade(
-            PeerAdminClient.featureLevel(self),
-            () -> others.of(cluster.get()).commonFeatureLevel(raft.endpoints()),
-            committer,
-            fatal);
+            PeerAdminClient.featureLevel(self), reports::commonFeatureLevel, committer, fatal);
 
     checks =
         List.of(
-            raft::checkElectionTimer,
+            raft.membership()::checkElectionTimer,
             health::check,
             sessions::check,
             snapshots::check,

@@ -41,7 +41,9 @@ public final class AdminFailures {
       return retryable("another membership change is in progress");
     }
     if (cause instanceof ReconfigurationTimeoutException) {
-      return refused("the new server is not responding or not catching up: start it with --join");
+      return refused(
+          "the new server is not responding or not catching up: start it with --join,"
+              + " or see its log if it has exited");
     }
     if (cause instanceof SetConfigurationException) {
       return refused("Raft rejected the change: " + cause.getMessage());

@@ -93,9 +93,21 @@ public final class LeadershipTransfer {
         : Optional.empty();
   }
 
-  /** Starts a transfer to the most advanced follower, without waiting for the result. */
-  void toBestFollower() {
-    var unused = bestFollower().map(this::transfer);
+  /**
+   * Gives up the leadership, without waiting for the result. Ratis rejects a transfer until its
+   * latest configuration is committed, so the leader then only steps down.
+   */
+  void resign() {
+    if (raft.isMembershipChanging() || !division.getInfo().isLeaderReady()) {
+      stepDown();
+    } else {
+      var unused = bestFollower().map(this::transfer);
+    }
+  }
+
+  /** Makes this server a follower, without waiting for the result. */
+  void stepDown() {
+    var unused = ask(null);
   }
 
   private Optional<RaftPeerId> bestFollower() {

@@ -1,6 +1,8 @@
 package io.ratiskv.ratis.server;
 
+import io.ratiskv.ratis.server.election.Standing;
 import io.ratiskv.ratis.server.replication.PeerLink;
+import io.ratiskv.ratis.server.replication.Quorum;
 import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.ratis.server.transport.PeerRpcType;
 import io.ratiskv.ratis.server.transport.RaftPorts;
@@ -9,7 +11,10 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.ProtoUtils;
@@ -18,8 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Monitors a server's health by its progress rather than by heartbeats. Keeps its peer connections
- * alive, measures how long entries wait to be applied, and moves the leadership away from a hung
- * disk.
+ * alive, measures how long entries wait to be applied, and gives up the leadership if its disk
+ * hangs or its quorum is lost.
  */
 public final class RaftHealth {
   private static final Logger LOG = LoggerFactory.getLogger(RaftHealth.class);
@@ -36,6 +41,7 @@ public final class RaftHealth {
   private final Delay flushing = new Delay();
 
   private final Gain gain = new Gain();
+  private boolean wasWithoutQuorum;
   private volatile Progress progress = new Progress(false, Duration.ZERO, false);
 
   /**
@@ -141,16 +147,63 @@ public final class RaftHealth {
     }
     progress = new Progress(hasCaughtUp(due), delay, delay.compareTo(timeouts.stall()) > 0, gained);
 
-    Duration flush = flushing.measure(log.getFlushIndex(), last, now);
-    if (flush.compareTo(timeouts.hungDisk()) >= 0 && fasterThan(flush, voters) > needed) {
+    checkDisk(last, now);
+    checkQuorum();
+  }
+
+  private void checkDisk(long last, long now) {
+    Duration flush = flushing.measure(storedIndex(), last, now);
+    if (flush.compareTo(timeouts.hungDisk()) >= 0 && hasFasterQuorum(flush)) {
       LOG.warn(
           "{}: a log write has been waiting for the disk for {} ms, while the followers' disks"
               + " respond; transferring the leadership. Check the disk of this server",
           raft.id(),
           flush.toMillis());
-      transfer.toBestFollower();
+      transfer.resign();
       flushing.sinceNanos = now;
     }
+  }
+
+  /**
+   * Returns the index up to which nothing waits for the disk. Applying a configuration writes a
+   * file too, and a leader that hangs there may never write to its log again.
+   */
+  private long storedIndex() {
+    RaftLog log = division.getRaftLog();
+    long next = division.getInfo().getLastAppliedIndex() + 1;
+    boolean isStoringMembers =
+        raft.isLeader()
+            && next <= log.getLastCommittedIndex()
+            && Standing.since(next, division).stream()
+                .anyMatch(each -> each.getLogEntryIndex() == next);
+    return isStoringMembers ? next - 1 : log.getFlushIndex();
+  }
+
+  /** Returns whether the followers with much faster disks are a quorum without this server. */
+  private boolean hasFasterQuorum(Duration flush) {
+    Set<String> faster =
+        raft.responsivePeers(timeouts.election()).stream()
+            .filter(id -> !id.equals(raft.id()))
+            .filter(id -> fasterThan(flush, List.of(ports.links.to(RaftPeerId.valueOf(id)))) > 0)
+            .collect(Collectors.toSet());
+    return Quorum.isFormedBy(faster, division.getRaftConf());
+  }
+
+  /**
+   * Steps down without a quorum while a new server catches up. Ratis 3.3.0 skips its own check then
+   * ({@code LeaderStateImpl.EventProcessor}). It takes two checks, because after a pause of this
+   * process the responses may not have been read yet.
+   */
+  void checkQuorum() {
+    boolean isWithoutQuorum =
+        raft.membership().isCatchingUp()
+            && !Quorum.isFormedBy(
+                raft.responsivePeers(timeouts.maxElection()), division.getRaftConf());
+    if (isWithoutQuorum && wasWithoutQuorum) {
+      LOG.warn("{}: no quorum responds during a membership change; stepping down", raft.id());
+      transfer.stepDown();
+    }
+    wasWithoutQuorum = isWithoutQuorum;
   }
 
   private boolean hasCaughtUp(long due) {

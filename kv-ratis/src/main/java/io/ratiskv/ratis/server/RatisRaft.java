@@ -8,7 +8,7 @@ import io.ratiskv.ratis.Lifecycle;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.ratis.server.election.Standing;
-import io.ratiskv.ratis.server.settings.Timeouts;
+import io.ratiskv.ratis.server.replication.Quorum;
 import io.ratiskv.statemachine.EngineStatus;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.KvStateMachine;
@@ -19,8 +19,6 @@ import io.ratiskv.statemachine.core.KvState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -37,7 +35,6 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
 import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
@@ -69,11 +66,13 @@ public final class RatisRaft implements Raft {
   /** Set by {@link RaftHealth}. */
   volatile long minEntryGapNanos;
 
+  private final RaftMembership membership;
   private final LifecycleTracker lifecycle;
 
   /** Wraps a division that has just started and runs a {@link KvStateMachine}. */
   public RatisRaft(RaftServer.Division division) {
     this.division = division;
+    this.membership = new RaftMembership(division);
     this.lifecycle = new LifecycleTracker(this);
   }
 
@@ -109,7 +108,7 @@ public final class RatisRaft implements Raft {
 
   @Override
   public boolean hasQuorum() {
-    return isLeader() && responsivePeers(Timeouts.of(division).election()).size() > size() / 2;
+    return isLeader() && Quorum.isFormedBy(Quorum.withData(division), division.getRaftConf());
   }
 
   @Override
@@ -146,70 +145,18 @@ public final class RatisRaft implements Raft {
     return members;
   }
 
+  public RaftMembership membership() {
+    return membership;
+  }
+
   /** Returns the members, sorted by id. */
   public List<Peer> members() {
-    return members(division.getRaftConf());
+    return membership.latest();
   }
 
-  private static List<Peer> members(RaftConfiguration configuration) {
-    return configuration.getCurrentPeers().stream()
-        .map(Peer::of)
-        .sorted(Comparator.comparing(Peer::id))
-        .toList();
-  }
-
-  /** Returns the members like {@link #members()}; empty until the latest change is committed. */
-  public Optional<List<Peer>> committedMembers() {
-    // Read first, because an entry that is not committed yet can be replaced.
-    long committed = division.getRaftLog().getLastCommittedIndex();
-    RaftConfiguration latest = division.getRaftConf();
-    return latest.getLogEntryIndex() <= committed && latest.getPreviousPeers().isEmpty()
-        ? Optional.of(members(latest))
-        : Optional.empty();
-  }
-
-  /**
-   * Returns whether a membership change appears to be in progress. Ratis checks this again for each
-   * {@link #change}.
-   */
+  /** Returns {@link RaftMembership#isChanging}. */
   public boolean isMembershipChanging() {
-    RaftConfiguration members = division.getRaftConf();
-    return committedMembers().isEmpty()
-        || followers().stream()
-            .map(follower -> RaftPeerId.valueOf(follower.getId().getId()))
-            .anyMatch(id -> members.getPeer(id) == null);
-  }
-
-  /**
-   * Changes the membership; call it on the leader. Fails as {@link AdminFailures} describes.
-   *
-   * @param from the expected current members; if the actual ones differ, nothing is changed
-   */
-  public CompletableFuture<?> change(List<Peer> from, List<Peer> to) {
-    SetConfigurationRequest request =
-        new SetConfigurationRequest(
-            clientId,
-            division.getId(),
-            division.getMemberId().getGroupId(),
-            CallId.getAndIncrement(),
-            SetConfigurationRequest.Arguments.newBuilder()
-                .setServersInCurrentConf(from.stream().map(Peer::raftPeer).toList())
-                .setServersInNewConf(to.stream().map(Peer::raftPeer).toList())
-                .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-                .build());
-    CompletableFuture<RaftClientReply> reply;
-    try {
-      reply = division.getRaftServer().setConfigurationAsync(request);
-    } catch (IOException | RuntimeException e) {
-      reply = CompletableFuture.failedFuture(e);
-    }
-    return reply.handle(
-        (done, failure) -> {
-          if (done == null || !done.isSuccess()) {
-            throw AdminFailures.ofChange(done == null ? failure : done.getException());
-          }
-          return done;
-        });
+    return membership.isChanging();
   }
 
   /** Returns this server's current Raft status. */
@@ -256,22 +203,13 @@ public final class RatisRaft implements Raft {
     return Standing.in(division.getRaftConf(), division.getId()).stays();
   }
 
-  public Standing standing() {
-    return Standing.of(division);
-  }
-
-  /** Lets this server start elections if its standing requires that. Call it periodically. */
-  public void checkElectionTimer() {
-    Standing.checkElectionTimer(division);
-  }
-
   private boolean isSelf(RaftPeer peer) {
     return peer.getId().equals(division.getId());
   }
 
   /** Returns the servers that this leader replicates to, including any that is being added. */
   List<ServerRpcProto> followers() {
-    return division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
+    return Quorum.followers(division);
   }
 
   /**
@@ -279,13 +217,7 @@ public final class RatisRaft implements Raft {
    * May include a server that is being added.
    */
   public Set<String> responsivePeers(Duration within) {
-    Set<String> present = new HashSet<>(Set.of(id()));
-    for (ServerRpcProto follower : followers()) {
-      if (follower.getLastRpcElapsedTimeMs() < within.toMillis()) {
-        present.add(follower.getId().getId().toStringUtf8());
-      }
-    }
-    return present;
+    return Quorum.responding(division, within);
   }
 
   /** A voting member and its client address. */

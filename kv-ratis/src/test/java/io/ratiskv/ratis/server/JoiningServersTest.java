@@ -5,13 +5,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.ratis.AppliedIndices;
+import io.ratiskv.ratis.server.transport.PeerRpcType;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.ClientId;
@@ -97,6 +102,64 @@ class JoiningServersTest {
               return servers.division(leader).getInfo().isLeaderReady();
             });
     assertThat(change(members)).succeedsWithin(TIMEOUT).matches(RaftClientReply::isSuccess);
+  }
+
+  @Test
+  void aServerBecomesAVoterOnlyOnceItReportsThatItHasAppliedTheData() throws IOException {
+    AtomicInteger requests = new AtomicInteger();
+    AtomicLong applied = new AtomicLong(-1);
+    var addition =
+        removeAndAdd(
+            server -> {
+              requests.incrementAndGet();
+              return CompletableFuture.completedFuture(OptionalLong.of(applied.get()));
+            });
+
+    await().atMost(TIMEOUT).until(() -> requests.get() > 2 || addition.isDone());
+    assertThat(servers.division(leader).getRaftConf().getCurrentPeers()).hasSize(2);
+    applied.set(Long.MAX_VALUE);
+
+    assertThat(addition).succeedsWithin(TIMEOUT).matches(RaftClientReply::isSuccess);
+  }
+
+  @Test
+  void aServerThatRespondsOnlyOnItsPeerPortIsAdded() throws IOException {
+    assertThat(removeAndAdd(server -> CompletableFuture.completedFuture(OptionalLong.empty())))
+        .succeedsWithin(TIMEOUT)
+        .matches(RaftClientReply::isSuccess);
+  }
+
+  @Test
+  void aLeaderThatOnlyTheJoiningServerFollowsStepsDown() throws IOException {
+    var addition = removeAndAdd(server -> CompletableFuture.completedFuture(OptionalLong.of(-1)));
+    RatisRaft raft = new RatisRaft(servers.division(leader));
+    RaftHealth health = new RaftHealth(raft, new LeadershipTransfer(raft));
+    await().atMost(TIMEOUT).until(raft.membership()::isCatchingUp);
+
+    for (RaftServer each : servers.running()) {
+      if (!each.equals(leader) && raft.endpoints().containsKey(each.getId().toString())) {
+        servers.end(each);
+      }
+    }
+
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () -> {
+              health.checkQuorum();
+              return !raft.isLeader();
+            });
+    assertThat(addition).succeedsWithin(TIMEOUT).matches(reply -> !reply.isSuccess());
+  }
+
+  /** Removes a follower, and begins to add it again. */
+  private CompletableFuture<RaftClientReply> removeAndAdd(AppliedIndices applied)
+      throws IOException {
+    List<RaftPeer> rest = new ArrayList<>(members);
+    rest.remove(members.get(0).getId().equals(leader.getId()) ? 1 : 0);
+    assertThat(change(rest)).succeedsWithin(TIMEOUT).matches(RaftClientReply::isSuccess);
+    PeerRpcType.ports(leader).appliedIndices = applied;
+    return change(members);
   }
 
   private CompletableFuture<RaftClientReply> change(List<RaftPeer> to) throws IOException {

@@ -26,7 +26,7 @@ class LeadershipTransferTest {
   /** The failure that Ratis returns for the first request; null for success. */
   private @Nullable TransferLeadershipException failure;
 
-  private final RatisRaft raft =
+  private final FakeRatis ratis =
       new FakeRatis("n1")
           .members(peer("n1"), peer("n2"), peer("n3"), peer("n4"))
           .answer("getCurrentRole", RaftPeerRole.LEADER)
@@ -43,9 +43,9 @@ class LeadershipTransferTest {
               "getCommitInfos",
               List.of(
                   committed("n1", 9), committed("n2", 7), committed("n3", 9), committed("n4", 8)))
-          .answer("transferLeadershipAsync", request -> answer((TransferLeadershipRequest) request))
-          .raft();
-  private final LeadershipTransfer leadershipTransfer = new LeadershipTransfer(raft);
+          .answer(
+              "transferLeadershipAsync", request -> answer((TransferLeadershipRequest) request));
+  private final LeadershipTransfer leadershipTransfer = new LeadershipTransfer(ratis.raft());
 
   private static RaftPeer peer(String id) {
     return RaftPeer.newBuilder().setId(id).build();
@@ -110,6 +110,21 @@ class LeadershipTransferTest {
                 + " progress.");
     assertNotDone();
     assertThat(requests).hasSize(1);
+  }
+
+  @Test
+  void aLeaderResignsByATransferExceptDuringAMembershipChange() {
+    ratis
+        .answer("isLeaderReady", true)
+        .answer("getLastCommittedIndex", 9L)
+        .answer("getLogEntryIndex", 5L);
+    leadershipTransfer.resign();
+    ratis.answer("getLogEntryIndex", 10L);
+    leadershipTransfer.resign();
+
+    assertThat(requests)
+        .extracting(request -> request.getNewLeader())
+        .containsExactly(peer("n4").getId(), null);
   }
 
   private void assertNotDone() {

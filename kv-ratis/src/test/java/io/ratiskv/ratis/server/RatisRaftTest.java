@@ -6,6 +6,7 @@ import io.ratiskv.protocol.v1.Code;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -82,6 +83,27 @@ class RatisRaftTest {
 
     assertThat(RatisRaft.refusal(null, failure, ratis.answer("isLeader", true).raft()))
         .hasValueSatisfying(refusal -> assertThat(refusal.getCode()).isEqualTo(Code.OVERLOADED));
+  }
+
+  @Test
+  void onlyAMemberThatRespondsAndHasTheCommittedEntriesCountsTowardsAQuorum() {
+    assertThat(hasQuorumWith("n2", 0, COMMITTED)).isTrue();
+    assertThat(hasQuorumWith("n2", 5000, COMMITTED)).as("silent").isFalse();
+    assertThat(hasQuorumWith("n2", 0, COMMITTED - 1)).as("behind").isFalse();
+    assertThat(hasQuorumWith("n4", 0, COMMITTED)).as("joining").isFalse();
+    ratis.answer("getPreviousPeers", List.of(peers("n1", "n3")));
+    assertThat(hasQuorumWith("n2", 0, COMMITTED)).as("only in the new half").isFalse();
+  }
+
+  private boolean hasQuorumWith(String follower, long silentMillis, long matchIndex) {
+    RoleInfoProto.Builder role = RoleInfoProto.newBuilder();
+    role.getLeaderInfoBuilder().addFollowerInfo(FakeRatis.follower(follower, silentMillis));
+    return ratis
+        .answer("isLeader", true)
+        .answer("getRoleInfoProto", role.build())
+        .answer("getFollowerMatchIndices", new long[] {matchIndex})
+        .raft()
+        .hasQuorum();
   }
 
   private static boolean votes(String id, List<RaftPeer> previous) {

@@ -7,6 +7,7 @@ import static io.ratiskv.ratis.server.AdminFailures.unknown;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.protocol.v1.SetParameters;
+import io.ratiskv.ratis.AppliedIndices;
 import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.AdminFailures;
@@ -19,11 +20,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
@@ -31,16 +35,34 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  * Lists, adds and removes cluster members on the leader, one change at a time. The Raft
  * configuration holds the members; the replicated parameters hold the ids of former members.
  * Failures are reported as described in {@link AdminFailures}.
+ *
+ * @param featureLevels asks a server for the highest level that it supports; 0 if that is unknown
  */
-public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
+public record Membership(
+    RatisRaft raft,
+    ReplicatedParameters parameters,
+    AppliedIndices applied,
+    Function<Peer, CompletableFuture<Integer>> featureLevels) {
   /** How long to wait for members to respond; they normally do several times per second. */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+  /** How long a removal waits for members that respond, but are still catching up. */
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
 
   /** How often a listing looks for committed members: enough for two changes in a row. */
   private static final int ATTEMPTS = 6;
 
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
+
+  /** Creates an instance that cannot ask other servers, and knows only what Raft reports. */
+  public Membership(RatisRaft raft, ReplicatedParameters parameters) {
+    this(
+        raft,
+        parameters,
+        server -> CompletableFuture.completedFuture(OptionalLong.empty()),
+        server -> CompletableFuture.completedFuture(0));
+  }
 
   /** Returns the current members. The read is linearizable. */
   CompletableFuture<MemberList> list() {
@@ -53,7 +75,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
         .current()
         .thenCompose(
             configured ->
-                attempts > 1 && raft.committedMembers().isEmpty()
+                attempts > 1 && raft.membership().committed().isEmpty()
                     ? later().thenCompose(later -> list(attempts - 1))
                     : CompletableFuture.completedFuture(list(committedMembers(), configured)));
   }
@@ -65,7 +87,8 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
 
   /** Returns the members. No caller may learn of a change that can still be rolled back. */
   private List<Peer> committedMembers() {
-    return raft.committedMembers()
+    return raft.membership()
+        .committed()
         .orElseThrow(() -> retryable("another membership change is in progress"));
   }
 
@@ -89,7 +112,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
   }
 
   /**
-   * Adds a member; completes when it has caught up and is a voter.
+   * Adds a member; completes when it has loaded the data and is a voter.
    *
    * @param replaced the id of a failed member to remove in the same change; empty for none. It is
    *     not an error if that member was already removed
@@ -107,12 +130,35 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
             throw refused(added.id() + " is a retired id and cannot be reused. Choose another id");
           }
           changed.add(added);
+          CompletableFuture<Void> supported = checkFeatureLevel(added);
           if (changed.size() > members.size()) {
-            return raft.change(members, changed).thenApply(done -> list(changed, configured));
+            return supported
+                .thenCompose(ok -> raft.membership().change(members, changed))
+                .thenApply(done -> list(changed, configured));
           }
-          return awaitSilence(replaced)
+          return supported
+              .thenCompose(ok -> awaitSilence(replaced))
               .thenCompose(gone -> retire(replaced, members, changed, configured));
         });
+  }
+
+  /**
+   * Rejects a release that cannot apply the log. One that starts later exits before it is added.
+   */
+  private CompletableFuture<Void> checkFeatureLevel(Peer added) {
+    return featureLevels
+        .apply(added)
+        .thenAccept(
+            supported -> {
+              int level = parameters.committer().raft().state().featureLevel();
+              if (supported > 0 && supported < level) {
+                throw refused(
+                    String.format(
+                        "the cluster is at feature level %d, but %s supports at most %d. Upgrade"
+                            + " it to the leader's version",
+                        level, added.id(), supported));
+              }
+            });
   }
 
   /** Returns whether a server is a member at the same addresses, under the id of a rejoin. */
@@ -159,7 +205,7 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
             return CompletableFuture.completedFuture(list(members, configured));
           }
           List<Peer> rest = without(id, members);
-          return awaitQuorum(id, rest, System.nanoTime())
+          return awaitQuorum(id, rest, raft.membership().commitIndex(), System.nanoTime())
               .thenCompose(there -> retire(id, members, rest, configured));
         });
   }
@@ -193,7 +239,8 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
         .change(SetParameters.newBuilder().setRetiredServer(retired).build())
         .thenCompose(
             now ->
-                raft.change(members, changed)
+                raft.membership()
+                    .change(members, changed)
                     .thenApply(done -> list(changed, now))
                     .exceptionally(
                         failure -> {
@@ -228,26 +275,67 @@ public record Membership(RatisRaft raft, ReplicatedParameters parameters) {
   }
 
   /**
-   * Completes when a majority of {@code rest} has responded to this leader since {@code start}.
-   * Without this check the new configuration could have no quorum, and nothing could revert it.
+   * Completes when a majority of {@code rest} has responded to this leader since {@code start}, and
+   * has the data up to {@code index}. Without this check the new configuration could have no
+   * quorum, and nothing could revert it.
    */
-  private CompletableFuture<Void> awaitQuorum(String id, List<Peer> rest, long start) {
+  private CompletableFuture<Void> awaitQuorum(String id, List<Peer> rest, long index, long start) {
     if (rest.isEmpty()) {
       throw refused(id + " is the only member");
     }
     Duration waited = Duration.ofNanos(System.nanoTime() - start);
     Set<String> present = raft.responsivePeers(waited);
     long there = rest.stream().filter(member -> present.contains(member.id())).count();
-    if (2 * there > rest.size()) {
-      return CompletableFuture.completedFuture(null);
-    }
-    if (waited.compareTo(TIMEOUT) > 0) {
+    if (2 * there <= rest.size() && waited.compareTo(TIMEOUT) > 0) {
       throw refused(
           String.format(
               "removing %s would leave %d members, of which only %d respond: no majority. Start"
                   + " the others first",
               id, rest.size(), there));
     }
-    return later().thenCompose(later -> awaitQuorum(id, rest, start));
+    return withoutData(rest, index, waited)
+        .thenCompose(
+            behind -> {
+              if (2 * behind.size() < rest.size()) {
+                return CompletableFuture.completedFuture(null);
+              }
+              if (waited.compareTo(CATCH_UP_TIMEOUT) > 0) {
+                throw retryable(
+                    String.format(
+                        "removing %s would leave %d members, and no majority with the data."
+                            + " Retry once these have caught up: %s",
+                        id, rest.size(), String.join(", ", behind)));
+              }
+              return later().thenCompose(later -> awaitQuorum(id, rest, index, start));
+            });
+  }
+
+  /**
+   * Completes with the ids of the servers that are silent, lack an entry, or have not applied it.
+   */
+  private CompletableFuture<List<String>> withoutData(
+      List<Peer> servers, long index, Duration within) {
+    Set<String> stored = raft.membership().withData(index, within);
+    List<String> behind = new CopyOnWriteArrayList<>(ids(servers));
+    behind.removeAll(stored);
+    if (2 * behind.size() >= servers.size()) {
+      return CompletableFuture.completedFuture(behind);
+    }
+    List<CompletableFuture<?>> reports = new ArrayList<>();
+    for (Peer server : servers) {
+      if (stored.contains(server.id()) && !server.id().equals(raft.id())) {
+        reports.add(
+            applied
+                .of(server)
+                .thenAccept(
+                    report -> {
+                      if (report.orElse(index) < index) {
+                        behind.add(server.id());
+                      }
+                    }));
+      }
+    }
+    return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
+        .thenApply(all -> behind);
   }
 }

@@ -178,7 +178,7 @@ public final class MembershipWatch implements Closeable {
   }
 
   private void checkStanding() throws IOException {
-    Standing standing = raft.standing();
+    Standing standing = raft.membership().standing();
     if (standing.exits()) {
       leave(raft.members().stream().map(Peer::id).toList());
       return;

@@ -2,20 +2,25 @@ package io.ratiskv.service.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.service.StubbedRaft;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LeaderInfoProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -188,6 +193,53 @@ class MembershipTest {
     // The stubbed Ratis fails the configuration change.
     assertThat(code(removal)).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(raft.state().parameters().retiredServers()).containsExactly(third);
+  }
+
+  @Test
+  void aServerThatLacksTheFeatureLevelOfTheClusterIsNotAdded() throws Exception {
+    raft.install(KvState.empty(0, FeatureLevel.NEWEST));
+    int older = FeatureLevel.NEWEST - 1;
+    Membership plain = membership();
+    var addition =
+        new Membership(
+                plain.raft(),
+                plain.parameters(),
+                plain.applied(),
+                server -> CompletableFuture.completedFuture(older))
+            .add(member(4), "");
+    raft.apply(raft.next());
+
+    assertThat(code(addition)).isEqualTo(Status.Code.FAILED_PRECONDITION);
+    assertThat(addition.handle((list, e) -> e).join())
+        .hasMessageContaining("n4 supports at most " + older);
+  }
+
+  @Test
+  void aRemovalWaitsUntilAMajorityOfTheRemainingMembersHasLoadedTheData() throws Exception {
+    BlockingQueue<CompletableFuture<OptionalLong>> reports = new LinkedBlockingQueue<>();
+    Membership plain = membership();
+    var removal =
+        new Membership(
+                plain.raft(),
+                plain.parameters(),
+                server -> {
+                  CompletableFuture<OptionalLong> report = new CompletableFuture<>();
+                  reports.add(report);
+                  return report;
+                },
+                plain.featureLevels())
+            .remove("n3");
+    raft.apply(raft.next());
+
+    reports.poll(10, TimeUnit.SECONDS).complete(OptionalLong.of(committed - 1));
+    CompletableFuture<OptionalLong> second = reports.poll(10, TimeUnit.SECONDS);
+    assertThat(raft.nothingSubmitted()).isTrue();
+    second.complete(OptionalLong.of(committed));
+    raft.apply(raft.next());
+
+    // The stubbed Ratis fails the configuration change.
+    assertThat(code(removal)).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(raft.state().parameters().retiredServers()).containsExactly("n3");
   }
 
   private static Status.Code code(CompletableFuture<MemberList> answer) throws Exception {

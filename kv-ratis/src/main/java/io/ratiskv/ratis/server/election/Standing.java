@@ -85,15 +85,19 @@ public enum Standing {
   }
 
   /** Returns the last configuration that the server knows to be committed, and all later ones. */
-  private static List<RaftConfiguration> inForce(RaftServer.Division server) {
-    long committed = server.getRaftLog().getLastCommittedIndex();
+  public static List<RaftConfiguration> inForce(RaftServer.Division server) {
+    return since(server.getRaftLog().getLastCommittedIndex(), server);
+  }
+
+  /** Returns the configuration at a log index, if the server still knows it, and all later ones. */
+  public static List<RaftConfiguration> since(long index, RaftServer.Division server) {
     Object manager =
         RatisInternals.get(RatisInternals.get(server, "state"), "configurationManager");
     synchronized (manager) {
       @SuppressWarnings("unchecked") // The cast matches the declared type of the Ratis field.
       var all =
           (NavigableMap<Long, RaftConfiguration>) RatisInternals.get(manager, "configurations");
-      Long first = all.floorKey(committed);
+      Long first = all.floorKey(index);
       return List.copyOf((first == null ? all : all.tailMap(first)).values());
     }
   }

@@ -20,7 +20,7 @@ public record Timeouts(Duration election) {
    * Returns the upper bound of the randomized election timeout. A leader steps down after this long
    * without a response from a quorum.
    */
-  Duration maxElection() {
+  public Duration maxElection() {
     return election.multipliedBy(3).dividedBy(2);
   }
 

@@ -2,16 +2,20 @@ package io.ratiskv.ratis.server.transport;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.ratis.AppliedIndices;
 import io.ratiskv.ratis.RatisInternals;
 import io.ratiskv.ratis.server.election.Elections;
 import io.ratiskv.ratis.server.replication.LostAcknowledgement;
 import io.ratiskv.ratis.server.replication.PeerLink;
+import io.ratiskv.ratis.server.replication.Promotion;
+import io.ratiskv.ratis.server.replication.Quorum;
 import io.ratiskv.ratis.server.replication.ReplicationCalls;
 import io.ratiskv.ratis.server.replication.UnreadableEntries;
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.ratis.server.snapshot.SnapshotCheck;
 import io.ratiskv.ratis.server.snapshot.SnapshotChunks;
+import io.ratiskv.ratis.server.snapshot.SnapshotMembers;
 import io.ratiskv.ratis.server.snapshot.SnapshotRequests;
 import io.ratiskv.statemachine.KvStateMachine;
 import java.io.IOException;
@@ -55,6 +59,9 @@ final class PeerAppender extends GrpcLogAppender {
   private final LostAcknowledgement acknowledgement;
   private final UnreadableEntries unreadable;
 
+  /** Null unless the follower began as a joining server. */
+  private final @Nullable Promotion promotion;
+
   /** The next index that the follower's latest rejection asked for. */
   private final AtomicLong requestedIndex = new AtomicLong(Long.MAX_VALUE);
 
@@ -62,9 +69,14 @@ final class PeerAppender extends GrpcLogAppender {
   private @Nullable SnapshotRequests transfer;
 
   PeerAppender(
-      RaftServer.Division division, LeaderState state, FollowerInfo follower, PeerLink link) {
+      RaftServer.Division division, LeaderState state, FollowerInfo follower, RaftPorts ports) {
     super(division, state, follower);
-    this.link = link;
+    this.link = ports.links.to(follower.getId());
+    AppliedIndices applied = ports.appliedIndices;
+    this.promotion =
+        applied != null && state.isFollowerBootstrapping(follower)
+            ? new Promotion(division, state, follower, applied)
+            : null;
     this.acknowledgement = new LostAcknowledgement(division.getRaftLog(), state, follower);
     this.unreadable = new UnreadableEntries(division, follower);
     this.check = new SnapshotCheck(division);
@@ -128,6 +140,9 @@ final class PeerAppender extends GrpcLogAppender {
       acknowledgement.recover();
     }
     checkSilentJoiner();
+    if (promotion != null && isRunning()) {
+      promotion.check();
+    }
     return super.getWaitTimeMs();
   }
 
@@ -233,6 +248,13 @@ final class PeerAppender extends GrpcLogAppender {
   @Override
   public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(
       String requestId, SnapshotInfo snapshot) {
+    if (promotion != null && isRunning()) {
+      promotion.require(snapshot.getIndex());
+    }
+    return SnapshotMembers.of(requests(requestId, snapshot), getServer(), getFollowerId());
+  }
+
+  private Iterable<InstallSnapshotRequestProto> requests(String requestId, SnapshotInfo snapshot) {
     if (getServer().getStateMachine() instanceof KvStateMachine machine) {
       machine
           .snapshots()
@@ -283,13 +305,10 @@ final class PeerAppender extends GrpcLogAppender {
     return getFollower().getLastRpcResponseTime().elapsedTimeMs() < 60_000;
   }
 
-  /** Returns whether a quorum of the members responds to this leader without this follower. */
+  /** Returns whether this leader has a quorum without this follower. */
   private boolean hasOtherQuorum() {
-    long timeoutMillis = Timeouts.of(getServer()).election().toMillis();
-    Set<RaftPeerId> others = new HashSet<>(Set.of(getServer().getId()));
-    getServer().getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-        .filter(each -> each.getLastRpcElapsedTimeMs() < timeoutMillis)
-        .forEach(each -> others.add(RaftPeerId.valueOf(each.getId().getId())));
+    Set<RaftPeerId> others = new HashSet<>();
+    Quorum.withData(getServer()).forEach(id -> others.add(RaftPeerId.valueOf(id)));
     others.remove(getFollowerId());
     return PeerRpcType.isQuorum(others, getServer().getRaftConf());
   }

@@ -2,14 +2,14 @@ package io.ratiskv.ratis.server.transport;
 
 import io.ratiskv.ratis.server.replication.OrderedRequests;
 import io.ratiskv.ratis.server.replication.PeerChannels;
-import java.util.Collection;
+import io.ratiskv.ratis.server.replication.Quorum;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcServices;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
@@ -38,16 +38,10 @@ public final class PeerRpcType implements RpcType {
     return ((Factory) server.getFactory()).ports;
   }
 
-  /** Returns whether the servers are a quorum. A joint configuration needs two majorities. */
+  /** Returns whether the servers with these ids of Ratis are a {@link Quorum}. */
   static boolean isQuorum(Set<RaftPeerId> servers, RaftConfiguration members) {
-    return isMajority(servers, members.getCurrentPeers())
-        && (members.getPreviousPeers().isEmpty()
-            || isMajority(servers, members.getPreviousPeers()));
-  }
-
-  private static boolean isMajority(Set<RaftPeerId> servers, Collection<RaftPeer> members) {
-    return members.stream().map(RaftPeer::getId).filter(servers::contains).count()
-        > members.size() / 2;
+    return Quorum.isFormedBy(
+        servers.stream().map(RaftPeerId::toString).collect(Collectors.toSet()), members);
   }
 
   private static final class Factory extends GrpcFactory {
@@ -69,7 +63,7 @@ public final class PeerRpcType implements RpcType {
     @Override
     public LogAppender newLogAppender(
         RaftServer.Division division, LeaderState state, FollowerInfo follower) {
-      return new PeerAppender(division, state, follower, ports.links.to(follower.getId()));
+      return new PeerAppender(division, state, follower, ports);
     }
   }
 

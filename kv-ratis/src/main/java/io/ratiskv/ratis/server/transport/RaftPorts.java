@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server.transport;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.ratis.AppliedIndices;
 import io.ratiskv.ratis.GrpcConnections;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.PortTls;
@@ -46,6 +47,9 @@ public final class RaftPorts implements GrpcServices.Customizer {
 
   /** The highest log index that a leader has reported as committed; -1 before its first message. */
   public final AtomicLong leaderProgress = new AtomicLong(-1);
+
+  /** How a leader learns that a joining server has loaded its data; null until the service runs. */
+  public volatile @Nullable AppliedIndices appliedIndices;
 
   final PeerGate gate;
 

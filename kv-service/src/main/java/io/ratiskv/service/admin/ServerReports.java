@@ -1,0 +1,60 @@
+package io.ratiskv.service.admin;
+
+import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.ratis.AppliedIndices;
+import io.ratiskv.ratis.Peer;
+import io.ratiskv.ratis.server.RatisRaft;
+import io.ratiskv.service.bootstrap.PeerAdminClient;
+import io.ratiskv.statemachine.DaemonThreads;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/** Asks other servers, on their client ports, what a membership change depends on. Thread-safe. */
+public final class ServerReports implements AppliedIndices {
+  /** Enough for one request to each member of a large cluster. Idle threads exit. */
+  private static final int THREADS = 8;
+
+  private final Executor threads = DaemonThreads.pool("kv-server-reports", THREADS);
+  private final RatisRaft raft;
+  private final Supplier<PeerAdminClient> client;
+
+  /** Creates an instance whose requests use a client that is bound to this server's cluster. */
+  public ServerReports(RatisRaft raft, Supplier<PeerAdminClient> client) {
+    this.raft = raft;
+    this.client = client;
+  }
+
+  @Override
+  public CompletableFuture<OptionalLong> of(Peer server) {
+    return ask(
+        () -> {
+          ServerStatus status = client.get().status(server.client());
+          return status.getServer().equals(server.id())
+              ? OptionalLong.of(status.getAppliedIndex())
+              : OptionalLong.empty();
+        },
+        OptionalLong.empty());
+  }
+
+  /** Completes with the highest feature level that a server supports; 0 if it does not respond. */
+  public CompletableFuture<Integer> featureLevel(Peer server) {
+    return ask(() -> client.get().commonFeatureLevel(Map.of(server.id(), server.client())), 0);
+  }
+
+  /**
+   * Returns the highest feature level that all members support; 0 if one does not respond, or the
+   * members are changing. May block for seconds.
+   */
+  public int commonFeatureLevel() {
+    Map<String, String> members = raft.endpoints();
+    int level = client.get().commonFeatureLevel(members);
+    return raft.isMembershipChanging() || !members.equals(raft.endpoints()) ? 0 : level;
+  }
+
+  private <T> CompletableFuture<T> ask(Supplier<T> request, T unknown) {
+    return CompletableFuture.supplyAsync(request, threads).exceptionally(failure -> unknown);
+  }
+}
