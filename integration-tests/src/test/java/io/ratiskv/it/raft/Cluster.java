@@ -38,6 +38,7 @@ final class Cluster extends JvmServers implements AutoCloseable {
 
   final Map<String, Node> nodes = new ConcurrentSkipListMap<>();
   final Invariants invariants = new Invariants();
+  final LastingFaults lasting;
   final Scheduler scheduler;
 
   private final Map<String, Semaphore> crashes = new ConcurrentSkipListMap<>();
@@ -51,7 +52,9 @@ final class Cluster extends JvmServers implements AutoCloseable {
     this.directory = directory;
     this.trace = trace;
     this.random = new Random(seed);
-    this.scheduler = new Scheduler(nodes, new Observer(invariants, nodes, trace), trace, seed);
+    this.lasting = new LastingFaults(this, trace, random.nextLong());
+    this.scheduler =
+        new Scheduler(nodes, new Observer(invariants, nodes, trace), lasting, trace, seed);
   }
 
   /** Starts the founding members, and returns when they have committed an entry. */
@@ -113,12 +116,28 @@ final class Cluster extends JvmServers implements AutoCloseable {
         .anyMatch(raft -> raft != null && RaftState.isStaging(raft));
   }
 
+  /** Returns whether a membership change is in any of its phases. */
+  boolean isChanging() {
+    return isStaging() || invariants.isChanging();
+  }
+
+  /** Returns whether the other servers are a quorum of every configuration in force. */
+  boolean hasQuorumWithout(Node absent) {
+    return invariants.inForce().stream()
+        .allMatch(each -> each.isQuorum(id -> !id.equals(absent.id) && !nodes.get(id).isRetired));
+  }
+
   List<Node> leaders() {
     return nodes.values().stream().filter(Node::isLeader).toList();
   }
 
   /** Returns a random minimal superset that is a quorum of every configuration in force. */
   Set<String> quorumWith(Set<String> chosen) {
+    return quorumWith(chosen, Set.of());
+  }
+
+  /** Returns such a quorum that has one of the avoided servers only if it needs that server. */
+  Set<String> quorumWith(Set<String> chosen, Set<String> avoided) {
     List<Members> inForce = invariants.inForce();
     List<String> ids = new ArrayList<>(existing().stream().map(node -> node.id).toList());
     Collections.shuffle(ids, random);
@@ -126,6 +145,7 @@ final class Cluster extends JvmServers implements AutoCloseable {
       // Leaders are dropped last, because an election repairs whatever is wrong with one.
       leaders().stream().map(node -> node.id).filter(ids::remove).forEach(ids::add);
     }
+    avoided.stream().filter(ids::remove).forEach(id -> ids.add(0, id));
     Set<String> quorum = new TreeSet<>(ids);
     for (String id : ids) {
       quorum.remove(id);
@@ -196,6 +216,8 @@ final class Cluster extends JvmServers implements AutoCloseable {
     node.installed = Lineage.ROOT;
     node.isInstalling = false;
     node.installer = null;
+    node.disk = Node.Disk.HEALTHY;
+    node.mayHalt = false;
     node.hasCrashed = false;
     return start(
         ServerConfig.builder(NAME, node.id, node.servers, directory.resolve(node.id))
@@ -211,11 +233,19 @@ final class Cluster extends JvmServers implements AutoCloseable {
     return scheduler.connects(sender, receiver);
   }
 
-  /** Only a committed removal justifies a halt. Some supervisors restart even such a server. */
+  /**
+   * Only an injected failure or a committed removal justifies a halt. Some supervisors restart even
+   * a removed server.
+   */
   @Override
   protected void onHalt(String id, Fatal.Reason reason, String message, Throwable cause) {
     Node node = nodes.get(id);
     if (node.hasCrashed || isClosed) {
+      return;
+    }
+    if (node.mayHalt && reason != Fatal.Reason.REMOVED) {
+      trace.add(node.id, "halts with " + reason);
+      crash(node);
       return;
     }
     if (reason != Fatal.Reason.REMOVED) {

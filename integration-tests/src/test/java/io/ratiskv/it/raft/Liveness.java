@@ -3,6 +3,8 @@ package io.ratiskv.it.raft;
 import io.ratiskv.it.raft.Trace.State;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -32,26 +34,42 @@ final class Liveness {
   /** The servers that can communicate; empty for all. */
   private Set<String> quorum = Set.of();
 
+  /** The servers with a failing disk. They stay connected, but the quorum must not need them. */
+  private Set<String> faulty = Set.of();
+
   Liveness(Cluster cluster, Clients clients, Trace trace) {
     this.cluster = cluster;
     this.clients = clients;
     this.trace = trace;
   }
 
-  /** A minimal quorum works while all other servers are silent. */
-  void checkQuorum() throws IOException {
-    quorum = cluster.quorumWith(cluster.scheduler.island);
+  /**
+   * A minimal quorum works despite the lasting faults, which then end.
+   *
+   * @param chosen servers that the quorum includes
+   * @param failing servers with a failing disk. All others outside the quorum are silent
+   */
+  void checkQuorum(Set<String> chosen, Set<String> failing) throws IOException {
+    faulty = failing;
+    quorum = cluster.quorumWith(chosen, faulty);
     trace.add("all", "freeze with the quorum " + quorum);
     trace.count(State.FREEZE);
     trace.countIf(cluster.invariants.isChanging(), State.FREEZE_DURING_A_MEMBERSHIP_CHANGE);
-    cluster.scheduler.healOnly(quorum);
-    await("the quorum elects no leader", () -> connected().stream().anyMatch(Node::isLeader));
+    await(
+        "the quorum elects no leader" + (faulty.isEmpty() ? "" : " beside a failing disk"),
+        () -> connected().stream().anyMatch(Node::isLeader));
     await(
         "the quorum has no ready leader", () -> connected().stream().anyMatch(Node::isReadyLeader));
     connect();
     awaitSuccess("the quorum commits no write", clients::write);
     awaitSuccess("the quorum serves no read", clients::readAll);
     awaitMembers();
+    endLastingFaults();
+  }
+
+  private void endLastingFaults() {
+    faulty = Set.of();
+    cluster.lasting.end();
   }
 
   /** With all links healed, every member catches up, and every removed server stops. */
@@ -151,10 +169,21 @@ final class Liveness {
    * Connects the quorum. A change in progress can bring a configuration that needs more servers.
    */
   private void heal() {
-    if (!quorum.isEmpty()) {
-      quorum = cluster.quorumWith(quorum);
+    // A server that has restarted with a healthy disk could lead, so it is silenced like the
+    // others.
+    if (faulty.stream().allMatch(id -> cluster.nodes.get(id).disk == Node.Disk.HEALTHY)) {
+      faulty = Set.of();
     }
-    cluster.scheduler.healOnly(quorum);
+    if (!quorum.isEmpty()) {
+      quorum = cluster.quorumWith(quorum, faulty);
+    }
+    if (!Collections.disjoint(quorum, faulty)) {
+      trace.add("all", "need the disk of " + faulty + ", which recovers");
+      endLastingFaults();
+    }
+    Set<String> reachable = new HashSet<>(quorum);
+    reachable.addAll(faulty);
+    cluster.scheduler.healOnly(reachable);
   }
 
   private List<Node> connected() {

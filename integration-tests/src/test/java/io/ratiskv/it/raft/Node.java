@@ -18,6 +18,12 @@ import org.jspecify.annotations.Nullable;
 
 /** One server of an exploration, across its restarts. Thread-safe. */
 final class Node {
+  enum Disk {
+    HEALTHY,
+    HUNG,
+    FULL
+  }
+
   final String id;
   final Member member;
 
@@ -32,6 +38,11 @@ final class Node {
 
   /** While this is set, the server's messages are lost and its disk accepts no write. */
   volatile boolean hasCrashed;
+
+  volatile Disk disk = Disk.HEALTHY;
+
+  /** Whether a fault since its start justifies a halt. */
+  volatile boolean mayHalt;
 
   /** How often the server has run its periodic checks. */
   final AtomicLong ticks = new AtomicLong();

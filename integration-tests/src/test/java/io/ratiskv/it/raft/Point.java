@@ -29,6 +29,8 @@ enum Point {
   READ(Kind.STEP, "io.ratiskv.service.readindex.ReadIndex", "begin", 1),
 
   // Snapshots
+  VERIFY_SNAPSHOT(Kind.STEP, Types.SNAPSHOTS + "SnapshotCheck", "verify", 1),
+  COUNT_CHUNK(Kind.OBSERVED, Types.SNAPSHOTS + "Writeback", "written", 1),
   RECEIVE_CHUNK(Kind.STEP, "server.impl.SnapshotInstallationHandler", "installSnapshot", 1),
   INSTALL(Kind.STEP, Types.STATE, "reloadStateMachine", 1),
   LOAD(Kind.STEP, "io.ratiskv.statemachine.KvStateMachine", "reinitialize", 0),
@@ -42,6 +44,7 @@ enum Point {
   RENAME(Kind.DISK, Types.FILES, "move", 3),
   DELETE(Kind.DISK, Types.FILES, "delete", 1),
   DELETE_TREE(Kind.DISK, Types.DURABLE, "deleteTree", 1),
+  WRITE_BACK(Kind.DISK, Types.SNAPSHOTS + "Writeback", "sync", 0),
   SYNC_SNAPSHOT(Kind.DISK, "io.ratiskv.statemachine.SnapshotFiles", "force", 1),
   WRITE_FILE(Kind.DISK, Types.DURABLE, "open", 2),
   SYNC_DIRECTORY(Kind.DISK, Types.DURABLE, "forceDirectory", 1),
@@ -69,6 +72,7 @@ enum Point {
     static final String SEGMENTS = "server.raftlog.segmented.SegmentedRaftLog";
     static final String OUTPUT = SEGMENTS + "OutputStream";
     static final String WORKER = SEGMENTS + "Worker";
+    static final String SNAPSHOTS = "io.ratiskv.ratis.server.snapshot.";
     static final String FILES = "util.FileUtils";
     static final String DURABLE = "io.ratiskv.statemachine.DurableFiles";
   }

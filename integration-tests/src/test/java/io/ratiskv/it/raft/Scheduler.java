@@ -26,6 +26,7 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
@@ -91,10 +92,13 @@ final class Scheduler implements Probes.Listener {
 
   private final Map<String, Node> nodes;
   private final Observer observer;
+  private final LastingFaults lasting;
   private final Trace trace;
   private final Random random;
 
-  Scheduler(Map<String, Node> nodes, Observer observer, Trace trace, long seed) {
+  Scheduler(
+      Map<String, Node> nodes, Observer observer, LastingFaults lasting, Trace trace, long seed) {
+    this.lasting = lasting;
     this.nodes = nodes;
     this.observer = observer;
     this.trace = trace;
@@ -145,6 +149,7 @@ final class Scheduler implements Probes.Listener {
     }
     strike(call, false, node);
     delay(new Site(call.point, false, ""), node);
+    lasting.before(call, node);
     if (node.hasCrashed && call.point.kind == Point.Kind.DISK) {
       throw new IOException(node.id + " has crashed");
     }
@@ -281,7 +286,7 @@ final class Scheduler implements Probes.Listener {
   }
 
   /** Blocks like a thread that is not scheduled, which an interrupt does not change. */
-  private static void pause(long millis, BooleanSupplier lasts, Node node) {
+  static void pause(long millis, BooleanSupplier lasts, Node node) {
     long startNanos = System.nanoTime();
     boolean isInterrupted = false;
     while (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) < millis
@@ -307,6 +312,8 @@ final class Scheduler implements Probes.Listener {
           case RENAME, DELETE, DELETE_TREE, WRITE_FILE, SYNC_SNAPSHOT, SYNC_DIRECTORY ->
               call.arguments[0];
           case SAVE_VOTE -> call.arguments[1];
+          case COUNT_CHUNK, WRITE_BACK -> Probes.field(call.target, "file");
+          case VERIFY_SNAPSHOT -> ((SnapshotInfo) call.arguments[0]).getFiles().get(0).getPath();
           case QUEUE_TRUNCATION -> call.target;
           case READ, TICK -> ((RatisRaft) Probes.field(call.target, "raft")).id();
           case REPLY ->
