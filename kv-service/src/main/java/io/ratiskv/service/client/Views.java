@@ -33,7 +33,7 @@ final class Views extends RangeCalls<Views.View> {
   private static final int MAX_CALLS = 10_000;
 
   /** A view has one deadline for all its pages, so it is throttled less than a scan. */
-  private static final int PACE_SHARES = 3;
+  private static final int PACE_SHARES = 2;
 
   final Scans.Pace pace = Scans.Pace.ofThisMachine(PACE_SHARES);
 
