@@ -10,7 +10,20 @@ import java.util.concurrent.TimeUnit;
 public final class DaemonThreads {
   private DaemonThreads() {}
 
+  /** Returns a factory of threads that report their failures to the {@link TaskMonitor}. */
   public static ThreadFactory named(String name) {
+    return task -> {
+      Thread thread = forRequests(name).newThread(task);
+      thread.setUncaughtExceptionHandler((failed, cause) -> TaskMonitor.failed(cause));
+      return thread;
+    };
+  }
+
+  /**
+   * Returns a factory of threads that parse requests. An error there, such as a stack overflow,
+   * fails only its request, because no input may stop a server.
+   */
+  public static ThreadFactory forRequests(String name) {
     return task -> {
       Thread thread = new Thread(task, name);
       thread.setDaemon(true);

@@ -8,13 +8,11 @@ import io.ratiskv.statemachine.core.snapshot.SnapshotExport;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;
@@ -41,8 +39,7 @@ final class DiskSnapshots implements SnapshotStorage {
   /** Handles {@code sm/}; it never writes a snapshot. */
   private final SnapshotFiles files = new SnapshotFiles();
 
-  private final ScheduledExecutorService reclaiming =
-      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-reclaim"));
+  private final TaskThread reclaiming = new TaskThread("kv-reclaim");
   private final ExecutorService compacting =
       Executors.newSingleThreadExecutor(DaemonThreads.named("kv-reclaim"));
 
@@ -91,9 +88,6 @@ final class DiskSnapshots implements SnapshotStorage {
       }
     } catch (StorageException | RejectedExecutionException e) {
       LOG.debug("the database was closed meanwhile", e);
-    } catch (RuntimeException e) {
-      // An uncaught exception would cancel the periodic task.
-      LOG.error("a check of the disk space failed", e);
     }
   }
 
@@ -220,7 +214,7 @@ final class DiskSnapshots implements SnapshotStorage {
    */
   @Override
   public void checkCapacity(SnapshotFile snapshot) throws IOException {
-    snapshot.checkSpace(Files.getFileStore(snapshot.file()).getUsableSpace());
+    snapshot.checkSpace();
   }
 
   @Override

@@ -27,7 +27,7 @@ public interface Fatal {
     SNAPSHOT_INSTALL_FAILED(22),
     /** Ratis closed its division, which is this server's member of the Raft group. */
     DIVISION_CLOSED(23),
-    /** Requests can no longer be submitted to Raft, so no client would get a response. */
+    /** Requests can no longer be submitted to Raft, or a background task has thrown an error. */
     SERVICE_FAILED(24),
     /** The heap is exhausted. Any thread may have died, so the server is no longer reliable. */
     OUT_OF_MEMORY(25),

@@ -2,6 +2,7 @@ package io.ratiskv.statemachine;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.disk.DiskState;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +23,7 @@ final class SealWriter {
   private static final Logger LOG = LoggerFactory.getLogger(SealWriter.class);
 
   /** The heap usage of the unsealed changes at which a seal is due. */
-  static final long MAX_TREE_BYTES = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16);
+  static final long MAX_TREE_BYTES = MemoryShare.UNSEALED_CHANGES.bytes();
 
   private final ExecutorService writer =
       Executors.newSingleThreadExecutor(DaemonThreads.named("kv-snapshot"));

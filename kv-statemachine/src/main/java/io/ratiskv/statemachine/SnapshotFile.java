@@ -121,9 +121,14 @@ public record SnapshotFile(Path file, long term, long index) {
       throw new IOException(
           String.format(
               "the snapshot has about %s bytes, but the disk has only %s bytes free. Free twice"
-                  + " the snapshot's size, which its import needs",
+                  + " the snapshot's size, which its import or the next snapshot needs",
               needed, freeBytes));
     }
+  }
+
+  /** Checks that the disk of a partial file can hold the rest of it. */
+  void checkSpace() throws IOException {
+    checkSpace(Files.getFileStore(file).getUsableSpace() + Files.size(file));
   }
 
   void checkName(long foundTerm, long foundIndex) throws CorruptSnapshotException {

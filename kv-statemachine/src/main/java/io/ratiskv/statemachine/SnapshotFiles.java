@@ -2,6 +2,7 @@ package io.ratiskv.statemachine;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
@@ -92,7 +93,8 @@ final class SnapshotFiles implements SnapshotStorage {
 
   @Override
   public void checkCapacity(SnapshotFile snapshot) throws IOException {
-    snapshot.checkHeap(Runtime.getRuntime().maxMemory());
+    snapshot.checkHeap(MemoryShare.HEAP_BYTES);
+    snapshot.checkSpace();
   }
 
   @Override
@@ -252,6 +254,10 @@ final class SnapshotFiles implements SnapshotStorage {
           e);
       request.completeExceptionally(e);
       return -1;
+    } catch (Error e) {
+      TaskMonitor.failed(e);
+      request.completeExceptionally(e);
+      throw e;
     }
   }
 

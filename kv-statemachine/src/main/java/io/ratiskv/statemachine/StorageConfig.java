@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine;
 
+import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.watch.ChangeHistory;
 import java.io.IOException;
 import java.util.Locale;
@@ -69,7 +70,7 @@ public record StorageConfig(Engine engine, long diskCacheBytes, long watchHistor
    * @throws IOException if the history is too large for the heap
    */
   public void checkHeap() throws IOException {
-    long limit = Math.max(ChangeHistory.DEFAULT_BYTES, Runtime.getRuntime().maxMemory() / 4);
+    long limit = Math.max(ChangeHistory.DEFAULT_BYTES, MemoryShare.WATCH_HISTORY.bytes());
     if (watchHistoryBytes > limit) {
       throw new IOException(
           "watch-history is %d bytes, the limit is a quarter of the heap: %d. Lower it, or raise -Xmx"

@@ -2,6 +2,7 @@ package io.ratiskv.statemachine.core.disk;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.database.Base;
 import io.ratiskv.statemachine.core.map.Bytes;
 import java.util.ArrayDeque;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * long value, only the head is cached. Thread-safe.
  */
 final class CachedBase extends ForwardingBase<GapBase> {
-  static final long MAX_BYTES = Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 64);
+  static final long MAX_BYTES = MemoryShare.DISK_CACHE.bytes();
 
   /** The heap that a span takes besides the bytes of its rows and its value. */
   private static final int SPAN_OVERHEAD_BYTES = 200;

@@ -2,6 +2,7 @@ package io.ratiskv.statemachine.core.disk;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import java.util.List;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Gaps {
   /** With a heap of 256 MiB, enough for a gap after each key that a selector examines. */
-  static final long MAX_BYTES = Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 64);
+  static final long MAX_BYTES = MemoryShare.DISK_CACHE.bytes();
 
   /** The heap that a gap takes besides the bytes of its bounds. */
   private static final int OVERHEAD_BYTES = 150;

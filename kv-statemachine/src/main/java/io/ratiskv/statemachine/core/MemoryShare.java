@@ -1,0 +1,61 @@
+package io.ratiskv.statemachine.core;
+
+import java.util.function.LongUnaryOperator;
+
+/**
+ * Divides the memory of a server. Each share is the most that one use may take. The shares add up
+ * to more than there is, because a load that uses only one of them must be able to use it fully.
+ *
+ * <p>A share decides what waits or is cached, never the result of an entry. The Redis port also
+ * runs without a server, so it has its own shares.
+ */
+public enum MemoryShare {
+  /** The default of {@code max-data} with the memory engine. */
+  DATA(heap -> Math.max(1L << 20, Math.max((heap - (1L << 30)) / 2, (heap - (64L << 20)) / 3))),
+  /** The data together with the overwritten values that scans retain. */
+  DATA_AND_VIEWS(heap -> DATA.of(heap) / 2 * 3),
+  /** Requests without a response. */
+  PENDING_REQUESTS(heap -> Math.min(64L << 20, heap / 16)),
+  /** The entries in flight to one follower. */
+  REPLICATION_WINDOW(heap -> Math.min(16L << 20, heap / 32)),
+  /** Ratis's index of the log that is kept for a lagging follower. */
+  RETAINED_LOG(heap -> heap / 4),
+  /** The changes that watches have not sent yet. */
+  UNSENT_CHANGES(heap -> Math.max(heap / 8, DATA.of(heap) / 4 * 3)),
+  /** The maximum of {@code watch-history}. */
+  WATCH_HISTORY(heap -> heap / 4),
+  /** The changes at which the disk engine takes a snapshot. */
+  UNSEALED_CHANGES(heap -> Math.min(64L << 20, heap / 16)),
+  /** Each of the disk engine's caches of rows and of gaps. */
+  DISK_CACHE(heap -> Math.min(16L << 20, heap / 64)),
+  /** The large bodies of HTTP requests. */
+  HTTP_UPLOADS(heap -> heap / 16),
+  /** The responses to HTTP gets and key listings that are being built. */
+  HTTP_READS(heap -> heap / 4),
+  /** The responses to HTTP listings with values that are being built. */
+  HTTP_LISTINGS(heap -> heap / 8),
+  /** Of the direct memory: the large HTTP responses that wait for their clients. */
+  HTTP_UNSENT(direct -> direct / 4),
+  /** Of the direct memory: the replies that wait for the clients of the client port. */
+  UNSENT_REPLIES(direct -> direct / 2);
+
+  /** The maximum size of this JVM's heap. By default, direct memory has the same limit. */
+  public static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+
+  @SuppressWarnings("ImmutableEnumChecker") // The functions are pure.
+  private final LongUnaryOperator share;
+
+  MemoryShare(LongUnaryOperator share) {
+    this.share = share;
+  }
+
+  /** Returns the share of this many bytes. */
+  public long of(long totalBytes) {
+    return share.applyAsLong(totalBytes);
+  }
+
+  /** Returns the share of {@link #HEAP_BYTES}. */
+  public long bytes() {
+    return of(HEAP_BYTES);
+  }
+}
