@@ -18,6 +18,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaField;
@@ -35,9 +36,14 @@ import io.ratiskv.ratis.RatisInternals;
 import java.lang.invoke.MethodHandles;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.Timer;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
@@ -49,6 +55,13 @@ class ArchitectureTest {
 
   /** Ratis's copy of gRPC and protobuf, which every module may use. */
   private static final String LIBRARIES = "org.apache.ratis.thirdparty..";
+
+  private static final String[] SERVER = {
+    "io.ratiskv.statemachine..",
+    "io.ratiskv.ratis..",
+    "io.ratiskv.rocksdb..",
+    "io.ratiskv.service.."
+  };
 
   private static final DescribedPredicate<JavaClass> RATIS =
       resideInAPackage("org.apache.ratis..")
@@ -322,6 +335,32 @@ class ArchitectureTest {
           .because("apply may reach the disk only through a Database");
 
   @ArchTest
+  static final ArchRule everyBackgroundTaskReportsToTheTaskMonitor =
+      noClasses()
+          .that()
+          .resideInAnyPackage(SERVER)
+          .and()
+          .haveNameNotMatching(".*\\.(DaemonThreads|TaskThread)")
+          // These create shutdown hooks for offline commands.
+          .and()
+          .haveNameNotMatching(".*\\.(FileOwnership|NewCluster)")
+          .should()
+          .callCodeUnitWhere(
+              DescribedPredicate.describe(
+                  "a task's failure would be lost", ArchitectureTest::losesFailures))
+          .because("only DaemonThreads and TaskThread pass an Error to Fatal");
+
+  @ArchTest
+  static final ArchRule onlyOneTableDividesTheMemory =
+      noClasses()
+          .that()
+          .resideInAnyPackage(SERVER)
+          .and()
+          .doNotHaveSimpleName("MemoryShare")
+          .should(accessTargetWhere(isMethod(Runtime.class, "maxMemory")))
+          .because("the shares must be seen together");
+
+  @ArchTest
   static final ArchRule onlyTheCommandLinePrints =
       noClasses()
           .that()
@@ -338,6 +377,21 @@ class ArchitectureTest {
   @ArchTest
   static final ArchRule thePackagesOfTheCommandLineFormNoCycle =
       slices().matching("io.ratiskv.cli.(*)..").should().beFreeOfCycles();
+
+  private static boolean losesFailures(JavaCall<?> call) {
+    JavaClass owner = call.getTargetOwner();
+    boolean hasFactory =
+        call.getTarget().getRawParameterTypes().stream().anyMatch(type(ThreadFactory.class));
+    if (call.getName().equals("<init>")) {
+      return owner.isEquivalentTo(Thread.class)
+          || owner.isEquivalentTo(Timer.class)
+          || owner.isEquivalentTo(ScheduledThreadPoolExecutor.class)
+          || (owner.isEquivalentTo(ThreadPoolExecutor.class) && !hasFactory);
+    }
+    return owner.isEquivalentTo(Executors.class)
+        ? !hasFactory || call.getName().contains("Scheduled")
+        : owner.isAssignableTo(ExecutorService.class) && call.getName().equals("submit");
+  }
 
   private static DescribedPredicate<JavaAccess<?>> isMethod(Class<?> owner, String name) {
     return target(owner(type(owner)))

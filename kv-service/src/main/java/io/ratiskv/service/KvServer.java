@@ -27,6 +27,7 @@ import io.ratiskv.statemachine.DatabaseProvider;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.FileDescriptors;
 import io.ratiskv.statemachine.LongSteps;
+import io.ratiskv.statemachine.TaskMonitor;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -177,7 +178,8 @@ public final class KvServer implements AutoCloseable {
       @Nullable HttpServer http,
       TestHooks hooks,
       Consumer<String> status,
-      Fatal fatal)
+      Fatal fatal,
+      TaskMonitor tasks)
       implements Closeable {
     static ServerContext open(
         ServerConfig config, Fatal fatal, TestHooks hooks, Consumer<String> status)
@@ -188,10 +190,11 @@ public final class KvServer implements AutoCloseable {
       try {
         Member.Endpoint port = config.http();
         if (port == null) {
-          return new ServerContext(security, null, hooks, status, fatal);
+          return new ServerContext(security, null, hooks, status, fatal, TaskMonitor.start(fatal));
         }
         HttpServer http = HttpServer.open(port.address(), security, config.httpHosts());
-        return new ServerContext(security, http, hooks, status.andThen(http::starting), fatal);
+        return new ServerContext(
+            security, http, hooks, status.andThen(http::starting), fatal, TaskMonitor.start(fatal));
       } catch (IOException | RuntimeException e) {
         security.close();
         throw e;
@@ -207,7 +210,12 @@ public final class KvServer implements AutoCloseable {
     @Override
     public void close() {
       closePort();
+      closeTasks();
+    }
+
+    void closeTasks() {
       security.close();
+      tasks.close();
     }
   }
 
@@ -308,7 +316,7 @@ public final class KvServer implements AutoCloseable {
         service::abort,
         raft,
         directory::close,
-        context.security()::close);
+        context::closeTasks);
   }
 
   /** Waits a few seconds for pending requests to complete, then stops. */
@@ -320,7 +328,7 @@ public final class KvServer implements AutoCloseable {
         service::close,
         raft,
         directory::close,
-        context.security()::close);
+        context::closeTasks);
   }
 
   /** Closes all parts, even if some fail; then throws the first failure. */

@@ -16,6 +16,7 @@ import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.service.admin.AdminHandler;
 import io.ratiskv.service.admin.DefaultDataLimit;
 import io.ratiskv.service.admin.FeatureLevelUpgrade;
+import io.ratiskv.service.admin.MemberDisks;
 import io.ratiskv.service.admin.Membership;
 import io.ratiskv.service.admin.ReplicatedParameters;
 import io.ratiskv.service.admin.ServerReports;
@@ -30,6 +31,7 @@ import io.ratiskv.service.commit.ExpiryTrigger;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.grpc.ClientPort;
 import io.ratiskv.service.grpc.ClusterCheck;
+import io.ratiskv.service.grpc.ReplyMemory;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.monitor.DiskUsage;
 import io.ratiskv.service.monitor.LastBackup;
@@ -41,15 +43,13 @@ import io.ratiskv.service.readindex.ReadIndex;
 import io.ratiskv.service.relay.Relay;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
-import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.TaskThread;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.Server;
@@ -78,6 +78,8 @@ public final class KvService implements AutoCloseable {
   private final Watches watches;
   private final LeadershipTransfer leadershipTransfer;
   private final DiskUsage disk;
+  private final MemberDisks memberDisks;
+  private final ReplyMemory replies;
   private final DefaultDataLimit defaultLimit;
   private final StatusReport status;
   private final Server server;
@@ -88,8 +90,7 @@ public final class KvService implements AutoCloseable {
   /** The periodic checks. They run sequentially on a dedicated thread, and must not block. */
   private final List<Runnable> checks;
 
-  private final ScheduledExecutorService checkExecutor =
-      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-checks"));
+  private final TaskThread checkExecutor = new TaskThread("kv-checks");
 
   /**
    * Creates a service that accepts no requests until {@link #start}.
@@ -145,13 +146,24 @@ public final class KvService implements AutoCloseable {
 
     // Monitoring
     disk = new DiskUsage(raft);
+    memberDisks = new MemberDisks(raft, () -> disk.sizes().space(), outgoing, cluster);
     UnreachablePeers silent = new UnreachablePeers(raft);
     RecentLoad recent =
         new RecentLoad(() -> raft.state().operations().all(), requests::writes, System::nanoTime);
     LastBackup lastBackup = new LastBackup(raft.logDirectory().resolveSibling("last-backup"));
     status =
         new StatusReport(
-            identity, metrics, raft, committer, requests, disk, recent, silent, health, lastBackup);
+            identity,
+            metrics,
+            raft,
+            committer,
+            requests,
+            disk,
+            recent,
+            silent,
+            health,
+            lastBackup,
+            checkExecutor::busyTime);
     metrics.register(new ServerGauges(status, limits, sessions, scans, watches, security));
     metrics.register(RatisRegistries.of(raft.ratisMemberId()));
 
@@ -180,7 +192,7 @@ public final class KvService implements AutoCloseable {
             snapshots,
             new Membership(raft, parameters, reports, reports::featureLevel),
             leadershipTransfer,
-            () -> defaultLimit.addTo(self),
+            () -> memberDisks.addTo(defaultLimit.addTo(self)),
             endpoint -> others.of(cluster.get()).status(endpoint));
     FeatureLevelUpgrade featureLevel =
         new FeatureLevelUpgrade(
@@ -195,9 +207,11 @@ public final class KvService implements AutoCloseable {
             new ExpiryTrigger(() -> raft.state().nextExpiryMillis(), committer)::check,
             silent::check,
             recent::measure,
-            () -> committer.adaptTo(disk.sizes().space()),
+            memberDisks::poll,
+            () -> committer.adaptTo(memberDisks.limiting()),
             featureLevel::check,
             check);
+    replies = new ReplyMemory(raft::isLeader);
     Relay relay = new Relay(raft, outgoing, gate, metrics);
     server =
         ClientPort.open(address, security)
@@ -206,6 +220,7 @@ public final class KvService implements AutoCloseable {
             .directExecutor()
             .addTransportFilter(relay)
             .intercept(new ClusterCheck(cluster))
+            .intercept(replies)
             .addService(ServerInterceptors.intercept(clients, relay))
             .addService(ServerInterceptors.intercept(admin, relay))
             .addService(new PeerHandler(raft, gate))
@@ -224,25 +239,27 @@ public final class KvService implements AutoCloseable {
       closeParts();
       throw e;
     }
-    committer.adaptTo(disk.sizes().space());
+    committer.adaptTo(memberDisks.limiting());
     committer.start(fatal);
     defaultLimit.start();
-    var unused =
-        checkExecutor.scheduleWithFixedDelay(
-            this::check, PERIOD.toMillis(), PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+    checkExecutor.every(PERIOD, this::check);
   }
 
   private void check() {
+    if (raft.terminalState().isEmpty()) {
+      checks.forEach(this::run);
+    } else {
+      reportTermination(
+          new IllegalStateException("the state of the Ratis server is " + raft.terminalState()));
+    }
+  }
+
+  /** Runs one check. Its failure does not affect the others. */
+  private void run(Runnable check) {
     try {
-      if (!raft.terminalState().isEmpty()) {
-        reportTermination(
-            new IllegalStateException("the state of the Ratis server is " + raft.terminalState()));
-        return;
-      }
-      checks.forEach(Runnable::run);
+      check.run();
     } catch (RuntimeException e) {
-      // An uncaught exception would cancel the periodic task. If Ratis has closed its log
-      // meanwhile, the next run reports that.
+      // If Ratis has closed its log meanwhile, the next run reports that.
       if (raft.terminalState().isEmpty()) {
         LOG.error("a periodic check of the server failed", e);
       }
@@ -314,6 +331,8 @@ public final class KvService implements AutoCloseable {
 
   private void closeParts() {
     defaultLimit.close();
+    memberDisks.close();
+    replies.close();
     disk.close();
     readIndex.close();
     scans.close();

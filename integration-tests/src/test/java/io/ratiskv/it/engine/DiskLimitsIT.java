@@ -15,8 +15,10 @@ import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.StorageConfig.Engine;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -96,6 +98,36 @@ class DiskLimitsIT {
                 servers.status(0).storage().diskBytes() < 3 * MIB
                     && !servers.status(0).storage().diskLow());
         Eventually.until("a put succeeds", () -> tryPut(kv, value));
+        assertThat(servers.halts).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void aFollowersDiskRejectsGrowthOnlyWhileTheQuorumNeedsIt() throws IOException {
+    Tool.TMPFS.require();
+    try (SmallDisks disks = new SmallDisks();
+        Servers servers = new Servers(directory, Servers.members(3))) {
+      Files.createSymbolicLink(
+          servers.data(1), Files.createDirectory(disks.mount("disk", 400).resolve("data")));
+      disks.fill("disk");
+      disks.free("disk", 19 * MIB);
+      servers.bootstrap(ROCKSDB, ROCKSDB, MEMORY);
+      servers.elect(0);
+      try (KvClient kv = servers.client().build()) {
+        assertThat(servers.status(1).storage().diskLow()).isTrue();
+        kv.put("old", "value");
+
+        servers.stop(2);
+        AtomicInteger size = new AtomicInteger();
+        Eventually.until("growth is rejected", () -> !tryPut(kv, new byte[size.incrementAndGet()]));
+        assertThatThrownBy(() -> kv.put("more", "value"))
+            .hasMessageContaining("the disk of n1, which the quorum needs, is nearly full");
+        assertThat(kv.get("old").found()).isTrue();
+        kv.delete("old");
+
+        servers.start(2, MEMORY);
+        Eventually.until("growth is accepted", () -> tryPut(kv, new byte[100_000]));
         assertThat(servers.halts).isEmpty();
       }
     }

@@ -20,7 +20,9 @@ public final class LimitMessages {
   static final String WORK = "work of the selectors and deletions of a transaction";
   static final String LEASE_KEYS = "number of keys of the lease";
   static final String STORE = "store size in bytes";
-  static final String DISK = "store size in bytes on a full disk";
+
+  /** Precedes the clause that says which disk is nearly full. */
+  static final String DISK = "Store is full: ";
 
   private static final Map<String, String> REMEDIES =
       Map.ofEntries(
@@ -45,9 +47,9 @@ public final class LimitMessages {
 
   /** Returns a message with the violated limit, the actual value and the remedy. */
   public static String of(String quantity, long actual, long limit) {
-    if (quantity.equals(DISK)) {
-      return "Store is full: the leader's disk is nearly full, so the data cannot grow to %s. Free disk space, or delete keys and wait for their space to be reclaimed."
-          .formatted(size(actual, RoundingMode.UP));
+    if (quantity.startsWith(DISK)) {
+      return "%s, so the data cannot grow to %s. Free disk space, or delete keys and wait for their space to be reclaimed."
+          .formatted(quantity, size(actual, RoundingMode.UP));
     }
     if (quantity.equals(STORE)) {
       // Round in opposite directions, so that the two sizes never look equal.

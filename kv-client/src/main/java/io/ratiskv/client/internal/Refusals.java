@@ -44,9 +44,12 @@ public final class Refusals {
   }
 
   /** Like {@link #failure(OperationRefusal)}, for a leader that reports a nearly full disk. */
-  public static Failure onFullDisk(OperationRefusal refusal) {
+  public static Failure onFullDisk(OperationRefusal refusal, String reason) {
     return refusal.getCode() == Code.DATA_TOO_LARGE
-        ? limit(LimitMessages.DISK, refusal.getActual(), refusal.getLimit())
+        ? limit(
+            LimitMessages.DISK + (reason.isEmpty() ? "the leader's disk is nearly full" : reason),
+            refusal.getActual(),
+            refusal.getLimit())
         : failure(refusal);
   }
 

@@ -8,6 +8,7 @@ import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.StorageConfig;
+import io.ratiskv.statemachine.core.MemoryShare;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -310,7 +311,7 @@ public final class DataDirectory implements AutoCloseable {
       }
     }
     RaftDirectory raft = raftDirectory().with(steps);
-    long heapBytes = Runtime.getRuntime().maxMemory();
+    long heapBytes = MemoryShare.HEAP_BYTES;
     if (!storage.isOnDisk()) {
       raft.checkHeap(heapBytes);
     }

@@ -5,18 +5,16 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.monitor.DiskUsage;
-import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.DiskSpace;
 import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.StorageConfig;
+import io.ratiskv.statemachine.TaskThread;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -44,8 +42,7 @@ public final class DefaultDataLimit implements AutoCloseable {
   private final Supplier<List<Optional<BootstrapState>>> others;
   private final LongConsumer listener;
   private final boolean isDerived;
-  private final ScheduledExecutorService polling =
-      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-data-limit"));
+  private final TaskThread polling = new TaskThread("kv-data-limit");
 
   /** How much data this server can hold; 0 with the memory engine. */
   private volatile long ownBytes;
@@ -134,13 +131,8 @@ public final class DefaultDataLimit implements AutoCloseable {
   }
 
   private void poll() {
-    try {
-      if (seconds++ % SETTLED_PERIOD_SECONDS == 0 || clusterBytes == UNKNOWN) {
-        update();
-      }
-    } catch (RuntimeException e) {
-      // An uncaught exception would cancel the periodic task.
-      LOG.warn("cannot derive the default of max-data; it keeps its value", e);
+    if (seconds++ % SETTLED_PERIOD_SECONDS == 0 || clusterBytes == UNKNOWN) {
+      update();
     }
   }
 

@@ -14,8 +14,8 @@ import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.Security;
-import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.TaskThread;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,8 +23,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -63,8 +61,7 @@ public final class MembershipWatch implements Closeable {
   /** False after a restore or a join: both leave any former cluster on purpose. */
   private final boolean isBootstrapped;
 
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-membership"));
+  private final TaskThread thread = new TaskThread("kv-membership");
 
   // Confined to the watch's thread.
   private int leaderlessChecks;

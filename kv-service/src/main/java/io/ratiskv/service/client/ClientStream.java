@@ -51,7 +51,7 @@ final class ClientStream {
 
   private int pending;
   private boolean awaitingMessage;
-  private boolean closed;
+  private volatile boolean closed;
   private boolean wantsProgress;
 
   /** The last Welcome sent; null unless the client asked for the members' addresses. */
@@ -164,7 +164,8 @@ final class ClientStream {
     send(message);
   }
 
-  synchronized boolean isOpen() {
+  /** Takes no lock, so that the commit queue may call it. */
+  boolean isOpen() {
     return !closed;
   }
 

@@ -9,10 +9,12 @@ import io.ratiskv.protocol.v1.SessionClosed;
 import io.ratiskv.protocol.v1.SessionOpened;
 import io.ratiskv.service.client.RequestMetrics.Kind;
 import io.ratiskv.service.client.RequestMetrics.Outcome;
+import io.ratiskv.service.commit.DataLimit;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
 import io.ratiskv.statemachine.core.Reply;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 
@@ -20,6 +22,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
  * A client's write request. An exception while sending the response closes the client's stream.
  *
  * @param isDiskFull returns whether a nearly full disk has lowered the data limit
+ * @param diskFullReason names the server with that disk
  * @param arrivedNanos the arrival time, from {@link System#nanoTime}
  */
 record ClientWrite(
@@ -27,16 +30,40 @@ record ClientWrite(
     Command command,
     int steps,
     BooleanSupplier isDiskFull,
+    Supplier<String> diskFullReason,
     int bytes,
     long arrivedNanos)
     implements Request.Write {
   ClientWrite(ClientStream stream, Command command, int steps, BooleanSupplier isDiskFull) {
-    this(stream, command, steps, isDiskFull, command.getSerializedSize(), System.nanoTime());
+    this(
+        stream,
+        command,
+        steps,
+        isDiskFull,
+        () -> "",
+        command.getSerializedSize(),
+        System.nanoTime());
+  }
+
+  ClientWrite(ClientStream stream, Command command, int steps, DataLimit limit) {
+    this(
+        stream,
+        command,
+        steps,
+        limit::isDiskFull,
+        limit::diskFullReason,
+        command.getSerializedSize(),
+        System.nanoTime());
   }
 
   @Override
   public Object client() {
     return stream;
+  }
+
+  @Override
+  public boolean isAbandoned() {
+    return !stream.isOpen();
   }
 
   @Override
@@ -75,12 +102,14 @@ record ClientWrite(
   private ServerMessage message(Reply reply) {
     ServerMessage.Builder message = ServerMessage.newBuilder();
     if (reply instanceof Reply.Applied applied) {
+      boolean isFull = isDiskFull.getAsBoolean();
       message.setApplied(
           BatchReply.newBuilder()
               .setSession(applied.session())
               .setSequence(applied.sequence())
               .setDuplicate(applied.duplicate())
-              .setDiskFull(isDiskFull.getAsBoolean())
+              .setDiskFull(isFull)
+              .setDiskFullReason(isFull ? diskFullReason.get() : "")
               .setUnknownFields(result(applied.result())));
     } else if (reply instanceof Reply.Opened opened) {
       message.setOpened(

@@ -45,7 +45,7 @@ final class ExpectedWatches {
     if (!ranges.isEmpty() && pending.tryAcquire(ranges.size())) {
       Announcement announcement =
           new Announcement(ranges, watches.committer.raft().state().version());
-      Refusal.Builder refusal = watches.committer.offerStaleAndServe(announcement);
+      Refusal.Builder refusal = watches.committer.staleReads().offerAndServe(announcement);
       if (refusal != null) {
         announcement.refused(refusal);
       }

@@ -264,10 +264,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       }
       enqueue(
           new ClientWrite(
-              stream,
-              command.setPrincipal(access.id()).build(),
-              steps,
-              committer.dataLimit()::isDiskFull),
+              stream, command.setPrincipal(access.id()).build(), steps, committer.dataLimit()),
           refusal);
     }
 
@@ -336,8 +333,8 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
         // As in enqueue, a thread that is still responding holds locks.
         refusal =
             stream.isHeldByThisThread()
-                ? committer.offerStale(request)
-                : committer.offerStaleAndServe(request);
+                ? committer.staleReads().offer(request)
+                : committer.staleReads().offerAndServe(request);
       }
       if (refusal != null) {
         request.refused(refusal);

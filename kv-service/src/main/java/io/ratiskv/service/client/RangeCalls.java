@@ -9,17 +9,14 @@ import io.ratiskv.service.client.RequestMetrics.Outcome;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
-import io.ratiskv.service.config.ServiceLimits;
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.TaskThread;
+import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +38,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
   final RequestMetrics requests;
 
   /** Runs all calls. After {@link #close} it discards tasks: all calls are cancelled by then. */
-  final ScheduledThreadPoolExecutor thread;
+  final TaskThread thread;
 
   /** The calls that count against the limit. Modified only by {@link #thread}. */
   final Set<C> open = ConcurrentHashMap.newKeySet();
@@ -50,7 +47,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
    * The heap that the data and the old values retained by open calls may use together, in bytes.
    * Only tests change it.
    */
-  volatile long heapBudget = ServiceLimits.DEFAULT.dataBytes() / 2 * 3;
+  volatile long heapBudget = MemoryShare.DATA_AND_VIEWS.bytes();
 
   private final String name;
   private final ServerIdentity identity;
@@ -72,12 +69,8 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     this.committer = committer;
     this.requests = requests;
     this.limit = limit;
-    thread =
-        new ScheduledThreadPoolExecutor(
-            1, DaemonThreads.named("kv-" + name), new ThreadPoolExecutor.DiscardPolicy());
-    var unused =
-        thread.scheduleWithFixedDelay(
-            this::safeCheck, period.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
+    thread = new TaskThread("kv-" + name);
+    thread.every(period, this::safeCheck);
   }
 
   private void safeCheck() {
@@ -106,7 +99,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
       boolean isLocal =
           call.range.getStale()
               || (call.range.getSkipsQuorumCheck() && committer.checkLeader() == null);
-      refusal = isLocal ? committer.offerStale(call) : committer.offerAndSubmit(call);
+      refusal = isLocal ? committer.staleReads().offer(call) : committer.offerAndSubmit(call);
     }
     if (refusal != null) {
       call.refused(refusal);

@@ -205,7 +205,8 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   @Override
   void proceed() {
     for (int i = 0; i < REPLIES_PER_TURN; i++) {
-      if (source == null
+      if (endIfRevoked()
+          || source == null
           || sentBytes >= grantedBytes.get()
           || !out.isReady()
           || !sendNext(source)) {
@@ -213,6 +214,18 @@ final class Watch extends RangeCalls.Call<WatchReply> {
       }
     }
     scheduleTurn();
+  }
+
+  /** Ends the watch if changed access rules forbid it. Returns whether it has ended. */
+  private boolean endIfRevoked() {
+    if (rules != access.rules()) {
+      rules = access.rules();
+      Refusal.Builder refusal = access.checkRangeAccess(range);
+      if (refusal != null) {
+        end(refusal);
+      }
+    }
+    return ended;
   }
 
   private void scheduleTurn() {
@@ -338,13 +351,8 @@ final class Watch extends RangeCalls.Call<WatchReply> {
 
   @Override
   void check() {
-    if (rules != access.rules()) {
-      rules = access.rules();
-      Refusal.Builder refusal = access.checkRangeAccess(range);
-      if (refusal != null) {
-        end(refusal);
-        return;
-      }
+    if (endIfRevoked()) {
+      return;
     }
     long progressNanos = watches.progress.toNanos();
     long silentNanos = System.nanoTime() - sentNanos;

@@ -2,9 +2,6 @@ package io.ratiskv.service.commit;
 
 import io.ratiskv.statemachine.DaemonThreads;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Runs short tasks that must not run on the apply thread or an event loop. The common pool is
@@ -12,20 +9,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Background {
   /** The queue is bounded by the pending requests. Idle threads exit after one second. */
-  public static final Executor THREADS = threads();
+  public static final Executor THREADS = DaemonThreads.pool("kv-background", 4);
 
   private Background() {}
-
-  private static Executor threads() {
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            4,
-            4,
-            1,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            DaemonThreads.named("kv-background"));
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
-  }
 }

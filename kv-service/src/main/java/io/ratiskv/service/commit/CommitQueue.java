@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Writes need an entry. Reads need one only to keep their place among writes that are waiting or
  * in flight, or if leadership checks fail; otherwise they move to {@link ReadChecks}. Requests that
- * take much work to apply may be held back by the {@link WorkScheduler}.
+ * take much work to apply may be held back by the {@link WorkScheduler}, and writes to a nearly
+ * full disk by the {@link WriteThrottle} before it.
  *
  * <p>Thread-safe. Locks are taken in this order: the state machine's, a {@link PendingEntry}'s or a
  * peer stream's, and this object's last. So no method here responds to a request, submits an entry
@@ -60,6 +61,7 @@ final class CommitQueue {
   private final ArrayDeque<Request> waiting = new ArrayDeque<>();
 
   private final ReadChecks checks;
+  private final WriteThrottle throttle;
   private final CommitDelay commitDelay = new CommitDelay();
   private final WorkScheduler scheduler = new WorkScheduler();
 
@@ -69,7 +71,9 @@ final class CommitQueue {
   /** How many requests must leave {@link #waiting} before the scheduler releases more. */
   private int aheadOfNextShare;
 
-  /** The writes that are in no entry yet, including those that are held back, and their bytes. */
+  /**
+   * The writes that are in no entry yet, including those that the scheduler holds, and their bytes.
+   */
   private int waitingWrites;
 
   private long waitingWriteBytes;
@@ -84,9 +88,7 @@ final class CommitQueue {
   private boolean submitting;
 
   private long lastEntryNanos;
-  private int lastEntryBytes;
   private long lastTicket;
-  private long maxBytesPerSecond = Long.MAX_VALUE;
 
   private boolean closed;
 
@@ -104,6 +106,7 @@ final class CommitQueue {
     this.nanoTime = nanoTime;
     this.pacing = new Pacing(limits.entriesInFlight(), 1);
     this.lastEntryNanos = nanoTime.getAsLong();
+    this.throttle = new WriteThrottle(lastEntryNanos);
     this.checks = new ReadChecks(pacing, nanoTime.getAsLong());
   }
 
@@ -111,13 +114,16 @@ final class CommitQueue {
   Refusal.@Nullable Builder admit(Request request) {
     long count = pendingRequests.incrementAndGet();
     long size = pendingBytes.addAndGet(request.bytes());
-    if (count <= limits.pendingRequests() && size <= limits.pendingBytes()) {
+    // Throttled writes can fill the queue for a long time, so small requests get extra space.
+    boolean hasExtra = throttle.isOn() && request.bytes() <= WriteThrottle.SMALL_BYTES;
+    long maxBytes = limits.pendingBytes() + (hasExtra ? limits.pendingBytes() / 8 : 0);
+    if (count <= limits.pendingRequests() && size <= maxBytes) {
       return null;
     }
     release(request);
     return count > limits.pendingRequests()
         ? Refusals.of(Code.OVERLOADED, count, limits.pendingRequests())
-        : Refusals.of(Code.OVERLOADED, size, limits.pendingBytes());
+        : Refusals.of(Code.OVERLOADED, size, maxBytes);
   }
 
   /** Stops counting a request. Call it just before the response is sent. */
@@ -139,15 +145,10 @@ final class CommitQueue {
       if (closed) {
         throw new RejectedExecutionException("closed");
       }
-      if (!scheduler.hold(request)) {
-        waiting.add(request);
-      }
-      if (request instanceof Request.Write) {
-        waitingWrites++;
-        waitingWriteBytes += request.bytes();
-      }
-      commitDelay.requestArrived();
       long now = nanoTime.getAsLong();
+      if (!throttle.hold(request, now)) {
+        schedule(request);
+      }
       if (maySubmit && entryWaitNanos(now) <= 0) {
         return takeEntry(now);
       }
@@ -155,6 +156,17 @@ final class CommitQueue {
     }
     LockSupport.unpark(sleeper);
     return null;
+  }
+
+  private void schedule(Request request) {
+    if (!scheduler.hold(request)) {
+      waiting.add(request);
+    }
+    if (request instanceof Request.Write) {
+      waitingWrites++;
+      waitingWriteBytes += request.bytes();
+    }
+    commitDelay.requestArrived();
   }
 
   /**
@@ -171,9 +183,14 @@ final class CommitQueue {
     return true;
   }
 
-  /** Spaces the entries so that their writes stay within a positive rate. */
+  /** Limits the writes to a positive rate. */
   synchronized void limitRate(long bytesPerSecond) {
-    maxBytesPerSecond = bytesPerSecond;
+    throttle.setRate(bytesPerSecond);
+  }
+
+  /** Removes and returns the throttled requests whose clients have disconnected. */
+  synchronized List<Request> removeAbandoned() {
+    return throttle.removeAbandoned();
   }
 
   /** Waits for the next step; null once the queue is closed and empty. Called by one thread. */
@@ -197,6 +214,7 @@ final class CommitQueue {
 
   /** Returns the step that is due, or null. */
   synchronized @Nullable Step poll(long now) {
+    throttle.release(now, this::schedule);
     if (checks.timeoutNanos(now) <= 0) {
       checks.suspend(now);
       fallBackToEntry();
@@ -222,9 +240,9 @@ final class CommitQueue {
     }
     boolean isFull =
         !isSaturated
-            && (waitingWriteBytes >= MAX_COMMAND_BYTES || waiting.size() >= MAX_ENTRY_REQUESTS);
-    long gapForDisk = TimeUnit.SECONDS.toNanos(lastEntryBytes) / maxBytesPerSecond;
-    long gap = Math.max(gapForDisk, isFull ? 0 : raft.minEntryGapNanos());
+            && (waitingWriteBytes + throttle.heldBytes() >= MAX_COMMAND_BYTES
+                || waiting.size() >= MAX_ENTRY_REQUESTS);
+    long gap = isFull ? 0 : raft.minEntryGapNanos();
     long wait = pacedWaitNanos(isFull, now);
     return gap == 0 ? wait : Math.max(wait, gap - (now - lastEntryNanos));
   }
@@ -250,7 +268,9 @@ final class CommitQueue {
   }
 
   private long waitNanos(long now) {
-    return Math.min(checks.timeoutNanos(now), Math.min(entryWaitNanos(now), checkWaitNanos(now)));
+    return Math.min(
+        Math.min(throttle.waitNanos(now), checks.timeoutNanos(now)),
+        Math.min(entryWaitNanos(now), checkWaitNanos(now)));
   }
 
   /**
@@ -298,7 +318,6 @@ final class CommitQueue {
     }
     waitingWrites -= entry.writes();
     waitingWriteBytes -= entry.writeBytes();
-    lastEntryBytes = entry.writeBytes();
     entries.add(entry);
     lastEntryNanos = now;
     writesInFlight += entry.writes();
@@ -369,7 +388,7 @@ final class CommitQueue {
   }
 
   private int waitingRequests() {
-    return checks.reads() + waiting.size() + scheduler.heldRequests();
+    return checks.reads() + waiting.size() + scheduler.heldRequests() + throttle.heldRequests();
   }
 
   /** Accepts no more requests. {@link #next} continues with those that are waiting. */
@@ -383,6 +402,7 @@ final class CommitQueue {
     cancelChecks();
     List<Request> rest = new ArrayList<>(waiting);
     rest.addAll(scheduler.drain());
+    rest.addAll(throttle.drain());
     waiting.clear();
     waitingWrites = 0;
     waitingWriteBytes = 0;

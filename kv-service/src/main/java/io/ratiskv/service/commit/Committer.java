@@ -7,10 +7,10 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.Refusal;
-import io.ratiskv.ratis.Lifecycle;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.metrics.Metrics;
+import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.DiskSpace;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.Fatal;
@@ -50,10 +50,11 @@ public final class Committer {
   private final CommitQueue queue;
   private final ClusterClock clusterClock;
   private final DataLimit dataLimit;
+  private final StaleReads staleReads;
   private final Raft raft;
   private final LeadershipCheck leadershipCheck;
   private final CommitMetrics metrics;
-  private final Thread thread = new Thread(this::run, "kv-committer");
+  private final Thread thread = DaemonThreads.named("kv-committer").newThread(this::run);
 
   /** Completed if submitting throws, which is fatal: no later request would get a response. */
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
@@ -71,10 +72,10 @@ public final class Committer {
     this.queue = new CommitQueue(limits, raft, nanoTime);
     this.clusterClock = new ClusterClock(raft, nanoTime);
     this.dataLimit = new DataLimit(limits.dataBytes(), raft);
+    this.staleReads = new StaleReads(raft, queue);
     this.raft = raft;
     this.leadershipCheck = leadershipCheck;
     this.metrics = new CommitMetrics(metrics);
-    thread.setDaemon(true);
   }
 
   /**
@@ -126,8 +127,7 @@ public final class Committer {
 
   /** Returns a refusal if this server cannot serve its local state, otherwise null. */
   public Refusal.@Nullable Builder checkServing() {
-    Lifecycle phase = raft.lifecycle();
-    return phase == Lifecycle.SERVING ? null : Refusals.of(Code.UNAVAILABLE, phase.reason());
+    return Refusals.unlessServing(raft.lifecycle());
   }
 
   private Refusal.@Nullable Builder offer(Request request, boolean maySubmit) {
@@ -161,49 +161,12 @@ public final class Committer {
     return null;
   }
 
-  /**
-   * Enqueues a stale read, which is served from this server's local state without a leadership
-   * check. Never blocks.
-   *
-   * @return the refusal, or null if the read was accepted
-   */
-  public Refusal.@Nullable Builder offerStale(Request.ReadOnly read) {
-    Refusal.Builder refusal = queue.admit(read);
-    if (refusal == null) {
-      Background.THREADS.execute(
-          () -> {
-            queue.release(read);
-            Refusal.Builder unable = checkServing();
-            if (unable != null) {
-              read.refused(unable);
-            } else {
-              serveStale(read);
-            }
-          });
-    }
-    return refusal;
-  }
-
-  /**
-   * Like {@link #offerStale}, but serves the read on the calling thread unless an entry is being
-   * applied, which saves a thread handoff. The caller must not hold a lock.
-   */
-  public Refusal.@Nullable Builder offerStaleAndServe(Request.ReadOnly read) {
-    Refusal.Builder refusal = checkServing();
-    if (refusal != null || raft.tryBetweenEntries(() -> serveStale(read))) {
-      return refusal;
-    }
-    return offerStale(read);
-  }
-
-  private void serveStale(Request.ReadOnly read) {
-    if (!raft.readAt(0, read::serve)) {
-      read.refused(Refusals.of(Code.UNAVAILABLE, Lifecycle.LOADING.reason()));
-    }
-  }
-
   private static Refusal.Builder stopping() {
     return Refusals.of(Code.UNAVAILABLE, "the server is stopping");
+  }
+
+  public StaleReads staleReads() {
+    return staleReads;
   }
 
   public Raft raft() {
@@ -218,12 +181,25 @@ public final class Committer {
     return queue.load();
   }
 
-  /** Adapts the limits on writes to the disk's space. Call it twice per second, from one thread. */
-  public void adaptTo(DiskSpace space) {
+  /** Adapts the limits on writes to the space of this server's own disk. */
+  void adaptTo(DiskSpace space) {
+    adaptTo(new QuorumDisk("this server", true, space));
+  }
+
+  /** Adapts the limits on writes to a disk's space. Call it twice per second, from one thread. */
+  public void adaptTo(QuorumDisk disk) {
+    DiskSpace space = disk.space();
+    if (space.isLow()) {
+      dataLimit.setFullDisk(disk);
+    }
     dataLimit.update(space.isLow());
     long recent = recentWriteBytes.getAndUpdate(bytes -> bytes - bytes / ADAPTATIONS_PER_MINUTE);
     dataLimit.setDiskExhausted(space.isExhaustedBy(recent));
     queue.limitRate(space.maxWriteBytesPerSecond());
+    for (Request abandoned : queue.removeAbandoned()) {
+      queue.release(abandoned);
+      abandoned.refused(Refusals.of(Code.UNAVAILABLE, "the client has disconnected"));
+    }
   }
 
   public DataLimit dataLimit() {

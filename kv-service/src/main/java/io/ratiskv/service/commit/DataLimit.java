@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
  * entry. Below that level the leader rejects operations by an upper bound on their growth: every
  * write counts as a new key until it is applied.
  *
- * <p>While the disk of the rocksdb engine is nearly full, the limit is lowered to the size of the
- * data, so that it can only shrink. Once the disk is exhausted, the upper bound applies at every
- * feature level, because an overwrite takes as much of it as a new key. Thread-safe.
+ * <p>While a {@link QuorumDisk} is nearly full, the limit is lowered to the size of the data, so
+ * that it can only shrink. Once the disk is exhausted, the upper bound applies at every feature
+ * level, because an overwrite takes as much of it as a new key. Thread-safe.
  */
 public final class DataLimit {
   /** The length of the longest result of an increment. */
@@ -46,6 +46,9 @@ public final class DataLimit {
   private volatile long diskLimit = Long.MAX_VALUE;
 
   private volatile boolean isDiskExhausted;
+
+  /** The disk that was nearly full last; null if none was. */
+  private volatile @Nullable QuorumDisk fullDisk;
 
   /** The estimated growth, in bytes, of the admitted requests that have no response yet. */
   private final AtomicLong reserved = new AtomicLong();
@@ -76,6 +79,16 @@ public final class DataLimit {
     return diskLimit < configured || isDiskExhausted;
   }
 
+  /** Returns a clause that names the server whose disk is the cause of {@link #isDiskFull}. */
+  public String diskFullReason() {
+    QuorumDisk disk = fullDisk;
+    return disk == null ? "" : disk.reason();
+  }
+
+  void setFullDisk(QuorumDisk disk) {
+    fullDisk = disk;
+  }
+
   void setDiskExhausted(boolean isExhausted) {
     isDiskExhausted = isExhausted;
   }
@@ -84,9 +97,11 @@ public final class DataLimit {
   public void update(boolean isDiskLow) {
     boolean wasLow = diskLimit != Long.MAX_VALUE;
     if (isDiskLow && !wasLow) {
+      QuorumDisk disk = fullDisk;
       LOG.warn(
-          "the disk is nearly full; as the leader, this server rejects writes that grow the data."
-              + " Free disk space or delete keys");
+          "{}; as the leader, this server rejects writes that grow the data. Free disk space or"
+              + " delete keys",
+          disk == null || disk.isOwn() ? "the disk is nearly full" : disk.reason());
     } else if (wasLow && !isDiskLow) {
       LOG.info("the disk has enough free space again");
     }
@@ -122,6 +137,11 @@ public final class DataLimit {
     @Override
     public Object client() {
       return write.client();
+    }
+
+    @Override
+    public boolean isAbandoned() {
+      return write.isAbandoned();
     }
 
     @Override

@@ -68,7 +68,7 @@ public final class ExpiryTrigger {
         last = committer.submitEmpty(FeatureLevel.BASIC);
       }
       // Continue off the apply thread, which must not wait for Raft's lock.
-      var unused = last.thenAcceptAsync(this::ended, Background.THREADS);
+      var unused = last.thenAccept(refusal -> Background.THREADS.execute(() -> ended(refusal)));
     }
   }
 

@@ -2,6 +2,7 @@ package io.ratiskv.service.commit;
 
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.ratis.Lifecycle;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import org.jspecify.annotations.Nullable;
@@ -57,5 +58,10 @@ public final class Refusals {
       case OVERLOADED -> "the server is overloaded: " + actual + " pending, limit " + limit;
       default -> code + ": " + actual + ", limit " + limit;
     };
+  }
+
+  /** Returns a refusal if a server in this phase cannot serve its local state, otherwise null. */
+  static Refusal.@Nullable Builder unlessServing(Lifecycle phase) {
+    return phase == Lifecycle.SERVING ? null : of(Code.UNAVAILABLE, phase.reason());
   }
 }

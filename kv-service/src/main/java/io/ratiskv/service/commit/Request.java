@@ -24,6 +24,11 @@ public interface Request {
     return this;
   }
 
+  /** Returns whether the client has disconnected. Takes no lock. */
+  default boolean isAbandoned() {
+    return false;
+  }
+
   /** Called instead of the normal completion if the request is rejected. */
   void refused(Refusal.Builder refusal);
 

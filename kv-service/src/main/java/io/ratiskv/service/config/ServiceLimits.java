@@ -1,5 +1,7 @@
 package io.ratiskv.service.config;
 
+import io.ratiskv.statemachine.core.MemoryShare;
+
 /**
  * The limits of one server. They decide which requests wait or are rejected, never what a request
  * does.
@@ -27,10 +29,6 @@ public record ServiceLimits(
     long dataBytes,
     boolean isDataDefault,
     long watchBytes) {
-  private static final long PENDING_BYTES = 64L << 20;
-
-  /** The floor of the computed data limit, for very small heaps. */
-  private static final long MIN_DATA_BYTES = 1L << 20;
 
   /** The limits for a server that has this JVM's heap to itself. */
   public static final ServiceLimits DEFAULT = forEachOf(1);
@@ -49,18 +47,10 @@ public record ServiceLimits(
    * <p>The memory for watches is not divided, because only the leader uses it.
    */
   public static ServiceLimits forEachOf(int servers) {
-    long heap = Runtime.getRuntime().maxMemory() / servers;
-    long pendingBytes = Math.min(PENDING_BYTES, heap / 16);
-    return new ServiceLimits(16_384, pendingBytes, 64, 32, 100, 20_000, dataBytesOf(heap), true);
-  }
-
-  private static long dataBytesOf(long heap) {
-    return Math.max(MIN_DATA_BYTES, Math.max((heap - (1L << 30)) / 2, (heap - (64L << 20)) / 3));
-  }
-
-  /** Returns about a quarter of a heap, or an eighth of a small one. */
-  private static long watchBytesOf(long heap) {
-    return Math.max(heap / 8, dataBytesOf(heap) / 4 * 3);
+    long heap = MemoryShare.HEAP_BYTES / servers;
+    long pendingBytes = MemoryShare.PENDING_REQUESTS.of(heap);
+    return new ServiceLimits(
+        16_384, pendingBytes, 64, 32, 100, 20_000, MemoryShare.DATA.of(heap), true);
   }
 
   public ServiceLimits withDataBytes(long bytes) {
@@ -129,7 +119,7 @@ public record ServiceLimits(
         watches,
         dataBytes,
         isDataDefault,
-        watchBytesOf(Runtime.getRuntime().maxMemory()));
+        MemoryShare.UNSENT_CHANGES.bytes());
   }
 
   public ServiceLimits {

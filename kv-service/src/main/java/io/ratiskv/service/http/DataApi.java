@@ -22,6 +22,7 @@ import io.ratiskv.service.monitor.HttpData;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.service.security.Action;
 import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.core.MemoryShare;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -39,7 +40,6 @@ public final class DataApi implements HttpData, AutoCloseable {
   private static final String VALUE = "application/octet-stream";
   private static final int MAX_STREAMS = 64;
 
-  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
   private static final Duration READ_WAIT = Duration.ofSeconds(10);
   private static final int MAX_LISTED = 1000;
 
@@ -57,10 +57,12 @@ public final class DataApi implements HttpData, AutoCloseable {
           DaemonThreads.named("kv-http-stream"));
 
   /** Each holds a value or a page of keys, with its copies. */
-  private final ReadMemory plainReads = new ReadMemory(HEAP_BYTES / 4, 4 << 20, READ_WAIT);
+  private final ReadMemory plainReads =
+      new ReadMemory(MemoryShare.HTTP_READS.bytes(), 4 << 20, READ_WAIT);
 
   /** Each holds a page with its copies. JSON escapes can make a value six times as long. */
-  private final ReadMemory valueListings = new ReadMemory(HEAP_BYTES / 8, 32 << 20, READ_WAIT);
+  private final ReadMemory valueListings =
+      new ReadMemory(MemoryShare.HTTP_LISTINGS.bytes(), 32 << 20, READ_WAIT);
 
   private final Semaphore streams = new Semaphore(MAX_STREAMS);
   private final AtomicLong count = new AtomicLong();

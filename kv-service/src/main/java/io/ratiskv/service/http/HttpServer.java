@@ -12,6 +12,7 @@ import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.FileDescriptors;
+import io.ratiskv.statemachine.core.MemoryShare;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -93,10 +94,10 @@ public final class HttpServer implements AutoCloseable {
   final Semaphore permits = new Semaphore(MAX_CALLS);
 
   /** Limits the large request bodies in progress. A write copies its value several times. */
-  final UploadMemory uploads = new UploadMemory(Runtime.getRuntime().maxMemory() / 16, MAX_CALLS);
+  final UploadMemory uploads = new UploadMemory(MemoryShare.HTTP_UPLOADS.bytes(), MAX_CALLS);
 
   /** The bytes of large responses that may still wait for their clients. */
-  final AtomicLong unsentAllowance = new AtomicLong(Runtime.getRuntime().maxMemory() / 4);
+  final AtomicLong unsentAllowance = new AtomicLong(MemoryShare.HTTP_UNSENT.bytes());
 
   /**
    * Runs the handlers. A connection has one request at a time, but requests of closed connections
@@ -109,7 +110,7 @@ public final class HttpServer implements AutoCloseable {
           30,
           TimeUnit.SECONDS,
           new ArrayBlockingQueue<>(MAX_CONNECTIONS),
-          DaemonThreads.named("kv-http"));
+          DaemonThreads.forRequests("kv-http"));
 
   private final ThreadPoolExecutor asking =
       new ThreadPoolExecutor(

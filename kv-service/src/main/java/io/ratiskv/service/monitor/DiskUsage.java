@@ -1,30 +1,23 @@
 package io.ratiskv.service.monitor;
 
 import io.ratiskv.ratis.server.RatisRaft;
-import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.DiskSpace;
 import io.ratiskv.statemachine.EngineStatus;
 import io.ratiskv.statemachine.StorageConfig;
+import io.ratiskv.statemachine.TaskThread;
 import java.io.File;
 import java.time.Duration;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The disk usage of a server's data. A background thread measures it every second. Callers get the
- * latest result, so they never block on a hung disk.
+ * The disk usage of a server's data. A background thread measures it twice per second. Callers get
+ * the latest result, so they never block on a hung disk.
  */
 public final class DiskUsage implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(DiskUsage.class);
-  private static final Duration PERIOD = Duration.ofSeconds(1);
 
-  private final Supplier<Sizes> measure;
-  private final ScheduledExecutorService measuring =
-      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-disk"));
+  private static final Duration PERIOD = Duration.ofMillis(500);
+
+  private final TaskThread measuring = new TaskThread("kv-disk");
   private volatile Sizes sizes;
 
   /**
@@ -65,24 +58,13 @@ public final class DiskUsage implements AutoCloseable {
 
   /** Measures once synchronously, then periodically in the background. */
   DiskUsage(Supplier<Sizes> measure, Duration period) {
-    this.measure = measure;
+
     this.sizes = measure.get();
-    var unused =
-        measuring.scheduleWithFixedDelay(
-            this::update, period.toMillis(), period.toMillis(), TimeUnit.MILLISECONDS);
+    measuring.every(period, () -> sizes = measure.get());
   }
 
   public Sizes sizes() {
     return sizes;
-  }
-
-  private void update() {
-    try {
-      sizes = measure.get();
-    } catch (RuntimeException e) {
-      // An uncaught exception would cancel the periodic task.
-      LOG.warn("cannot measure the disk usage; the metrics keep their previous values", e);
-    }
   }
 
   @Override

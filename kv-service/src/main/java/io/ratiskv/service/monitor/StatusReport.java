@@ -15,6 +15,8 @@ import io.ratiskv.statemachine.EngineStatus;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.KvState;
 import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.function.Supplier;
 
 /** Provides this server's status and metrics. Thread-safe and non-blocking. */
 public record StatusReport(
@@ -27,7 +29,11 @@ public record StatusReport(
     RecentLoad recent,
     UnreachablePeers silent,
     RaftHealth health,
-    LastBackup lastBackup) {
+    LastBackup lastBackup,
+    Supplier<Duration> checkTime) {
+  /** The periodic checks drive expiry and elections, so a server is not ready without them. */
+  private static final Duration MAX_CHECK_TIME = Duration.ofSeconds(10);
+
   public ServerStatus now() {
     RaftStatus raftStatus = raft.status();
     KvState state = raft.state();
@@ -106,9 +112,11 @@ public record StatusReport(
 
   /** Determines whether this server is ready; see {@link Readiness#of}. */
   Readiness readiness(RaftStatus raftStatus, String unreachable) {
-    return raftStatus.terminalState().isEmpty() && raft.lifecycle() == Lifecycle.LOADING
-        ? new Readiness(false, "is loading a snapshot from the leader")
-        : Readiness.of(raftStatus, health.progress(), unreachable);
+    Readiness ofRaft =
+        raftStatus.terminalState().isEmpty() && raft.lifecycle() == Lifecycle.LOADING
+            ? new Readiness(false, "is loading a snapshot from the leader")
+            : Readiness.of(raftStatus, health.progress(), unreachable);
+    return ofRaft.withChecks(checkTime.get());
   }
 
   /**
@@ -160,6 +168,18 @@ public record StatusReport(
                   gain > 0
                       ? "gaining %s per second, about %s s left".formatted(gain, raft.lag() / gain)
                       : "not gaining"));
+    }
+
+    /** Returns this readiness, unless the current run of the periodic checks is taking too long. */
+    Readiness withChecks(Duration running) {
+      return isReady && running.compareTo(MAX_CHECK_TIME) > 0
+          ? new Readiness(
+              false,
+              words
+                  + ", but its periodic checks have been blocked for "
+                  + running.toSeconds()
+                  + " s")
+          : this;
     }
 
     /** Returns why a follower is not ready, apart from its lag; empty if there is no reason. */

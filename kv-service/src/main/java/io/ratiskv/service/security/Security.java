@@ -1,14 +1,12 @@
 package io.ratiskv.service.security;
 
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.TaskThread;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +23,7 @@ public final class Security implements AutoCloseable {
   private final @Nullable Credentials peers;
   private final @Nullable Credentials asking;
   private final FileWatch<AccessRules> rules;
-  private final ScheduledExecutorService watch =
-      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-certificates"));
+  private final TaskThread watch = new TaskThread("kv-certificates");
 
   private Security(SecurityConfig config, List<String> clientHosts, List<String> peerHosts)
       throws IOException {

@@ -30,6 +30,10 @@ public final class FakeClient {
     call.setReady(isReady);
   }
 
+  public void disconnect() {
+    call.cancel();
+  }
+
   public List<ServerMessage> sent() {
     return call.sent();
   }

@@ -590,6 +590,17 @@ class WatchTest {
   }
 
   @Test
+  void aRevokedClientGetsNoFurtherValueEvenWithoutThePeriodicCheck() throws Exception {
+    watches.close();
+    watches = watches(committer, 2, Duration.ofDays(1));
+    FakeCall<WatchReply> call = begin(range().setAfterVersion(3));
+    rules = AccessRules.parse(List.of("client/billing read b/1"));
+    write(put("b/2", "secret"));
+    assertThat(refusal(call).getCode()).isEqualTo(Code.DENIED);
+    assertThat(call.sent()).allMatch(reply -> reply.getChangesCount() == 0);
+  }
+
+  @Test
   void aWatchIsClosedWhenItsClientLosesReadAccess() throws Exception {
     FakeCall<WatchReply> call = begin(range());
     rules = AccessRules.parse(List.of("client/billing read b/1"));

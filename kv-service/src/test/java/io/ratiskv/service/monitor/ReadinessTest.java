@@ -17,6 +17,15 @@ class ReadinessTest {
   private static final Progress CURRENT = new Progress(true, Duration.ZERO, false);
 
   @Test
+  void aServerWhosePeriodicChecksAreBlockedIsNotReady() {
+    Readiness leads = of(Role.LEADER, true, N1, true, 0);
+    assertThat(leads.withChecks(Duration.ofSeconds(3))).isEqualTo(leads);
+    assertThat(leads.withChecks(Duration.ofSeconds(11)))
+        .isEqualTo(
+            new Readiness(false, "leads, but its periodic checks have been blocked for 11 s"));
+  }
+
+  @Test
   void aLeaderThatAcceptsWritesAndAFollowerWithLittleLagAreReady() {
     assertThat(of(Role.LEADER, true, N1, true, 0)).isEqualTo(new Readiness(true, "leads"));
     assertThat(of(Role.FOLLOWER, false, N1, true, 1000))

@@ -14,16 +14,19 @@ import org.jspecify.annotations.Nullable;
 public final class BatchResponse {
   /** The response for a batch that was fenced before it arrived, and so will never be applied. */
   static final BatchResponse FENCED =
-      new BatchResponse(BatchResult.newBuilder().setFenced(true).build(), false);
+      new BatchResponse(BatchResult.newBuilder().setFenced(true).build(), null);
 
   private final BatchResult result;
-  private final boolean isDiskFull;
+
+  /** Null unless a disk is nearly full; empty if the leader does not say which. */
+  private final @Nullable String diskFullReason;
+
   private final Map<Integer, OperationRefusal> refusals = new HashMap<>();
   private final Map<Integer, TransactionResult> transactions = new HashMap<>();
 
-  BatchResponse(BatchResult result, boolean isDiskFull) {
+  BatchResponse(BatchResult result, @Nullable String diskFullReason) {
     this.result = result;
-    this.isDiskFull = isDiskFull;
+    this.diskFullReason = diskFullReason;
     result.getRefusalsList().forEach(refusal -> refusals.put(refusal.getPosition(), refusal));
     result.getTransactionsList().forEach(each -> transactions.put(each.getPosition(), each));
   }
@@ -48,7 +51,9 @@ public final class BatchResponse {
     if (refusal == null) {
       return null;
     }
-    return isDiskFull ? Refusals.onFullDisk(refusal) : Refusals.failure(refusal);
+    return diskFullReason != null
+        ? Refusals.onFullDisk(refusal, diskFullReason)
+        : Refusals.failure(refusal);
   }
 
   /** Returns the version assigned to the write, even if it changed nothing. */

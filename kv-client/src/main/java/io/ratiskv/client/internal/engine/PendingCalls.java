@@ -167,7 +167,8 @@ final class PendingCalls {
         BatchReply reply = message.getApplied();
         onResponse(
             new BatchId(from.epoch(), reply.getSession(), reply.getSequence()),
-            new BatchResponse(reply.getResult(), reply.getDiskFull()),
+            new BatchResponse(
+                reply.getResult(), reply.getDiskFull() ? reply.getDiskFullReason() : null),
             from);
       }
       case FENCED -> {

@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server.settings;
 
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.statemachine.core.MemoryShare;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -21,7 +22,7 @@ public final class RaftSettings {
    * The limit of unacknowledged bytes per follower, which one message may exceed. 16 MiB fill a
    * link of 1 Gbit/s at a round-trip time of 130 ms.
    */
-  public static final long WINDOW_BYTES = Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 32);
+  public static final long WINDOW_BYTES = MemoryShare.REPLICATION_WINDOW.bytes();
 
   /**
    * Ratis's limit for a log entry, including Ratis's overhead: twice our largest entry. A larger

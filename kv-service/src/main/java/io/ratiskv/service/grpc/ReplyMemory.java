@@ -1,0 +1,270 @@
+package io.ratiskv.service.grpc;
+
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.protocol.v1.KvGrpc;
+import io.ratiskv.statemachine.TaskThread;
+import io.ratiskv.statemachine.core.MemoryShare;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Grpc;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds the direct memory of the replies that wait for their clients. gRPC copies each reply, and
+ * limits only the copies of one call.
+ *
+ * <p>As the memory fills, scans and watches are not ready, and so wait before they build a reply:
+ * first those whose connection has unsent replies, then all. Client streams must not wait, because
+ * they carry lease renewals, and relayed calls cannot. At the limit, such a call fails instead of
+ * sending a large reply, and its client retries.
+ *
+ * <p>Thread-safe.
+ */
+public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
+  /** What a watch may buffer without being counted. A server can have thousands. */
+  private static final int UNCOUNTED_BYTES = 4 << 10;
+
+  /** A smaller reply never fails its call. */
+  private static final int LARGE_BYTES = 32 << 10;
+
+  private static final long TURN_MILLIS = 5;
+  private static final int CALLS_PER_TURN = 256;
+
+  private final long maxBytes;
+  private final BooleanSupplier isLeader;
+  private final TaskThread thread = new TaskThread("kv-replies");
+
+  /** The calls with unsent replies. Guarded by this, as are all fields below. */
+  private final Set<Call<?, ?>> holders = new LinkedHashSet<>();
+
+  private final Set<Call<?, ?>> waiting = new LinkedHashSet<>();
+  private final Map<Object, Integer> holdersByConnection = new HashMap<>();
+
+  /** May be read without the lock. */
+  private final AtomicLong usedBytes = new AtomicLong();
+
+  private boolean isTurnScheduled;
+
+  /** Creates the budget of one server, which relays no calls while it is the leader. */
+  public ReplyMemory(BooleanSupplier isLeader) {
+    this(MemoryShare.UNSENT_REPLIES.of(PlatformDependent.maxDirectMemory()), isLeader);
+  }
+
+  ReplyMemory(long maxBytes, BooleanSupplier isLeader) {
+    this.maxBytes = maxBytes;
+    this.isLeader = isLeader;
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+    if (!KvGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+      return next.startCall(call, headers);
+    }
+    boolean isClientStream =
+        method.getFullMethodName().equals(KvGrpc.getConnectMethod().getFullMethodName());
+    if (!isClientStream) {
+      call.setOnReadyThreshold(UNCOUNTED_BYTES);
+    }
+    Call<Q, A> counted = new Call<>(call, !isClientStream && isLeader.getAsBoolean());
+    return counted.listen(next.startCall(counted, headers));
+  }
+
+  private boolean isPlentiful() {
+    return usedBytes.get() < maxBytes / 4 * 3;
+  }
+
+  private boolean hasSpaceFor(Call<?, ?> call) {
+    return isPlentiful()
+        || (usedBytes.get() < maxBytes / 16 * 15
+            && !holdersByConnection.containsKey(call.connection));
+  }
+
+  /**
+   * Returns whether a call may build a reply. Otherwise, it is notified when it should ask again.
+   */
+  private synchronized boolean admit(Call<?, ?> call) {
+    if (hasSpaceFor(call) && (waiting.isEmpty() || !call.hasHadTurn)) {
+      return true;
+    }
+    if (!call.hasEnded) {
+      waiting.add(call);
+      scheduleTurn();
+    }
+    return false;
+  }
+
+  private synchronized void scheduleTurn() {
+    if (!isTurnScheduled) {
+      isTurnScheduled = true;
+      var unused = thread.schedule(this::turn, TURN_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /** Resumes the calls that have waited longest. Their handlers take locks, so this holds none. */
+  private void turn() {
+    List<Call<?, ?>> resumed;
+    synchronized (this) {
+      resumed =
+          waiting.stream()
+              .filter(call -> call.onReady != null && hasSpaceFor(call))
+              .limit(CALLS_PER_TURN)
+              .toList();
+      for (Call<?, ?> call : resumed) {
+        waiting.remove(call);
+        call.hasHadTurn = false;
+      }
+      isTurnScheduled = false;
+      if (!waiting.isEmpty()) {
+        scheduleTurn();
+      }
+    }
+    resumed.forEach(call -> requireNonNull(call.onReady).run());
+  }
+
+  /** Counts a reply that was passed to gRPC, unless it has left already. */
+  private synchronized void hold(Call<?, ?> call, int bytes) {
+    if (call.hasEnded || call.isDrained()) {
+      return;
+    }
+    if (holders.add(call)) {
+      holdersByConnection.merge(call.connection, 1, Integer::sum);
+    }
+    call.hasHadTurn = true;
+    call.heldBytes.addAndGet(bytes);
+    usedBytes.addAndGet(bytes);
+  }
+
+  private synchronized void releaseIfSent(Call<?, ?> call) {
+    if ((call.hasEnded || call.isDrained()) && holders.remove(call)) {
+      usedBytes.addAndGet(-call.heldBytes.getAndSet(0));
+      holdersByConnection.computeIfPresent(
+          call.connection, (key, count) -> count == 1 ? null : count - 1);
+    }
+  }
+
+  private synchronized void end(Call<?, ?> call) {
+    call.hasEnded = true;
+    waiting.remove(call);
+    releaseIfSent(call);
+  }
+
+  long usedBytes() {
+    return usedBytes.get();
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+
+  private final class Call<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private final Object connection;
+    private final boolean canWait;
+    private final AtomicLong heldBytes = new AtomicLong();
+
+    /** Null until the handler has started. */
+    private volatile @Nullable Runnable onReady;
+
+    /** Whether the call was failed for lack of memory, which its handler learns only later. */
+    private volatile boolean hasFailed;
+
+    /** Guarded by the enclosing object, as is the next field. */
+    private boolean hasHadTurn;
+
+    private boolean hasEnded;
+
+    Call(ServerCall<Q, A> call, boolean canWait) {
+      super(call);
+      this.canWait = canWait;
+      Object address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+      this.connection = address == null ? call : address;
+    }
+
+    boolean isDrained() {
+      return super.isReady();
+    }
+
+    @Override
+    public boolean isReady() {
+      return isDrained() && (!canWait || admit(this));
+    }
+
+    @Override
+    public void sendMessage(A reply) {
+      if (hasFailed) {
+        return;
+      }
+      if (heldBytes.get() > 0) {
+        releaseIfSent(this);
+      }
+      int bytes = ((MessageLite) reply).getSerializedSize();
+      if (!canWait && bytes >= LARGE_BYTES && usedBytes.get() >= maxBytes) {
+        hasFailed = true;
+        super.close(
+            Status.UNAVAILABLE.withDescription(
+                "the replies that clients have not read yet exceed the limit of "
+                    + maxBytes
+                    + " bytes; retry, or increase the server's heap"),
+            new Metadata());
+        return;
+      }
+      super.sendMessage(reply);
+      if (!isDrained()) {
+        hold(this, bytes);
+      }
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      if (!hasFailed) {
+        super.close(status, trailers);
+      }
+    }
+
+    ServerCall.Listener<Q> listen(ServerCall.Listener<Q> handler) {
+      onReady = handler::onReady;
+      return new SimpleForwardingServerCallListener<>(handler) {
+        @Override
+        public void onReady() {
+          releaseIfSent(Call.this);
+          handler.onReady();
+        }
+
+        @Override
+        public void onCancel() {
+          end(Call.this);
+          handler.onCancel();
+        }
+
+        @Override
+        public void onComplete() {
+          end(Call.this);
+          if (hasFailed) {
+            handler.onCancel();
+          } else {
+            handler.onComplete();
+          }
+        }
+      };
+    }
+  }
+}
