@@ -32,6 +32,7 @@ import io.ratiskv.cli.server.EventLoops;
 import io.ratiskv.cli.server.RedisCommand;
 import io.ratiskv.cli.server.RejoinCommand;
 import io.ratiskv.cli.server.ServerCommand;
+import io.ratiskv.cli.server.StandardStreams;
 import io.ratiskv.cli.transfer.ExportCommand;
 import io.ratiskv.cli.transfer.ImportCommand;
 import io.ratiskv.cli.x509.CertificateCommand;
@@ -152,6 +153,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
       SLF4JBridgeHandler.removeHandlersForRootLogger();
       SLF4JBridgeHandler.install();
       EventLoops.limit();
+      StandardStreams.install();
     }
     System.exit(run(Shell.ofProcess(), arguments));
   }

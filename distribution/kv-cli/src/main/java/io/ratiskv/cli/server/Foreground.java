@@ -17,6 +17,7 @@ public final class Foreground {
    * After a signal it never returns: the servers are stopped and the process exits with code 0.
    */
   public static int run(Shell shell, Servers servers) {
+    StandardStreams.detach();
     SignalHook hook = new SignalHook("kv-stop", () -> stopAndHalt(shell, servers));
     try {
       servers.allExited().get();
@@ -47,6 +48,7 @@ public final class Foreground {
     }
     boolean isStopped = !stop.isAlive();
     shell.note(isStopped ? "stopped" : "shutdown timed out after 15 s; terminating the process");
+    StandardStreams.flush();
     Runtime.getRuntime().halt((isStopped ? ExitCode.DONE : ExitCode.INTERNAL).number());
   }
 }

@@ -8,9 +8,9 @@ import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.TaskThread;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +20,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** Servers in this JVM. */
@@ -29,8 +28,7 @@ public final class LocalServers implements Servers {
   private final ServerOptions options;
   private final int count;
   private final List<Running> servers = new ArrayList<>();
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("kv-idle-memory"));
+  private final TaskThread timer = new TaskThread("kv-idle-memory");
 
   private record Running(KvServer server, ServerPorts ports) {}
 
@@ -52,6 +50,7 @@ public final class LocalServers implements Servers {
   /** Starts servers whose configurations come from these options. */
   static LocalServers start(Shell shell, ServerOptions options, List<ServerConfig> configs) {
     LocalServers servers = new LocalServers(shell, options, configs.size());
+    StandardStreams.detach();
     new ProcessHalter(shell, configs.get(0).id()).watchMemory();
     try {
       servers.startAll(configs);

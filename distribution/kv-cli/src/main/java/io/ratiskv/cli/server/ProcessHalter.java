@@ -49,6 +49,7 @@ final class ProcessHalter implements Fatal {
     if (shell.isDebug()) {
       cause.printStackTrace(shell.err());
     }
+    StandardStreams.flush();
   }
 
   /** Returns whether the failure or one of its causes is an {@link OutOfMemoryError}. */

@@ -34,6 +34,11 @@ record ServerPorts(@Nullable DataApi http, @Nullable RedisServer redis) {
             : RedisServer.start(
                 client(config), config.redis().address(), quota::tryAcquire, quota::release);
     DataApi http = config.http() == null ? null : new DataApi(client(config));
+    counter(
+        server,
+        "ratiskv_log_dropped_lines_total",
+        "Log lines dropped because their reader was too slow.",
+        StandardStreams::droppedLines);
     if (redis != null) {
       gauge(
           server,
