@@ -1,0 +1,242 @@
+package io.ratiskv.it.compatibility;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ratiskv.client.Change;
+import io.ratiskv.client.Codec;
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvMap;
+import io.ratiskv.client.Watch;
+import io.ratiskv.client.WatchListener;
+import io.ratiskv.recipes.KvLock;
+import io.ratiskv.recipes.KvWorkQueue;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAccumulator;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
+
+/**
+ * The load that {@code releases/compare} runs with the libraries of two releases.
+ *
+ * <p>The arguments are the endpoints and the servers' process ids. Each input line describes one
+ * measurement: {@code OPERATION THREADS KEYS VALUE_BYTES MILLISECONDS}. The reply has the calls per
+ * second, the microseconds of CPU per call in the client and in the servers, the failures, and the
+ * longest call in milliseconds. It is {@code absent} if the libraries lack the operation.
+ */
+public final class ReleaseCost {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration TTL = Duration.ofSeconds(30);
+  private static final int MAX_WATCHES = 200;
+  private static final ExecutorService THREADS = Executors.newCachedThreadPool();
+
+  private final KvClient kv;
+  private final String prefix;
+  private final int keys;
+  private final String value;
+  private final List<Watch> watches = new ArrayList<>();
+
+  private ReleaseCost(KvClient kv, String prefix, int keys, int valueBytes) {
+    this.kv = kv;
+    this.prefix = prefix;
+    this.keys = keys;
+    this.value = "v".repeat(valueBytes);
+  }
+
+  public static void main(String[] args) throws Exception {
+    List<ProcessHandle> servers =
+        Stream.of(args).skip(1).map(id -> ProcessHandle.of(Long.parseLong(id)).orElseThrow()).toList();
+    BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+    try (KvClient kv =
+        KvClient.builder().endpoints(args[0].split(",", -1)).timeout(TIMEOUT).build()) {
+      for (String line; (line = input.readLine()) != null; ) {
+        String[] words = line.split(" ", -1);
+        String prefix = kv.withTimeout(Duration.ofMinutes(1)).increment("runs", 1) + "/";
+        ReleaseCost load =
+            new ReleaseCost(kv, prefix, Integer.parseInt(words[2]), Integer.parseInt(words[3]));
+        String reply;
+        try {
+          Callable<?> call = load.prepare(words[0]);
+          call.call();
+          reply = measure(call, Integer.parseInt(words[1]), Long.parseLong(words[4]), servers);
+        } catch (LinkageError e) {
+          reply = "absent";
+        }
+        load.watches.forEach(Watch::close);
+        kv.deleteRange(KeyRange.prefix(prefix));
+        System.out.println(reply);
+      }
+    } finally {
+      THREADS.shutdownNow();
+    }
+  }
+
+  private Callable<?> prepare(String operation) throws Exception {
+    KvMap<String, Long> numbers = KvMap.of(kv, prefix, Codec.strings(), Codec.longs());
+    KvMap<String, String> texts = KvMap.of(kv, prefix, Codec.strings(), Codec.strings());
+    return switch (operation) {
+      case "put" -> () -> kv.put(prefix + anyKey(), value);
+      case "get" -> {
+        fill();
+        yield () -> kv.get(prefix + anyKey());
+      }
+      case "KvMap.put" -> () -> texts.put(anyKey(), value);
+      case "KvMap.merge" -> () -> numbers.merge(anyKey(), 1L, Long::sum);
+      case "transact" -> {
+        fill();
+        yield () -> swap(prefix + anyKey(), prefix + anyKey());
+      }
+      case "lock" -> lock();
+      case "queue" -> queue();
+      case "watch" -> watch();
+      default -> throw new IllegalArgumentException("unknown operation " + operation);
+    };
+  }
+
+  private String anyKey() {
+    return key(ThreadLocalRandom.current().nextInt(keys));
+  }
+
+  private static String key(int number) {
+    return number % MAX_WATCHES + "/" + number;
+  }
+
+  private void fill() {
+    Queue<CompletableFuture<?>> pending = new ArrayDeque<>();
+    for (int i = 0; i < keys; i++) {
+      pending.add(kv.async().put(prefix + key(i), value));
+      if (pending.size() * (value.length() + 1000L) > 2 << 20) {
+        pending.remove().join();
+      }
+    }
+    pending.forEach(CompletableFuture::join);
+  }
+
+  private boolean swap(String one, String other) {
+    return kv.transact(
+        tx -> {
+          byte[] first = tx.get(one).value();
+          tx.put(one, tx.get(other).value());
+          tx.put(other, first);
+          return true;
+        });
+  }
+
+  private Callable<?> lock() {
+    Map<String, KvLock> locks = new ConcurrentHashMap<>();
+    return () -> {
+      KvLock lock = locks.computeIfAbsent(anyKey(), name -> new KvLock(kv, prefix + name, TTL));
+      try (KvLock.Held held = lock.tryAcquire(TIMEOUT).orElseThrow()) {
+        return held.token();
+      }
+    };
+  }
+
+  private Callable<?> queue() {
+    Map<String, KvWorkQueue> queues = new ConcurrentHashMap<>();
+    return () -> {
+      KvWorkQueue queue =
+          queues.computeIfAbsent(anyKey(), name -> new KvWorkQueue(kv, prefix + name, TTL));
+      queue.add(value);
+      try (KvWorkQueue.Job job = queue.tryTake(TIMEOUT).orElseThrow()) {
+        return job.finish();
+      }
+    };
+  }
+
+  /** Returns a call that writes a key and waits until a watch has delivered that change. */
+  private Callable<?> watch() throws Exception {
+    Map<String, CompletableFuture<Void>> awaited = new ConcurrentHashMap<>();
+    for (int i = 0; i < Math.min(keys, MAX_WATCHES); i++) {
+      CompletableFuture<Void> started = new CompletableFuture<>();
+      WatchListener listener =
+          new WatchListener() {
+            @Override
+            public void state(List<Entry> entries) {
+              started.complete(null);
+            }
+
+            @Override
+            public void changed(List<Change> changes) {
+              changes.forEach(change -> awaited.remove(change.valueAsString()).complete(null));
+            }
+          };
+      watches.add(kv.watch(KeyRange.prefix(prefix + i + "/"), listener));
+      started.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+    AtomicLong writes = new AtomicLong();
+    return () -> {
+      String unique = writes.incrementAndGet() + value;
+      CompletableFuture<Void> delivered = new CompletableFuture<>();
+      awaited.put(unique, delivered);
+      kv.put(prefix + anyKey(), unique);
+      return delivered.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    };
+  }
+
+  /** Repeats the call on each thread. The calls that are running at the end count in full. */
+  private static String measure(
+      Callable<?> call, int threads, long millis, List<ProcessHandle> servers) throws Exception {
+    LongAdder completed = new LongAdder();
+    AtomicLong failed = new AtomicLong();
+    LongAccumulator longest = new LongAccumulator(Math::max, 0);
+    CompletableFuture<Long> start = new CompletableFuture<>();
+    Runnable loop =
+        () -> {
+          long end = start.join() + TimeUnit.MILLISECONDS.toNanos(millis);
+          for (long began; (began = System.nanoTime()) - end < 0; ) {
+            try {
+              call.call();
+              completed.increment();
+            } catch (Exception e) {
+              if (failed.getAndIncrement() == 0) {
+                System.err.println("first failure: " + e);
+              }
+            }
+            longest.accumulate(System.nanoTime() - began);
+          }
+        };
+    List<Future<?>> running = new ArrayList<>();
+    for (int i = 0; i < threads; i++) {
+      running.add(THREADS.submit(loop));
+    }
+    List<ProcessHandle> client = List.of(ProcessHandle.current());
+    double clientBefore = cpuMicros(client);
+    double serversBefore = cpuMicros(servers);
+    start.complete(System.nanoTime());
+    for (Future<?> each : running) {
+      each.get();
+    }
+    long calls = Math.max(1, completed.sum());
+    return "%s %s %s %s %s"
+        .formatted(
+            completed.sum() * 1e9 / (System.nanoTime() - start.join()),
+            (cpuMicros(client) - clientBefore) / calls,
+            (cpuMicros(servers) - serversBefore) / calls,
+            failed.get(),
+            longest.get() / 1e6);
+  }
+
+  private static double cpuMicros(List<ProcessHandle> processes) {
+    return processes.stream()
+        .mapToDouble(each -> each.info().totalCpuDuration().orElseThrow().toNanos() / 1e3)
+        .sum();
+  }
+}
