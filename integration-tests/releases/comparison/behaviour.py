@@ -22,6 +22,8 @@ LEFT_OUT = {
     "they compare with earlier releases, as the gate does": r"\.it\.compatibility\.|\.(Release|OlderReleases)IT$",
     "they explore random faults, as the gate does": r"\.it\.(chaos|raft)\.",
 }
+# What these check can change while their own source stays the same.
+DRIVEN_BY_OTHER_FILES = ["CallMatrixIT", "ReadmeExampleIT"]
 # These use the client against servers in the same JVM, and break its connections.
 CLIENT_TESTS = ["BasicOperationsIT", "DuplicatesIT", "LeasesIT", "RangesIT", "RetriedWritesIT", "WatchesIT"]
 
@@ -46,6 +48,9 @@ class Runner(threading.local):
     """Each thread's JVM, which is reused until the setup changes or a test fails."""
 
     process = setup = None
+
+    def __init__(self, is_internal):
+        self.is_internal = is_internal
 
     def run(self, setup, test_class, methods=()):
         if self.setup != setup:
@@ -76,8 +81,8 @@ class Runner(threading.local):
             if line.startswith("@@ "):
                 yield result(*line.rstrip("\n").split(" ", 3)[1:])
                 link_error = None
-            else:
-                link_error = link_error or LINK_ERROR.search(line)
+            elif not link_error and (found := LINK_ERROR.search(line)) and self.is_internal(found[1]):
+                link_error = found
         yield result("FAILED", "*", f"the JVM exited, or the class took more than {CLASS_SECONDS} s")
 
     def stop(self):
@@ -86,9 +91,9 @@ class Runner(threading.local):
         self.process = self.setup = None
 
 
-def run(tests, exceptions):
+def run(tests, exceptions, is_internal=lambda link_error: False):
     """Runs pairs of a setup and a class, and prints the results. Returns their number, and the flagged items."""
-    runner, pending, outcomes = Runner(), iter(tests), []
+    runner, pending, outcomes = Runner(is_internal), iter(tests), []
 
     def check(setup, test_class):
         name = f"{setup.label} {test_class.removeprefix('io.ratiskv.')}#"
@@ -129,7 +134,7 @@ def reason_to_leave_out(test_class, source, current):
         if re.search(pattern, test_class):
             return reason
     text = source.read_text()
-    if ".it." in test_class and "\n@Slow" in text and current.exists() and current.read_text() == text:
+    if ".it." in test_class and source.stem not in DRIVEN_BY_OTHER_FILES and "\n@Slow" in text and current.exists() and current.read_text() == text:
         return "they are slow cluster tests that the gate still runs unchanged"
     return None
 
@@ -160,7 +165,13 @@ def own_tests(old, new, match):
                 tests.append((setup("test", old, module, class_path, *flags), test_class))
     for reason, names in left_out.items():
         print(f"\nLeft out, because {reason}: {', '.join(names)}")
-    return run(tests, old.exceptions())
+
+    def is_internal(link_error):
+        # A library that is missing, or a class of ours that exists but is not found, is a fault of the packages.
+        missing = re.match(r"NoClassDefFoundError: \[*L?(io/ratiskv/[\w/$]+)", link_error)
+        return not new.has_class(missing[1]) if missing else "io.ratiskv." in link_error
+
+    return run(tests, old.exceptions(), is_internal)
 
 
 def old_library(old, new, match):

@@ -23,6 +23,7 @@ LOADS = [
     ("queue", 1, 100_000, LARGE), ("queue", 64, 200, SMALL), ("queue", 1000, 1, SMALL),
     ("watch", 1, 1, SMALL), ("watch", 64, 200, LARGE), ("watch", 1000, 100_000, SMALL),
 ]
+ABSENT = {("0.5.0", "transact")}
 WARM_MILLIS, MEASURED_MILLIS = 1500, 2000
 ROUNDS_IF_WORSE = 3
 # A longest call up to this is a pause of the machine rather than a property of the version.
@@ -34,7 +35,7 @@ Figures = namedtuple("Figures", "throughput client_cpu server_cpu failures longe
 def worse(old, new):
     """Returns the names of the figures that are more than twice as bad."""
     if not old or not new:
-        return ["absent"] if old else []
+        return []
     is_worse = Figures(2 * new.throughput < old.throughput, new.client_cpu > 2 * old.client_cpu,
                        new.server_cpu > 2 * old.server_cpu, new.failures > 2 * old.failures,
                        new.longest_call > 2 * max(old.longest_call, PAUSE_MILLIS))
@@ -118,6 +119,8 @@ def compare(old, new, match):
         both = [medians(each) for each in zip(*rounds[load])]
         cells = [" / ".join(f"{each[i]:,.0f}" if each else "-" for each in both) for i in range(len(Figures._fields))]
         verdict = ", ".join(worse(*both))
+        if any(not figures and (tree.name, load[0]) not in ABSENT for tree, figures in zip((old, new), both)):
+            verdict = "does not link"
         print("|", " | ".join([title(load), *cells, str(len(rounds[load])), verdict]), "|")
         if verdict:
             flagged.append(f"cost {title(load)}: {verdict}")

@@ -78,6 +78,9 @@ class Tree:
         own = [target / "classes"] if any(target.glob("classes/**/*.class")) else []
         return own + [each for each in libraries if each.suffix == ".jar" and each.parents[1].name != excluded]
 
+    def has_class(self, path):
+        return any((self.root / module / f"target/classes/{path}.class").exists() for module in self.settings(".", "module"))
+
     def exceptions(self):
         """Returns the items that exceptions.txt explains for this release."""
         rows = (line.split(" | ") for line in (RELEASES / "exceptions.txt").read_text().splitlines())
@@ -118,7 +121,10 @@ def recompiled_tests(old, new, module):
             [JAVA + "javac", "-J-XX:TieredStopAtLevel=1", "-J-Duser.language=en", "-proc:none", "-parameters", "-encoding", "UTF-8",
              "-Xmaxerrs", "10000", "-d", classes, "-cp", joined([classes, *new.class_path(module)]), *sources],
             text=True, capture_output=True).stderr
-        broken = sources.intersection(re.findall(r"^(.*):\d+: error:", errors, re.MULTILINE))
+        first_errors = dict(reversed(re.findall(r"^(.*):(\d+: error: .*)", errors, re.MULTILINE)))
+        broken = sources.intersection(first_errors)
+        for source in sorted(broken):
+            print(f"- No longer compiles: {module}, {Path(source).name}:{first_errors[source]}")
         if not broken:
             break
         sources -= broken

@@ -75,6 +75,11 @@ public final class ReleaseTestRunner implements TestExecutionListener {
     }
   }
 
+  @Override
+  public void executionSkipped(TestIdentifier test, String reason) {
+    executionFinished(test, TestExecutionResult.aborted(new IllegalStateException(reason)));
+  }
+
   private void report(String method, TestExecutionResult result) {
     result.getThrowable().ifPresent(cause -> cause.printStackTrace(out));
     String message = result.getThrowable().map(Throwable::toString).orElse("");
