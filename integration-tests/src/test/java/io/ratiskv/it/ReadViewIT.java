@@ -155,7 +155,7 @@ class ReadViewIT {
   }
 
   @Test
-  void viewsBeyondTheLimitWaitWhileScansAndWritesContinue() throws Exception {
+  void viewsBeyondTheLimitWaitWhileScansWritesAndNestedViewsContinue() throws Exception {
     fill("busy/");
     KeyRange range = KeyRange.prefix("busy/");
     AtomicInteger started = new AtomicInteger();
@@ -171,6 +171,8 @@ class ReadViewIT {
                     view -> {
                       started.incrementAndGet();
                       proceed.join();
+                      long nested = client.read(inner -> inner.count(range));
+                      assertThat(nested).isEqualTo(9);
                       return view.count(range);
                     });
         counts.add(threads.submit(report));

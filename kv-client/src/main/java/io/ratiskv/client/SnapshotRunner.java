@@ -25,7 +25,8 @@ final class SnapshotRunner {
       awaitTurn(timed);
     }
     try {
-      for (var view = SnapshotView.open(timed); view != null; view = SnapshotView.open(timed)) {
+      SnapshotView view;
+      while ((view = SnapshotView.open(timed, !isOutermost)) != null) {
         try {
           R result = function.apply(view);
           if (!view.isLost()) {

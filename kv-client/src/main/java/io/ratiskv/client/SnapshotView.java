@@ -55,10 +55,11 @@ final class SnapshotView implements ReadView, AutoCloseable {
   }
 
   /** Opens a view, waiting for a turn if necessary. Returns null if the leader offers none. */
-  static @Nullable SnapshotView open(SnapshotCalls calls) {
+  static @Nullable SnapshotView open(SnapshotCalls calls, boolean isNested) {
     // Rounded up, so that the client's deadline comes first.
     var open = OpenView.newBuilder().setTimeoutMillis(NANOSECONDS.toMillis(calls.leftNanos()) + 1);
-    ScanCall holder = calls.start(NO_KEYS.toBuilder().setOpenView(open).build());
+    ScanCall holder =
+        calls.start(NO_KEYS.toBuilder().setOpenView(open.setNested(isNested)).build());
     SnapshotView view = null;
     try {
       ScanReply reply = calls.next(holder, "the snapshot was being opened");

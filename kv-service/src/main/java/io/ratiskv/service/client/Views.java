@@ -35,10 +35,17 @@ final class Views extends RangeCalls<Views.View> {
   /** A view has one deadline for all its pages, so it is throttled less than a scan. */
   private static final int PACE_SHARES = 2;
 
+  /** With nested views, this many times the limit may be open. */
+  private static final int MAX_NESTING = 5;
+
+  /** A proxy ends a silent call, and thereby its view. Only tests change this. */
+  volatile long keepaliveNanos = TimeUnit.SECONDS.toNanos(10);
+
   final Scans.Pace pace = Scans.Pace.ofThisMachine(PACE_SHARES);
 
   private final ServerIdentity identity;
   private final IntSupplier openScans;
+  private final long nestedLimit;
 
   /** IDs are random, so that a read never finds the view of another server or an earlier start. */
   private final SecureRandom random = new SecureRandom();
@@ -58,6 +65,7 @@ final class Views extends RangeCalls<Views.View> {
     super("views", identity, committer, requests, limit, Scans.CHECK_PERIOD);
     this.identity = identity;
     this.openScans = openScans;
+    this.nestedLimit = (long) limit * MAX_NESTING;
   }
 
   /** Opens a view, queues it or rejects it. Called from the gRPC method handler. */
@@ -145,13 +153,16 @@ final class Views extends RangeCalls<Views.View> {
 
   private void admitWaiting() {
     while (!waiting.isEmpty() && checkCapacity() == null) {
-      View next = waiting.iterator().next();
-      waiting.remove(next);
-      open.add(next);
-      Refusal.Builder refusal = committer.offer(next);
-      if (refusal != null) {
-        next.refused(refusal);
-      }
+      giveTurn(waiting.iterator().next());
+    }
+  }
+
+  private void giveTurn(View next) {
+    waiting.remove(next);
+    open.add(next);
+    Refusal.Builder refusal = committer.offer(next);
+    if (refusal != null) {
+      next.refused(refusal);
     }
   }
 
@@ -180,9 +191,19 @@ final class Views extends RangeCalls<Views.View> {
       do {
         id = random.nextLong();
       } while (id == 0 || byId.putIfAbsent(id, this) != null);
-      waiting.add(this);
-      admitWaiting();
-      if (waiting.contains(this)) {
+      boolean isNested = range.getOpenView().getNested();
+      if (isNested ? open.size() < nestedLimit : checkCapacity() == null) {
+        giveTurn(this);
+      } else if (isNested) {
+        // The client retries. In the queue, it would wait for the view that it holds itself.
+        end(
+            Refusals.of(
+                Code.OVERLOADED,
+                "nested snapshots have reached the limit of "
+                    + nestedLimit
+                    + " open ones; pass the outer view on instead"));
+      } else {
+        waiting.add(this);
         send(ScanReply.getDefaultInstance());
       }
     }
@@ -221,6 +242,9 @@ final class Views extends RangeCalls<Views.View> {
         end(Refusals.of(Code.UNAVAILABLE, "the view has reached its timeout"));
       } else {
         revokeIfOverLimit();
+        if (System.nanoTime() - sentNanos >= keepaliveNanos && out.isReady()) {
+          send(ScanReply.getDefaultInstance());
+        }
       }
     }
 

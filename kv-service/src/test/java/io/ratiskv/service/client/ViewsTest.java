@@ -43,6 +43,7 @@ class ViewsTest {
   @BeforeEach
   void start() throws InterruptedException {
     raft.install(disk.loaded().state());
+    views.keepaliveNanos = Long.MAX_VALUE;
     raft.holdLeadershipChecks();
     committer.start(raft);
     committer.offer(client.open(1));
@@ -72,8 +73,11 @@ class ViewsTest {
   }
 
   private FakeCall<ScanReply> request(long timeoutMillis) {
+    return request(OpenView.newBuilder().setTimeoutMillis(timeoutMillis));
+  }
+
+  private FakeCall<ScanReply> request(OpenView.Builder open) {
     FakeCall<ScanReply> call = new FakeCall<>();
-    var open = OpenView.newBuilder().setTimeoutMillis(timeoutMillis);
     views.openView(
         ScanRequest.newBuilder().setOpenView(open).build(), access(Quotas.Kind.VIEW), call);
     return call;
@@ -133,6 +137,31 @@ class ViewsTest {
     assertThat(value(confirm(second, 1))).isEqualTo("old");
     assertThat(third.sent()).hasSize(1);
     assertThat(read(id, "a").getView()).isZero();
+  }
+
+  @Test
+  void nestedViewsSkipTheQueueUpToFiveTimesTheLimit() throws Exception {
+    confirm(request(), 0);
+    FakeCall<ScanReply> queued = request();
+    var nested = OpenView.newBuilder().setTimeoutMillis(Long.MAX_VALUE).setNested(true);
+
+    for (int i = 0; i < 4; i++) {
+      assertThat(value(confirm(request(nested), 0))).isEqualTo("old");
+    }
+
+    assertThat(reply(request(nested), 0).getRefusal().getMessage()).contains("limit of 5");
+    assertThat(queued.sent()).containsExactly(ScanReply.getDefaultInstance());
+  }
+
+  @Test
+  void anOpenViewSendsKeepalivesSoThatNoProxyEndsItsCall() throws Exception {
+    FakeCall<ScanReply> call = request();
+    long id = confirm(call, 0);
+
+    views.keepaliveNanos = 0;
+
+    assertThat(reply(call, 1)).isEqualTo(ScanReply.getDefaultInstance());
+    assertThat(value(id)).isEqualTo("old");
   }
 
   @Test

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * restarts on a dedicated connection, where its unread replies cannot block other calls. The
  * replies of a count are always small, and a read in a view has only one.
  *
- * <p>A call that opens a view is bound once the view's ID arrives. It then stays open, without
- * further replies, until it is closed.
+ * <p>A call that opens a view is bound once the view's ID arrives. It then stays open, with only
+ * keepalives, until it is closed.
  */
 public final class ScanCall extends StreamCall<ScanReply> {
   private final ScanRequest request;
