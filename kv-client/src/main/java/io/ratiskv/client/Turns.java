@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import java.util.TreeSet;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,12 +19,20 @@ import org.jspecify.annotations.Nullable;
  * Lets the transactions of one client take turns at contended keys, instead of aborting each other.
  * Turns only save work: correctness never depends on them. Thread-safe.
  *
- * <p>A transaction gets its turn when no holder and no older waiter writes what it reads, or reads
- * what it writes. That order is the same for all keys, so turns cannot deadlock. A function may
- * block on anything, so a turn is granted for a limited time.
+ * <p>A transaction gets its turn when no holder and no older member of its queues writes what it
+ * reads, or reads what it writes. That order is the same for all keys, so turns cannot deadlock. A
+ * function may block on anything, so a turn is granted for a limited time.
  */
 final class Turns {
   private static final long EXPIRY_CHECK_NANOS = Duration.ofMillis(100).toNanos();
+
+  /**
+   * A waiter that writes several keys joins their queues only after this many turns of others, or
+   * this time. Until then it can be overtaken, so that it does not keep its free keys idle.
+   */
+  static final int MAX_PASSES = 64;
+
+  private static final long MAX_PASS_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** Runs a short task at a {@link System#nanoTime}. */
   @FunctionalInterface
@@ -92,7 +101,7 @@ final class Turns {
     private final Thread thread = Thread.currentThread();
 
     /** The waiters to reconsider when this turn leaves. Each waiter follows exactly one turn. */
-    private final Set<Turn> followers = new HashSet<>();
+    private final Set<Turn> followers = new TreeSet<>(Comparator.comparingLong(turn -> turn.ticket));
 
     private @Nullable Turn followed;
     private volatile State state = State.IDLE;
@@ -100,6 +109,8 @@ final class Turns {
     private Footprint footprint = Footprint.NONE;
     private long holdNanos;
     private long grantedNanos;
+    private long requestedNanos;
+    private int passesLeft;
 
     private long rank() {
       return state == State.HOLDING ? Long.MIN_VALUE + ticket : ticket;
@@ -135,10 +146,10 @@ final class Turns {
             footprint = wanted;
             holdNanos = maxHoldNanos;
             expected = null;
-            if (followsAnother()) {
-              state = State.WAITING;
-              queues.add(this);
-            } else {
+            requestedNanos = System.nanoTime();
+            passesLeft = wanted.written().size() > 1 ? MAX_PASSES : 0;
+            state = State.WAITING;
+            if (!followsAnother()) {
               hold();
             }
           });
@@ -205,6 +216,9 @@ final class Turns {
       followed = reader == null ? queues.writerAhead(this) : reader;
       if (followed != null) {
         followed.followers.add(this);
+        if (passesLeft-- <= 0 || System.nanoTime() - requestedNanos > MAX_PASS_NANOS) {
+          queues.add(this);
+        }
       }
       return followed != null;
     }

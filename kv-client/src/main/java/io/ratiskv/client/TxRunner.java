@@ -265,8 +265,6 @@ final class TxRunner {
   /** Waits for a turn, and returns what replaces the read of a put; null if nothing does. */
   private Turns.@Nullable Expected awaitTurn(long timeoutNanos, long pauseNanos) {
     long start = System.nanoTime();
-    turn.release();
-    LockSupport.parkNanos(Math.min(pauseNanos, timeoutNanos));
     if (!isInOuterTurn()) {
       turn.request(footprint, TURN_NANOS + 2 * (start - attemptStartNanos));
       try {
@@ -275,6 +273,8 @@ final class TxRunner {
         throw deadline.interrupted(e);
       }
     }
+    // Pausing in the turn makes the whole client back off from these keys.
+    LockSupport.parkNanos(Math.min(pauseNanos, deadline.leftForRetriesNanos()));
     attemptStartNanos += System.nanoTime() - start;
     reader.expire();
     return isPut && losses == 0 ? turn.takeExpected() : null;

@@ -74,12 +74,25 @@ class TurnsTest {
   @Test
   void aWaiterThatGivesUpNoLongerDelaysOthers() throws Exception {
     request("a", "a");
-    Turns.Turn impatient = request("ab", "ab");
+    Turns.Turn impatient = request("ab", "a");
     Turns.Turn next = request("b", "b");
     assertThat(next.isHeld()).isFalse();
     impatient.await(1);
     assertThat(impatient.isHeld()).isFalse();
     assertThat(next.isHeld()).isTrue();
+  }
+
+  @Test
+  void aWriterOfSeveralKeysIsOvertakenOnlyForAWhile() {
+    Turns.Turn holder = request("a", "a");
+    Turns.Turn both = request("ab", "ab");
+    for (int i = 0; i <= Turns.MAX_PASSES && !both.isHeld(); i++) {
+      String free = i % 2 == 0 ? "b" : "a";
+      Turns.Turn next = request(free, free);
+      holder.release();
+      holder = next;
+    }
+    assertThat(both.isHeld()).isTrue();
   }
 
   @Test
