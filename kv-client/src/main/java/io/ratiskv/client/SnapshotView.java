@@ -44,14 +44,16 @@ final class SnapshotView implements ReadView, AutoCloseable {
 
   private final SnapshotCalls calls;
   private final ScanCall holder;
+  private final ScanReply opened;
   private final InView inView;
   private volatile boolean isLost;
   private volatile boolean isClosed;
 
-  private SnapshotView(SnapshotCalls calls, ScanCall holder, long id) {
+  private SnapshotView(SnapshotCalls calls, ScanCall holder, ScanReply opened) {
+    this.opened = opened;
     this.calls = calls;
     this.holder = holder;
-    this.inView = InView.newBuilder().setId(id).build();
+    this.inView = InView.newBuilder().setId(opened.getView()).build();
   }
 
   /** Opens a view, waiting for a turn if necessary. Returns null if the leader offers none. */
@@ -66,7 +68,7 @@ final class SnapshotView implements ReadView, AutoCloseable {
       while (reply.getView() == 0 && !reply.getDone()) {
         reply = calls.next(holder, "it waited for a turn at the leader's limit on open snapshots");
       }
-      view = reply.getDone() ? null : new SnapshotView(calls, holder, reply.getView());
+      view = reply.getDone() ? null : new SnapshotView(calls, holder, reply);
       return view;
     } catch (AccessDeniedException e) {
       // An older server applies its rules to the empty range. A real denial recurs at each read.
@@ -76,6 +78,14 @@ final class SnapshotView implements ReadView, AutoCloseable {
         holder.close();
       }
     }
+  }
+
+  long epoch() {
+    return opened.getEpoch();
+  }
+
+  long version() {
+    return opened.getVersion();
   }
 
   /** Returns whether a read has failed because the leader no longer has the view. */

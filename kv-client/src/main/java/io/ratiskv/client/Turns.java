@@ -1,12 +1,12 @@
 package io.ratiskv.client;
 
-import java.util.TreeSet;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -101,7 +101,8 @@ final class Turns {
     private final Thread thread = Thread.currentThread();
 
     /** The waiters to reconsider when this turn leaves. Each waiter follows exactly one turn. */
-    private final Set<Turn> followers = new TreeSet<>(Comparator.comparingLong(turn -> turn.ticket));
+    private final Set<Turn> followers =
+        new TreeSet<>(Comparator.comparingLong(turn -> turn.ticket));
 
     private @Nullable Turn followed;
     private volatile State state = State.IDLE;

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,13 @@ final class TxReader {
 
   /** Bounds the work of an attempt whose prefetched keys keep becoming outdated. */
   private static final int PREFETCHES_PER_ATTEMPT = 3;
+
+  /**
+   * Scans and new keys are not prefetched, so they can keep a function from ever reaching its end,
+   * or the first write that would get it a turn. After this many such attempts, one reads from a
+   * snapshot.
+   */
+  private static final int ATTEMPTS_BEFORE_SNAPSHOT = 3;
 
   private static final long MIN_FRESH_NANOS = Duration.ofMillis(2).toNanos();
 
@@ -74,6 +82,11 @@ final class TxReader {
 
   private long version;
   private long scannedBytes;
+  private int unfinishedAttempts;
+  private boolean wantsSnapshot;
+
+  /** If not null, all reads of the attempt so far have come from it. */
+  private @Nullable SnapshotView snapshot;
 
   TxReader(TxDeadline deadline) {
     this.deadline = deadline;
@@ -89,16 +102,59 @@ final class TxReader {
     mustBeFresh = hasFinished;
     prefetchesLeft = PREFETCHES_PER_ATTEMPT;
     scannedBytes = 0;
+    wantsSnapshot = !hasFinished && ++unfinishedAttempts % ATTEMPTS_BEFORE_SNAPSHOT == 0;
   }
 
   /** Makes the next read see all writes that the client has sent so far. */
   void expire() {
     isUsable = false;
     version = 0;
+    closeSnapshot();
+  }
+
+  /** Must be called when the function ends. */
+  void closeSnapshot() {
+    wantsSnapshot = false;
+    if (snapshot != null) {
+      snapshot.close();
+      snapshot = null;
+    }
+  }
+
+  private void openSnapshotIfWanted() {
+    if (wantsSnapshot) {
+      expire();
+      Calls calls = deadline.calls();
+      try {
+        snapshot = SnapshotView.open(new SnapshotCalls(calls));
+      } catch (DeadlineExceededException e) {
+        throw deadline.explain(e);
+      }
+    }
+  }
+
+  /** Returns null if there is no snapshot, or it has ended. Validated reads then take over. */
+  private <R> @Nullable R inSnapshot(Function<SnapshotView, R> read) {
+    SnapshotView view = snapshot;
+    if (view == null) {
+      return null;
+    }
+    try {
+      return read.apply(view);
+    } catch (DeadlineExceededException e) {
+      throw deadline.explain(e);
+    } catch (RuntimeException e) {
+      if (!view.isLost() && !(e instanceof OverloadedException)) {
+        throw e;
+      }
+      expire();
+      return null;
+    }
   }
 
   /** Returns at least the wanted keys, at a version no older than that of the attempt. */
   Fetched get(List<ByteString> wanted, Fetched attempt) {
+    openSnapshotIfWanted();
     if (isUsable
         && prefetched.version() >= attempt.version()
         && (!mustBeFresh || freshUntilNanos - System.nanoTime() > 0)
@@ -159,7 +215,16 @@ final class TxReader {
       versions.add(result == null ? 0 : result.version());
       knowsAny |= result != null;
     }
-    Calls.Versioned read = await(keys, knowsAny ? versions : List.of(), version != 0);
+    Calls.Versioned read =
+        inSnapshot(
+            view ->
+                new Calls.Versioned(
+                    view.getAllBinary(keys.stream().map(ByteString::toByteArray).toList()),
+                    view.epoch(),
+                    view.version()));
+    if (read == null) {
+      read = await(keys, knowsAny ? versions : List.of(), version != 0);
+    }
     if (!advanceTo(read.epoch(), read.version()) || (knowsAny && read.epoch() != knownEpoch)) {
       prefetched = Fetched.NONE;
       return send(keys, Fetched.NONE);
@@ -212,9 +277,13 @@ final class TxReader {
    * @param isHidden selects the keys whose values are not needed; these count against no limit
    */
   Scanned scan(ScanRequest.Builder request, Predicate<ByteString> isHidden) {
+    openSnapshotIfWanted();
     long bytesBefore = scannedBytes;
     while (true) {
-      Scanned scanned = tryScan(request.setSkipsQuorumCheck(version != 0).build(), isHidden);
+      Scanned scanned =
+          snapshot != null
+              ? inSnapshot(view -> scanIn(view, request.build(), isHidden))
+              : tryScan(request.setSkipsQuorumCheck(version != 0).build(), isHidden);
       if (scanned != null && advanceTo(scanned.epoch(), scanned.version())) {
         // A retry must not start from the state that has just turned out to be outdated.
         isUsable &= scanned.conditionsHold();
@@ -222,6 +291,27 @@ final class TxReader {
       }
       scannedBytes = bytesBefore;
     }
+  }
+
+  private Scanned scanIn(SnapshotView view, ScanRequest request, Predicate<ByteString> isHidden) {
+    Scan scan = Scan.of(new KeyRange(request.getFrom(), request.getEnd()));
+    scan = request.getLimit() == 0 ? scan : scan.limit(request.getLimit());
+    scan = request.getDescending() ? scan.descending() : scan;
+    List<Entry> entries =
+        view.stream(request.getKeysOnly() ? scan.keysOnly() : scan)
+            .map(each -> counted(each.keyBytes(), each.valueBytes(), each.version(), isHidden))
+            .toList();
+    return new Scanned(true, entries, view.epoch(), view.version());
+  }
+
+  private Entry counted(
+      ByteString key, ByteString value, long keyVersion, Predicate<ByteString> isHidden) {
+    if (isHidden.test(key)) {
+      return new Entry(key, ByteString.EMPTY, keyVersion);
+    }
+    scannedBytes += key.size() + value.size();
+    LimitExceededException.check(LimitMessages.SCANNED_BYTES, scannedBytes, MAX_SCANNED_BYTES);
+    return new Entry(key, value, keyVersion);
   }
 
   /** Returns null if the server was lost after the first reply, so that the scan must restart. */
@@ -259,12 +349,8 @@ final class TxReader {
     List<Entry> entries = new ArrayList<>();
     for (ScanReply reply = first; reply != null; reply = Calls.next(call)) {
       for (var entry : reply.getEntriesList()) {
-        boolean hides = isHidden.test(entry.getKey());
-        ByteString value = hides ? ByteString.EMPTY : entry.getValue();
-        entries.add(new Entry(entry.getKey(), value, entry.getVersion()));
-        scannedBytes += hides ? 0 : entry.getKey().size() + value.size();
+        entries.add(counted(entry.getKey(), entry.getValue(), entry.getVersion(), isHidden));
       }
-      LimitExceededException.check(LimitMessages.SCANNED_BYTES, scannedBytes, MAX_SCANNED_BYTES);
     }
     return new Scanned(!first.getConditionFailed(), entries, first.getEpoch(), first.getVersion());
   }

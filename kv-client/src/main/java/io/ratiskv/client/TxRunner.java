@@ -197,6 +197,7 @@ final class TxRunner {
       return result;
     } finally {
       tx.end();
+      reader.closeSnapshot();
       calls.running().compute(Thread.currentThread(), (thread, self) -> outer);
     }
   }
