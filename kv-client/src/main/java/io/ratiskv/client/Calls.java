@@ -56,6 +56,7 @@ final class Calls {
       @Nullable CallTracer tracer) {
     Shared(Engine engine, @Nullable CallListener listener, @Nullable CallTracer tracer) {
       this(engine, new Turns(engine::runAt), new ConcurrentHashMap<>(), listener, tracer);
+      engine.onClose(turns::endAll);
     }
   }
 

@@ -6,7 +6,9 @@ import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,16 +17,25 @@ import org.jspecify.annotations.Nullable;
  * value. Not thread-safe.
  */
 final class PlainWrites {
-  /** Descriptions of the reads that earlier attempts have overwritten, and that this one has. */
-  private final Set<String> earlier = new HashSet<>();
+  /** The keys, and the bounds of scans, that earlier attempts have overwritten, and this one. */
+  private final Set<List<ByteString>> earlier = new HashSet<>();
 
-  private final Set<String> current = new HashSet<>();
+  private final Set<List<ByteString>> current = new HashSet<>();
+
+  /** The scans to which this attempt has added a key. */
+  private final Set<List<ByteString>> extended = new HashSet<>();
+
   private @Nullable Tx tx;
   private @Nullable ReadSet reads;
 
   void startAttempt(Tx newTx, ReadSet newReads) {
     earlier.addAll(current);
     current.clear();
+    // A function that has not reached its end may have more defaults to create.
+    if (tx != null && tx.conflict() == null) {
+      earlier.addAll(extended);
+    }
+    extended.clear();
     tx = newTx;
     reads = newReads;
   }
@@ -33,26 +44,27 @@ final class PlainWrites {
    * Throws, and fails the attempt, if an operation overwrites the same read as in an earlier one.
    */
   void check(Operation operation) {
-    ReadSet seen = requireNonNull(reads);
     switch (operation.getKind()) {
       case TRANSACTION -> {
         Transaction parts = operation.getTransaction();
         boolean fails = parts.getWhenList().stream().anyMatch(this::isKnownToFail);
         (fails ? parts.getOtherwiseList() : parts.getThenList()).forEach(this::check);
       }
-      case PUT, PUT_KEEPING_EXPIRY, APPEND, INCREMENT ->
-          overwrites(operation, seen.describeReadOf(operation.getKey()));
-      case DELETE -> deletes(operation, KeyRange.only(operation.getKey().toByteArray()));
-      case DELETE_RANGE -> deletes(operation, new KeyRange(operation.getKey(), operation.getEnd()));
+      case PUT, PUT_KEEPING_EXPIRY, APPEND, INCREMENT -> overwrites(operation.getKey());
+      case DELETE -> deletes(KeyRange.only(operation.getKey().toByteArray()));
+      case DELETE_RANGE -> deletes(new KeyRange(operation.getKey(), operation.getEnd()));
       default -> {
         // The other operations change no version.
       }
     }
   }
 
-  private void deletes(Operation operation, KeyRange range) {
-    ReadSet seen = requireNonNull(reads);
-    seen.existingIn(range).forEach(key -> overwrites(operation, seen.describeReadOf(key)));
+  private void deletes(KeyRange range) {
+    requireNonNull(reads).existingIn(range).forEach(this::overwrites);
+  }
+
+  private boolean wasFound(ByteString key) {
+    return requireNonNull(reads).existingIn(KeyRange.only(key.toByteArray())).findAny().isPresent();
   }
 
   private boolean isKnownToFail(Condition condition) {
@@ -60,7 +72,7 @@ final class PlainWrites {
     if (!seen.keys().contains(condition.getKey())) {
       return condition.getKind() == Condition.Kind.VERSION_IS
           && condition.getNumber() == 0
-          && seen.existingIn(KeyRange.only(condition.getKey().toByteArray())).findAny().isPresent();
+          && wasFound(condition.getKey());
     }
     Entry entry = seen.get(condition.getKey());
     long version = entry == null ? 0 : entry.version();
@@ -73,21 +85,27 @@ final class PlainWrites {
     };
   }
 
-  private void overwrites(Operation operation, @Nullable String read) {
-    if (read == null) {
+  private void overwrites(ByteString key) {
+    ReadSet seen = requireNonNull(reads);
+    KeyRange scan = seen.scanOf(key);
+    if (scan == null && !seen.keys().contains(key)) {
       return;
     }
-    if (earlier.contains(read)) {
+    List<ByteString> read = scan == null ? List.of(key) : List.of(scan.from(), scan.end());
+    if (earlier.contains(read) || earlier.contains(List.of(key))) {
       throw requireNonNull(tx)
           .fail(
               new IllegalStateException(
                   "the function of transact conflicts with itself: it has read "
-                      + read
+                      + (scan == null ? TxConflict.describe(key) : TxConflict.describe(scan))
                       + ", and writes "
-                      + TxConflict.describe(operation.getKey())
+                      + TxConflict.describe(key)
                       + " outside the transaction. That write was sent in an earlier attempt, and"
                       + " is not repeated. Write with tx or tx.map(map) instead"));
     }
-    current.add(read);
+    current.add(List.of(key));
+    if (scan != null) {
+      (wasFound(key) ? current : extended).add(read);
+    }
   }
 }

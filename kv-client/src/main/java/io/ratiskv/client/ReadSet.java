@@ -286,13 +286,11 @@ final class ReadSet {
         .build();
   }
 
-  /** Describes the get or scan that a write to a key would conflict with; null if there is none. */
-  @Nullable String describeReadOf(ByteString key) {
-    if (ranges.stream().anyMatch(each -> each.range().contains(key))) {
-      return TxConflict.describe(
-          requested.stream().filter(each -> each.contains(key)).findFirst().orElseThrow());
-    }
-    return keys.containsKey(key) ? TxConflict.describe(key) : null;
+  /** Returns the requested range of a scan that has covered a key; null if there is none. */
+  @Nullable KeyRange scanOf(ByteString key) {
+    return ranges.stream().anyMatch(each -> each.range().contains(key))
+        ? requested.stream().filter(each -> each.contains(key)).findFirst().orElseThrow()
+        : null;
   }
 
   /** Returns the keys of a range that the attempt has found, some of them twice. */

@@ -85,6 +85,16 @@ final class Turns {
     granted.forEach(turn -> LockSupport.unpark(turn.thread));
   }
 
+  /** Ends all turns and waits, because the timer of a closed client no longer does. */
+  void endAll() {
+    change(
+        granted -> {
+          while (!holders.isEmpty()) {
+            List.copyOf(holders).forEach(holder -> holder.leave(null, granted));
+          }
+        });
+  }
+
   private void expire(List<Turn> granted) {
     checksExpiry = false;
     long now = System.nanoTime();
@@ -123,7 +133,7 @@ final class Turns {
 
     /** Returns whether a commit out of turn would abort a holder or an older waiter. */
     boolean mustGiveWay(Footprint used) {
-      if (!isBusy || isHeld()) {
+      if (!isBusy || state != State.IDLE) {
         return false;
       }
       lock.lock();

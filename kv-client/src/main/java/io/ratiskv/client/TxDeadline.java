@@ -28,6 +28,7 @@ final class TxDeadline {
   private int conflicts;
   private String lastConflict = "";
   private long commitNanos;
+  private long lastCommitNanos;
 
   /**
    * Starts the timeout.
@@ -64,9 +65,10 @@ final class TxDeadline {
     lastConflict = conflict.subject();
   }
 
-  /** Records the duration of a commit. Only the fastest counts, since a failover is no measure. */
+  /** Records the duration of a commit. The faster of two counts: a failover is no measure. */
   void recordCommit(long nanos) {
-    commitNanos = commitNanos == 0 ? nanos : Math.min(commitNanos, nanos);
+    commitNanos = Math.min(lastCommitNanos, nanos);
+    lastCommitNanos = nanos;
   }
 
   /** Throws unless another attempt may start. */

@@ -77,6 +77,9 @@ final class TxReader {
 
   private long freshUntilNanos;
 
+  /** Whether a get has waited for the client's earlier writes. A scan does not. */
+  private boolean followsWrites;
+
   /** The latest state that was read. With version 0, the next read is linearizable. */
   private long epoch;
 
@@ -107,6 +110,7 @@ final class TxReader {
 
   /** Makes the next read see all writes that the client has sent so far. */
   void expire() {
+    followsWrites = false;
     isUsable = false;
     version = 0;
     closeSnapshot();
@@ -241,7 +245,9 @@ final class TxReader {
   private Calls.Versioned await(List<ByteString> keys, List<Long> versions, boolean skipsCheck) {
     Calls calls = deadline.calls();
     try {
-      return calls.readInTransaction(keys, versions, skipsCheck).await();
+      var read = calls.readInTransaction(keys, versions, skipsCheck && followsWrites);
+      followsWrites = true;
+      return read.await();
     } catch (DeadlineExceededException e) {
       throw deadline.explain(e);
     }

@@ -68,13 +68,14 @@ final class TxRunner {
 
   private TxRunner(
       Calls calls, TxDeadline deadline, Function<WriteSet, Kind> commitKind, boolean isPut) {
-    this.isPut = isPut;
     this.calls = calls;
     this.deadline = deadline;
     this.commitKind = commitKind;
     this.reader = new TxReader(deadline);
     this.turn = calls.turns().new Turn();
     this.outer = calls.running().get(Thread.currentThread());
+    // PlainWrites would take a condition on an expected value for one that fails.
+    this.isPut = isPut && outer == null;
   }
 
   /** Implements {@link KvClient#transact}. */

@@ -1,0 +1,135 @@
+package io.ratiskv.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.protocol.v1.ClientMessage;
+import io.ratiskv.protocol.v1.ServerMessage;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests transactions beside the plain writes, the failovers and the close of their client. */
+class TransactEdgesTest {
+  @AutoClose private final FakeCluster cluster = new FakeCluster(1);
+
+  @AutoClose
+  private final KvClient kv =
+      KvClient.builder().endpoints(cluster.endpoints()).timeout(Duration.ofMinutes(1)).build();
+
+  private int attempts;
+
+  private void run(Consumer<Tx> function) {
+    kv.transact(
+        tx -> {
+          assertThat(++attempts).isLessThan(10);
+          function.accept(tx);
+          return null;
+        });
+  }
+
+  private static Footprint updateOf(String key) {
+    Set<ByteString> keys = Set.of(ByteString.copyFromUtf8(key));
+    return new Footprint(keys, List.of(), keys);
+  }
+
+  private Turns.Turn request(String key) {
+    Turns.Turn turn = kv.async().calls().turns().new Turn();
+    turn.request(updateOf(key), Long.MAX_VALUE);
+    return turn;
+  }
+
+  @Test
+  void aGetAfterAScanSeesTheWritesThatWereCalledBeforeIt() {
+    kv.put("a", "old");
+    List<ClientMessage> held = new CopyOnWriteArrayList<>();
+    cluster.rule(
+        message -> {
+          // A write is applied only when a read waits for it.
+          if (message.hasBatch()) {
+            held.add(message);
+            return List.of();
+          } else if (message.getRead().getAfterSequence() == 0) {
+            return null;
+          }
+          held.add(message);
+          List<ServerMessage> replies = new ArrayList<>();
+          held.forEach(each -> replies.addAll(cluster.state().answer(each)));
+          held.clear();
+          return replies;
+        });
+    var unused = kv.async().put("a", "new");
+    run(
+        tx -> {
+          tx.scan(KeyRange.prefix("other/"));
+          assertThat(tx.get("a").valueAsString()).isEqualTo("new");
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void plainWritesMayCreateAnotherDefaultInEachAttempt(boolean scans) {
+    run(
+        tx -> {
+          for (byte i = -3; i < 0; i++) {
+            byte[] key = {'d', i};
+            if (scans) {
+              tx.scan(KeyRange.prefix("d"));
+            }
+            if (!tx.get(key).found()) {
+              kv.put(key, key, If.absent());
+            }
+          }
+          tx.put("result", "");
+        });
+    assertThat(kv.count(KeyRange.prefix("d"))).isEqualTo(3);
+  }
+
+  @Test
+  void aPlainPutDoesNotKeepAddingToAScannedRange() {
+    KeyRange orders = KeyRange.prefix("orders/");
+    Consumer<Tx> order =
+        tx -> {
+          kv.put("orders/" + tx.count(orders), "");
+          tx.put("result", "");
+        };
+    assertThatThrownBy(() -> run(order)).isInstanceOf(IllegalStateException.class);
+    assertThat(kv.count(orders)).isOne();
+  }
+
+  @Test
+  void oneSlowCommitDoesNotShortenTheTimeForRetries() {
+    var deadline = new TxDeadline(kv.async().calls(), "", () -> "");
+    long half = Duration.ofSeconds(30).toNanos();
+    deadline.recordCommit(half);
+    assertThat(deadline.leftForRetriesNanos()).isGreaterThan(half);
+    deadline.recordCommit(half);
+    assertThat(deadline.leftForRetriesNanos()).isLessThanOrEqualTo(half);
+  }
+
+  @Test
+  void closingTheClientEndsAllTurns() {
+    request("a");
+    request("a");
+    kv.close();
+    assertThat(request("a").isHeld()).isTrue();
+  }
+
+  @Test
+  void aWaiterWhoseNextAttemptUsesOtherKeysStillLeavesItsQueues() {
+    Turns.Turn holder = request("a");
+    Turns.Turn waiter = request("a");
+    assertThat(waiter.mustGiveWay(updateOf("b"))).isFalse();
+    waiter.release();
+    holder.release();
+    assertThat(request("a").isHeld()).isTrue();
+  }
+}
