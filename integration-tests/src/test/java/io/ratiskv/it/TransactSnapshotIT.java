@@ -42,6 +42,16 @@ class TransactSnapshotIT {
   }
 
   @Test
+  void aClientCanUseMoreSnapshotsInSequenceThanAtOnce() {
+    changeAll();
+    for (int i = 0; i < 17; i++) {
+      attempts = 0;
+      String seen = kv.transact(tx -> readAll(tx, this::changeAll));
+      assertThat(seen).isNotEmpty();
+    }
+  }
+
+  @Test
   void theCommitValidatesWhatWasReadFromASnapshot() {
     changeAll();
     kv.transact(

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
@@ -52,10 +53,17 @@ final class Calls {
       Engine engine,
       Turns turns,
       Map<Thread, TxRunner> running,
+      Semaphore retrySnapshots,
       @Nullable CallListener listener,
       @Nullable CallTracer tracer) {
     Shared(Engine engine, @Nullable CallListener listener, @Nullable CallTracer tracer) {
-      this(engine, new Turns(engine::runAt), new ConcurrentHashMap<>(), listener, tracer);
+      this(
+          engine,
+          new Turns(engine::runAt),
+          new ConcurrentHashMap<>(),
+          new Semaphore(TxReader.MAX_SNAPSHOTS),
+          listener,
+          tracer);
       engine.onClose(turns::endAll);
     }
   }
@@ -105,6 +113,10 @@ final class Calls {
 
   Map<Thread, TxRunner> running() {
     return shared.running();
+  }
+
+  Semaphore retrySnapshots() {
+    return shared.retrySnapshots();
   }
 
   void reportConflict() {

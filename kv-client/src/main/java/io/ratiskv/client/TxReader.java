@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -43,6 +44,9 @@ final class TxReader {
    * snapshot.
    */
   private static final int ATTEMPTS_BEFORE_SNAPSHOT = 3;
+
+  /** The snapshots of one client's attempts. Further attempts do without, instead of waiting. */
+  static final int MAX_SNAPSHOTS = 16;
 
   private static final long MIN_FRESH_NANOS = Duration.ofMillis(2).toNanos();
 
@@ -91,6 +95,8 @@ final class TxReader {
   /** If not null, all reads of the attempt so far have come from it. */
   private @Nullable SnapshotView snapshot;
 
+  private @Nullable Semaphore permits;
+
   TxReader(TxDeadline deadline) {
     this.deadline = deadline;
   }
@@ -121,18 +127,28 @@ final class TxReader {
     wantsSnapshot = false;
     if (snapshot != null) {
       snapshot.close();
+      requireNonNull(permits).release();
       snapshot = null;
     }
   }
 
   private void openSnapshotIfWanted() {
-    if (wantsSnapshot) {
-      expire();
-      Calls calls = deadline.calls();
+    if (!wantsSnapshot) {
+      return;
+    }
+    expire();
+    Calls calls = deadline.calls();
+    permits = calls.retrySnapshots();
+    if (permits.tryAcquire()) {
       try {
-        snapshot = SnapshotView.open(new SnapshotCalls(calls));
+        // A transaction must not queue behind reports, one of which may be its caller.
+        snapshot = SnapshotView.open(new SnapshotCalls(calls), /* isNested= */ true);
       } catch (DeadlineExceededException e) {
         throw deadline.explain(e);
+      } finally {
+        if (snapshot == null) {
+          calls.retrySnapshots().release();
+        }
       }
     }
   }
