@@ -39,11 +39,12 @@ class StandardOutputIT {
         END
         bin/kv backup - 2> log | cat > backup
         bin/kv offline verify backup >&2
+        bin/kv bench --warm 100ms --time 1s --json /dev/stdout | grep -c '^{'
         grep -l 'Using Serial' server.out log
         """;
 
     assertThat(Bash.run(directory, INSTALL + script, Packages.TREE, ports.get(0), ports.get(1)))
-        .isEqualTo("before\nchild\ngreeting\thello\nagain\nserver.out\nlog\n");
+        .isEqualTo("before\nchild\ngreeting\thello\nagain\n1\nserver.out\nlog\n");
   }
 
   @Test

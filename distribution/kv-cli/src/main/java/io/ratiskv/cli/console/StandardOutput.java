@@ -4,6 +4,8 @@ import java.io.FileDescriptor;
 import java.lang.ProcessBuilder.Redirect;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
+import java.nio.file.Path;
+import java.util.Set;
 
 /**
  * The caller's standard output. The launcher may have moved it to another file descriptor, so that
@@ -16,7 +18,14 @@ public final class StandardOutput {
   /** The system property with the descriptor's number. A child JVM must not inherit it. */
   public static final String PROPERTY = "kv.output";
 
+  private static final Set<String> NAMES = Set.of("/dev/stdout", "/dev/fd/1", "/proc/self/fd/1");
+
   private StandardOutput() {}
+
+  /** Returns whether the caller means its standard output, which this path may no longer open. */
+  public static boolean isNamedBy(Path file) {
+    return NAMES.contains(file.toString());
+  }
 
   static FileDescriptor descriptor() {
     Integer number = Integer.getInteger(PROPERTY);

@@ -5,6 +5,7 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.console.StandardOutput;
 import io.ratiskv.cli.server.StorageOptions;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvAdmin;
@@ -181,7 +182,9 @@ public final class BenchCommand implements Callable<Integer> {
     if (labels.containsKey("serverMebibytes")) {
       shell.say("total server memory: " + labels.get("serverMebibytes") + " MiB");
     }
-    if (json != null) {
+    if (json != null && StandardOutput.isNamedBy(json)) {
+      shell.say(result.json(labels));
+    } else if (json != null) {
       try {
         Files.writeString(json, result.json(labels) + "\n");
       } catch (IOException e) {
