@@ -326,8 +326,8 @@ public final class AsyncKvClient implements AutoCloseable {
    *
    * <p>The watch sees every write that this client is given after this call, and no write waits for
    * it. If a write overtakes a watch without a position, the watch resumes from just before that
-   * write. It can miss only a write that fails with an unknown outcome because its session has
-   * ended.
+   * write. It fails in the same way if the session ends before that write's outcome is known. With
+   * servers before 0.7.0, writes do wait for its start, for five seconds at most.
    *
    * @param after the {@link Watch#position} to resume after, which may come from another client;
    *     empty to start with the next change

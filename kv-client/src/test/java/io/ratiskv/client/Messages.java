@@ -43,6 +43,7 @@ final class Messages {
                 .setCluster(cluster)
                 .setServer(server)
                 .setLeader(leader)
+                .setKeepsStartingWatches(true)
                 .setFeatureLevel(FeatureLevel.NEWEST))
         .build();
   }

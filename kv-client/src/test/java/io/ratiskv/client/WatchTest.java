@@ -12,10 +12,12 @@ import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.stream.WatchCall;
 import io.ratiskv.internal.MustStartInTime;
+import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import io.ratiskv.testing.Slow;
@@ -308,12 +310,72 @@ class WatchTest {
   }
 
   @Test
+  void aBatchAnnouncesAsManyWatchesAsFitInItsMessage() {
+    for (int i = 0; i < 1000; i++) {
+      client.watchChanges(i < 800 ? RANGE : KeyRange.prefix("a".repeat(4096)), "", recorder);
+    }
+    var unused = client.async().put("a1", new byte[Limits.MAX_VALUE_BYTES]);
+    transport.leader().open(9);
+
+    ClientMessage message = transport.leader().take();
+    assertThat(message.getStartingWatchesCount()).isGreaterThan(900);
+    assertThat(message.getSerializedSize()).isLessThan(Limits.MAX_MESSAGE_BYTES);
+  }
+
+  /** Calls a write before and after a watch, and returns an older leader that has got the first. */
+  private ScriptedTransport.Session startWithAnOlderLeader(KvClient other) {
+    var unusedBefore = other.async().put("a1", "before");
+    other.watchChanges(RANGE, "", recorder);
+    var unusedAfter = other.async().put("a1", "after");
+    ServerMessage.Builder welcome = Messages.welcome().toBuilder();
+    welcome.getWelcomeBuilder().clearKeepsStartingWatches();
+    ScriptedTransport.Session leader = transport.accept();
+    leader.reply(welcome.build());
+    leader.open(9);
+    Batch first = leader.takeBatch();
+    assertThat(Messages.values(first)).containsExactly("before");
+    leader.reply(Messages.applied(first, 3));
+    leader.assertNothingSent();
+    return leader;
+  }
+
+  @Test
+  void aWatchGetsAHeadStartWithALeaderThatWouldNotKeepItsChanges() {
+    try (KvClient other = Harness.scripted(transport).build()) {
+      ScriptedTransport.Session leader = startWithAnOlderLeader(other);
+      transport.acceptWatch().reply(current(5));
+
+      assertThat(Messages.values(leader.takeBatch())).containsExactly("after");
+      awaitCalls("reached 5");
+    }
+  }
+
+  @Test
+  void aHeadStartEndsWhenACallNearsItsDeadline() {
+    try (KvClient other = Harness.scripted(transport).build()) {
+      ScriptedTransport.Session leader = startWithAnOlderLeader(other);
+      var unused = other.withTimeout(Duration.ofSeconds(1)).async().put("b", "hurried");
+
+      assertThat(Messages.values(leader.takeBatch())).startsWith("after");
+    }
+  }
+
+  @Test
   void aWatchStartsAlthoughARacingWriteFails() {
+    Batch batch = writeDuringAStart();
+    transport.acceptWatch().reply(current(5));
+    transport.leader().reply(Messages.refused(batch, Code.DENIED));
+
+    awaitCalls("reached 5");
+  }
+
+  @Test
+  void aWatchFailsIfItMayHaveMissedAWriteWithAnUnknownOutcome() {
     Batch batch = writeDuringAStart();
     transport.acceptWatch().reply(current(5));
     transport.leader().reply(Messages.refused(batch, Code.SESSION_EXPIRED));
 
-    awaitCalls("reached 5");
+    awaitCalls("ended RefusedException");
   }
 
   @Test

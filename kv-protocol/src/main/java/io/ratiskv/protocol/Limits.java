@@ -156,8 +156,8 @@ public final class Limits {
    */
   public static final int MAX_MESSAGE_BYTES = 2 * MAX_VALUE_BYTES + (64 << 10);
 
-  /** The most watches that one batch announces. Their ranges fit in the message of a full batch. */
-  public static final int MAX_STARTING_WATCHES = 100;
+  /** The most watches that one batch announces. */
+  public static final int MAX_STARTING_WATCHES = 1024;
 
   /** What a reply costs of a watch's credit besides its encoded size, in bytes. */
   public static final int REPLY_OVERHEAD_BYTES = 256;

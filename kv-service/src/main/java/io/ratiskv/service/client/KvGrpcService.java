@@ -241,6 +241,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
               .setEpoch(epoch.getAsLong())
               .setMembers(committer.raft().size())
               .setFeatureLevel(featureLevel)
+              .setKeepsStartingWatches(true)
               .setServesStaleReads(true);
       if (leader != null) {
         welcome.setLeader(leader);

@@ -65,13 +65,13 @@ final class PendingCalls {
     }
   }
 
-  /** Lets a watch start before the writes that are sent from now on. */
+  /** Lets a watch start before the writes that are added from now on. */
   void addWatch(WatchStart watch) {
-    writes.watches.add(watch);
+    writes.watches.add(watch, lastTicket);
   }
 
   void removeStartedWatches() {
-    writes.watches.removeIf(WatchStart::precedesNewBatches);
+    writes.watches.removeStarted();
   }
 
   private void includeDeadline(PendingCall<?> call, long now) {
@@ -126,7 +126,7 @@ final class PendingCalls {
 
   void pump(Connection to, long now) {
     resolves.pump(to, writes, now);
-    writes.pump(to, now);
+    writes.pump(to, deadlineNanos, now);
     reads.pump(to, now);
     unconfirmed.pump(to, now);
   }

@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * Guarded by the engine's lock.
  */
 final class WriteBatch {
+  /** What the message of a full batch has left for watches, with a margin for their tags. */
+  private static final int MAX_WATCH_BYTES =
+      Limits.MAX_MESSAGE_BYTES - Limits.MAX_BATCH_BYTES - (64 << 10);
+
   private final BatchId id;
   private final List<PendingWrite> writes;
 
@@ -88,14 +92,19 @@ final class WriteBatch {
   }
 
   void fail(Failure failure, Completions completions) {
-    watches.forEach(watch -> watch.batchEnded(null));
+    watches.forEach(failure.isUnknown() ? WatchStart::batchLost : watch -> watch.batchEnded(null));
     writes.forEach(write -> completions.fail(write, failure));
   }
 
   /** Called by the transport, without the lock. */
   private ClientMessage message(long firstUnanswered) {
     ClientMessage.Builder message = ClientMessage.newBuilder();
+    long bytes = 0;
     for (int i = 0; i < Math.min(watches.size(), Limits.MAX_STARTING_WATCHES); i++) {
+      bytes += watches.get(i).range().getSerializedSize();
+      if (bytes > MAX_WATCH_BYTES) {
+        break;
+      }
       message.addStartingWatches(watches.get(i).range());
     }
     return message

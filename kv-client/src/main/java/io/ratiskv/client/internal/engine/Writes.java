@@ -6,7 +6,6 @@ import io.ratiskv.client.internal.Refusals;
 import io.ratiskv.client.internal.leader.Backoff;
 import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.leader.Tuning;
-import io.ratiskv.client.internal.stream.WatchStart;
 import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.ClientMessage;
@@ -17,7 +16,6 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.SessionOpened;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -75,10 +73,7 @@ final class Writes {
   }
 
   final CallQueue<PendingWrite> queue = new CallQueue<>();
-
-  /** The watches that a new batch may overtake. */
-  final List<WatchStart> watches = new ArrayList<>();
-
+  final StartingWatches watches;
   final Backoff backoff;
   private final Completions completions;
   private final Resolves resolves;
@@ -88,6 +83,7 @@ final class Writes {
     this.completions = completions;
     this.resolves = resolves;
     this.backoff = new Backoff(tuning);
+    this.watches = new StartingWatches(tuning);
   }
 
   void add(PendingWrite write) {
@@ -132,6 +128,7 @@ final class Writes {
   /** Prepares the session for a new stream, or abandons it if the cluster's epoch has changed. */
   void connected(Connection to) {
     backoff.stop();
+    watches.connected(to.keepsStartingWatches());
     if (session.id != 0 && session.epoch != to.epoch()) {
       // In the new epoch, another session may have the same ID.
       String epochs = Resolves.epochs(session.epoch, to);
@@ -141,7 +138,8 @@ final class Writes {
     session.isConfirmed &= !session.inFlight.isEmpty();
   }
 
-  void pump(Connection to, long now) {
+  /** Sends what is due. No call times out before {@code deadlineNanos}. */
+  void pump(Connection to, long deadlineNanos, long now) {
     if (backoff.isOn(now)) {
       return;
     }
@@ -157,9 +155,11 @@ final class Writes {
         batch.send(to, session.firstUnanswered(), now);
       }
     }
+    long lastFree = watches.lastFreeTicket(deadlineNanos, now);
     while (session.nextSequence - session.firstUnanswered() < Limits.SESSION_WINDOW
+        && queue.holdsUpTo(lastFree)
         && queue.isDue(session.inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)) {
-      List<PendingWrite> writes = queue.take(write -> true, now);
+      List<PendingWrite> writes = queue.take(write -> write.ticket() <= lastFree, now);
       for (PendingWrite write : writes) {
         if (!write.isValidIn(session.epoch)) {
           completions.fail(write, PendingWrite.OTHER_EPOCH);
@@ -200,8 +200,8 @@ final class Writes {
     for (int i = 0; i < writes.size(); i++) {
       writes.get(i).assignId(new WriteId(id, i), session.isResolvable, now);
     }
-    watches.removeIf(watch -> !watch.racesWithBatch());
-    WriteBatch batch = new WriteBatch(id, writes, List.copyOf(watches));
+    long lastTicket = writes.get(writes.size() - 1).ticket();
+    WriteBatch batch = new WriteBatch(id, writes, watches.raceWith(lastTicket));
     session.inFlight.add(batch);
     return batch;
   }

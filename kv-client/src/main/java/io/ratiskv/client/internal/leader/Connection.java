@@ -85,6 +85,11 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     return welcome.getEpoch();
   }
 
+  /** Returns whether the server keeps the changes for the watches that a batch announces. */
+  public boolean keepsStartingWatches() {
+    return welcome.getKeepsStartingWatches();
+  }
+
   public int featureLevel() {
     return Math.max(FeatureLevel.BASIC, welcome.getFeatureLevel());
   }

@@ -352,6 +352,10 @@ public abstract class StreamCall<A extends MessageLite> {
     fail(null, closed);
   }
 
+  final void fail(Failure why) {
+    fail(null, why);
+  }
+
   /** Fails the call, unless {@code last} is an attempt that has already been replaced. */
   private void fail(@Nullable Attempt last, Failure why) {
     synchronized (this) {

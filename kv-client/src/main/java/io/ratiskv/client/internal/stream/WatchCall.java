@@ -26,6 +26,12 @@ public final class WatchCall extends StreamCall<WatchReply> {
   /** The size of the buffer. One operation or state may exceed it. */
   private static final int MAX_WAITING_BYTES = 1 << 20;
 
+  private static final Failure LOST_START =
+      new Failure(
+          Failure.Kind.REFUSED,
+          "the watch may have missed a write of this client whose outcome is unknown; start a new"
+              + " watch, and read the range again");
+
   private final boolean mustStartInTime;
   private final Runnable wake;
 
@@ -56,7 +62,8 @@ public final class WatchCall extends StreamCall<WatchReply> {
    * @param timeoutNanos the timeout for the first reply
    * @param mustStartInTime whether that timeout ends the watch; otherwise it is only logged. Only
    *     in the latter case does the watch have a {@link #start}
-   * @param wake runs without the lock when a retry needs a {@link #tick}
+   * @param wake runs without the lock when a retry needs a {@link #tick}, and when a head start may
+   *     be over
    * @param soon runs a short task on another thread
    */
   public WatchCall(
@@ -133,7 +140,11 @@ public final class WatchCall extends StreamCall<WatchReply> {
   void afterEvent() {
     WatchStart undecided = start;
     if (undecided != null) {
+      if (undecided.isLost()) {
+        fail(LOST_START);
+      }
       decide(undecided);
+      wake.run();
     }
   }
 

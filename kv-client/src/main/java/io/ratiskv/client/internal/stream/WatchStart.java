@@ -21,6 +21,7 @@ public final class WatchStart {
   private @Nullable Position beforeWrites;
   private @Nullable Position proposed;
   private boolean isCancelled;
+  private volatile boolean isLost;
 
   /**
    * Creates an undecided start.
@@ -45,7 +46,7 @@ public final class WatchStart {
 
   /**
    * Records a batch that is about to be sent. Returns whether it can overtake the watch, in which
-   * case {@link #batchEnded} must follow.
+   * case {@link #batchEnded} or {@link #batchLost} must follow.
    */
   public synchronized boolean racesWithBatch() {
     if (precedesNewBatches()) {
@@ -55,7 +56,7 @@ public final class WatchStart {
     return true;
   }
 
-  /** Records the position before a racing batch; null if it is not known to have been applied. */
+  /** Records the position before a racing batch; null if it was not applied. */
   public void batchEnded(@Nullable Position before) {
     boolean isDecidable;
     synchronized (this) {
@@ -67,6 +68,16 @@ public final class WatchStart {
     if (isDecidable) {
       onDecidable.run();
     }
+  }
+
+  /** Records a racing batch whose outcome stays unknown, so that there is never a decision. */
+  public void batchLost() {
+    isLost = true;
+    onDecidable.run();
+  }
+
+  boolean isLost() {
+    return isLost;
   }
 
   synchronized void propose(Position byServer) {
