@@ -70,7 +70,7 @@ public final class MemberNames {
    * Returns whether {@code id} is a random id of the name before this one, as {@code kv-3-3fa94c21}
    * is for {@code kv-4}. Up to release 0.5.0, a rejoin always took the next number, and scripts for
    * those releases still start the server under it. Like a numbered id, the form alone selects no
-   * member.
+   * member for removal.
    */
   public static boolean isRenumbered(String id, String name) {
     Matcher random = RANDOM_ID.matcher(id);
@@ -100,6 +100,11 @@ public final class MemberNames {
     return only(ids, name::equals).or(() -> only(ids, id -> isOf(id, name)));
   }
 
+  /** Returns the only id that is {@linkplain #isRenumbered renumbered} as this name. */
+  public static Optional<String> findRenumbered(String name, Collection<String> ids) {
+    return only(ids, id -> isRenumbered(id, name));
+  }
+
   private static Optional<String> only(Collection<String> ids, Predicate<String> matches) {
     List<String> found = ids.stream().filter(matches).toList();
     return found.size() == 1 ? Optional.of(found.get(0)) : Optional.empty();
@@ -118,8 +123,11 @@ public final class MemberNames {
       return member;
     }
     if (retired.stream().noneMatch(id -> isOf(name, id) || isOf(id, name))) {
-      throw new IllegalArgumentException(
-          "there is no member " + name + ". 'kv member list' shows the members");
+      String remedy =
+          findRenumbered(name, members)
+              .map(id -> "If " + id + " runs under that name, remove that id")
+              .orElse("'kv member list' shows the members");
+      throw new IllegalArgumentException("there is no member " + name + ". " + remedy);
     }
     List<String> successors =
         members.stream()

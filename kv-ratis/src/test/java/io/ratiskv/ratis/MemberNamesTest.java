@@ -24,6 +24,13 @@ class MemberNamesTest {
   }
 
   @Test
+  void aRemovalOfTheNextNumberOnlySuggestsTheRejoinedServer() {
+    assertThatThrownBy(
+            () -> MemberNames.toRemove("c-2", List.of("a-1", "c-1-0123abcd"), List.of("c-1")))
+        .hasMessageContaining("If c-1-0123abcd runs under that name");
+  }
+
+  @Test
   void aRepeatedRemovalRemovesNobody() {
     assertThat(MemberNames.toRemove("kv-1", List.of("kv-2"), List.of("kv-1"))).isEmpty();
     assertThat(MemberNames.toRemove("n3-0123abcd", List.of("n1"), List.of("n3"))).isEmpty();

@@ -60,7 +60,9 @@ public final class LeadershipTransfer {
     if (!raft.isLeader()) {
       throw retryable("this server is not the leader");
     }
-    String id = MemberNames.find(name, raft.members().stream().map(Peer::id).toList()).orElse(name);
+    var ids = raft.members().stream().map(Peer::id).toList();
+    String id =
+        MemberNames.find(name, ids).or(() -> MemberNames.findRenumbered(name, ids)).orElse(name);
     RaftPeerId next = RaftPeerId.valueOf(id);
     if (division.getRaftConf().getPeer(next) == null) {
       throw refused("there is no member " + id);
