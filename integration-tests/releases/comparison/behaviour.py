@@ -17,7 +17,7 @@ CLASS_SECONDS = 420
 
 LEFT_OUT = {
     "they check the sources, the build or the test tools":
-        r"\.(Architecture|PackageOrder|Documentation|Reference|CallKinds)Test$|\.(ThirdParty|LauncherBuild|ClassArchive)IT$"
+        r"\.(Architecture|PackageOrder|Documentation|Reference|CallKinds|RatisInternals)Test$|\.(ThirdParty|LauncherBuild|ClassArchive)IT$"
         r"|\.it\.check|\.Plain(Appends|Elections|Membership|Reads|Snapshots)Test$",
     "they compare with earlier releases, as the gate does": r"\.it\.compatibility\.|\.(Release|OlderReleases)IT$",
     "they explore random faults, as the gate does": r"\.it\.(chaos|raft)\.",
