@@ -3,6 +3,7 @@ package io.ratiskv.statemachine;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -78,6 +79,10 @@ public final class SnapshotAccess {
     } catch (CorruptSnapshotException e) {
       throw e;
     } catch (IOException e) {
+      if (Files.notExists(partial.file())) {
+        // A later transfer has deleted the file, and gets its own check.
+        return;
+      }
       fatal.halt(
           Fatal.Reason.SNAPSHOT_INSTALL_FAILED,
           "rejected the leader's snapshot, and changed nothing: " + e.getMessage(),

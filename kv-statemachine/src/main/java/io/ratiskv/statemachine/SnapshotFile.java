@@ -128,7 +128,11 @@ public record SnapshotFile(Path file, long term, long index) {
 
   /** Checks that the disk of a partial file can hold the rest of it. */
   void checkSpace() throws IOException {
-    checkSpace(Files.getFileStore(file).getUsableSpace() + Files.size(file));
+    // Files.getFileStore fails in a chroot, and some file systems report no size.
+    long free = file.toFile().getUsableSpace();
+    if (file.toFile().getTotalSpace() > 0) {
+      checkSpace(free + Files.size(file));
+    }
   }
 
   void checkName(long foundTerm, long foundIndex) throws CorruptSnapshotException {

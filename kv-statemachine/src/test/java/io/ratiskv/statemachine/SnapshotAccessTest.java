@@ -1,0 +1,25 @@
+package io.ratiskv.statemachine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SnapshotAccessTest {
+  private final List<Fatal.Reason> halts = new ArrayList<>();
+  private final SnapshotAccess snapshots =
+      new KvStateMachine(SnapshotPolicy.DEFAULT, (reason, message, cause) -> halts.add(reason))
+          .snapshots();
+
+  @Test
+  void aPartialFileThatALaterTransferHasDeletedHaltsNoServer(@TempDir Path directory)
+      throws IOException {
+    snapshots.admit(new SnapshotFile(directory.resolve(SnapshotFile.name(1, 9)), 1, 9));
+
+    assertThat(halts).isEmpty();
+  }
+}
