@@ -31,6 +31,9 @@ final class ViewRead extends RangeCalls.Call<ScanReply> {
   /** Null unless a scan or a count is in progress. */
   private @Nullable ScanPages pages;
 
+  /** Whether the read waits for memory for its reply. */
+  private boolean isWaiting;
+
   ViewRead(
       Views views, ScanRequest request, String principal, ServerCallStreamObserver<ScanReply> out) {
     super(
@@ -47,6 +50,10 @@ final class ViewRead extends RangeCalls.Call<ScanReply> {
 
   /** Does a bounded part of the work, and schedules the rest. */
   void takeTurn() {
+    isWaiting = pages == null && !out.isReady();
+    if (isWaiting) {
+      return;
+    }
     Views.View view = views.find(id, principal);
     ScanPages frozen = view == null ? null : view.frozen();
     if (frozen != null && range.getInView().getKeysCount() > 0) {
@@ -115,7 +122,11 @@ final class ViewRead extends RangeCalls.Call<ScanReply> {
   }
 
   @Override
-  void proceed() {}
+  void proceed() {
+    if (isWaiting) {
+      takeTurn();
+    }
+  }
 
   @Override
   void check() {}

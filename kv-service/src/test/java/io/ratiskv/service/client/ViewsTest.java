@@ -165,6 +165,22 @@ class ViewsTest {
   }
 
   @Test
+  void aReadWaitsForTheMemoryOfItsReply() throws Exception {
+    long id = confirm(request(), 0);
+    FakeCall<ScanReply> call = new FakeCall<>();
+    call.setReady(false);
+    ScanRequest.Builder all = ScanRequest.newBuilder();
+    all.getInViewBuilder().setId(id);
+    views.read(all.build(), access(Quotas.Kind.ORDINARY), call);
+
+    assertThat(value(id)).isEqualTo("old");
+    assertThat(call.sent()).isEmpty();
+
+    call.setReady(true);
+    assertThat(reply(call, 0).getEntriesCount()).isEqualTo(1);
+  }
+
+  @Test
   void aViewEndsAtItsTimeoutWithoutItsClient() throws Exception {
     FakeCall<ScanReply> call = request(1);
     raft.nextLeadershipCheck().accept(0);
