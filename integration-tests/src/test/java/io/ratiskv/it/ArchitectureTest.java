@@ -364,7 +364,8 @@ class ArchitectureTest {
   static final ArchRule onlyTheCommandLinePrints =
       noClasses()
           .that()
-          .resideOutsideOfPackages("io.ratiskv.cli..", "io.ratiskv.testkit..")
+          .resideOutsideOfPackages(
+              "io.ratiskv.cli..", "io.ratiskv.testkit..", "io.ratiskv.testing..")
           // These silence gRPC, which uses Java's own log.
           .and()
           .doNotHaveSimpleName("NetworkThreads")
