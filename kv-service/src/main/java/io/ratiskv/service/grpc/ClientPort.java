@@ -50,6 +50,7 @@ public final class ClientPort {
             .keepAliveTime(30, TimeUnit.SECONDS)
             .keepAliveTimeout(10, TimeUnit.SECONDS)
             .addTransportFilter(new Connections(limits.connections()))
+            .addStreamTracerFactory(new StreamReset())
             .addStreamTracerFactory(uploads)
             .intercept(uploads)
             .intercept(new Authentication(security));

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.statemachine.TaskThread;
 import io.ratiskv.statemachine.core.MemoryShare;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -13,7 +14,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
@@ -25,6 +28,8 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Bounds the direct memory of the replies that wait for their clients. gRPC copies each reply, and
@@ -33,11 +38,14 @@ import org.jspecify.annotations.Nullable;
  * <p>As the memory fills, scans and watches are not ready, and so wait before they build a reply:
  * first those whose connection has unsent replies, then all. Client streams must not wait, because
  * they carry lease renewals, and relayed calls cannot. At the limit, such a call fails instead of
- * sending a large reply, and its client retries.
+ * sending a large reply, and its client retries. Meanwhile, calls that their clients do not read
+ * are cancelled one by one.
  *
  * <p>Thread-safe.
  */
 public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplyMemory.class);
+
   /** What a watch may buffer without being counted. A server can have thousands. */
   private static final int UNCOUNTED_BYTES = 4 << 10;
 
@@ -46,12 +54,17 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
 
   private static final long TURN_MILLIS = 5;
   private static final int CALLS_PER_TURN = 256;
+  private static final Duration STALL = Duration.ofSeconds(20);
+
+  /** Cancelling all stalled calls at once could keep a slow link from ever completing a reply. */
+  private static final long CANCEL_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final long maxBytes;
   private final BooleanSupplier isLeader;
+  private final LongSupplier nanoTime;
   private final TaskThread thread = new TaskThread("kv-replies");
 
-  /** The calls with unsent replies. Guarded by this, as are all fields below. */
+  /** The calls with unsent replies, oldest first. Guarded by this, as are all fields below. */
   private final Set<Call<?, ?>> holders = new LinkedHashSet<>();
 
   private final Set<Call<?, ?>> waiting = new LinkedHashSet<>();
@@ -61,15 +74,21 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
   private final AtomicLong usedBytes = new AtomicLong();
 
   private boolean isTurnScheduled;
+  private long cancelledNanos;
 
   /** Creates the budget of one server, which relays no calls while it is the leader. */
   public ReplyMemory(BooleanSupplier isLeader) {
-    this(MemoryShare.UNSENT_REPLIES.of(PlatformDependent.maxDirectMemory()), isLeader);
+    this(
+        MemoryShare.UNSENT_REPLIES.of(PlatformDependent.maxDirectMemory()),
+        isLeader,
+        System::nanoTime);
   }
 
-  ReplyMemory(long maxBytes, BooleanSupplier isLeader) {
+  ReplyMemory(long maxBytes, BooleanSupplier isLeader, LongSupplier nanoTime) {
     this.maxBytes = maxBytes;
     this.isLeader = isLeader;
+    this.nanoTime = nanoTime;
+    this.cancelledNanos = nanoTime.getAsLong();
   }
 
   @Override
@@ -122,6 +141,7 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
   /** Resumes the calls that have waited longest. Their handlers take locks, so this holds none. */
   private void turn() {
     List<Call<?, ?>> resumed;
+    Call<?, ?> stalled;
     synchronized (this) {
       resumed =
           waiting.stream()
@@ -132,12 +152,28 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
         waiting.remove(call);
         call.hasHadTurn = false;
       }
+      stalled = resumed.isEmpty() ? nextStalled() : null;
       isTurnScheduled = false;
       if (!waiting.isEmpty()) {
         scheduleTurn();
       }
     }
     resumed.forEach(call -> requireNonNull(call.onReady).run());
+    if (stalled != null) {
+      stalled.cancel();
+    }
+  }
+
+  private @Nullable Call<?, ?> nextStalled() {
+    long now = nanoTime.getAsLong();
+    if (isPlentiful() || now - cancelledNanos < CANCEL_GAP_NANOS) {
+      return null;
+    }
+    cancelledNanos = now;
+    return holders.stream()
+        .filter(call -> !call.context.isCancelled() && now - call.heldSinceNanos >= STALL.toNanos())
+        .findFirst()
+        .orElse(null);
   }
 
   /** Counts a reply that was passed to gRPC, unless it has left already. */
@@ -146,6 +182,7 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
       return;
     }
     if (holders.add(call)) {
+      call.heldSinceNanos = nanoTime.getAsLong();
       holdersByConnection.merge(call.connection, 1, Integer::sum);
     }
     call.hasHadTurn = true;
@@ -177,6 +214,7 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
   }
 
   private final class Call<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private final Context context = Context.current();
     private final Object connection;
     private final boolean canWait;
     private final AtomicLong heldBytes = new AtomicLong();
@@ -187,9 +225,10 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
     /** Whether the call was failed for lack of memory, which its handler learns only later. */
     private volatile boolean hasFailed;
 
-    /** Guarded by the enclosing object, as is the next field. */
-    private boolean hasHadTurn;
+    /** Guarded by the enclosing object, as are the next two fields. */
+    private long heldSinceNanos;
 
+    private boolean hasHadTurn;
     private boolean hasEnded;
 
     Call(ServerCall<Q, A> call, boolean canWait) {
@@ -225,6 +264,7 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
                     + maxBytes
                     + " bytes; retry, or increase the server's heap"),
             new Metadata());
+        scheduleTurn();
         return;
       }
       super.sendMessage(reply);
@@ -238,6 +278,16 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
       if (!hasFailed) {
         super.close(status, trailers);
       }
+    }
+
+    void cancel() {
+      LOG.warn(
+          "Cancelling a call of {}: it has not read a reply for {} s, and unsent replies take {} of {} bytes",
+          connection,
+          STALL.toSeconds(),
+          usedBytes.get(),
+          maxBytes);
+      StreamReset.reset(context);
     }
 
     ServerCall.Listener<Q> listen(ServerCall.Listener<Q> handler) {

@@ -14,8 +14,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
@@ -37,9 +39,10 @@ class ReplyMemoryTest {
           .addChanges(Change.newBuilder().setValue(ByteString.copyFrom(new byte[300_000])))
           .build();
 
+  private final AtomicLong nanos = new AtomicLong();
   private volatile boolean isLeader = true;
   private final ReplyMemory memory =
-      new ReplyMemory(8L * REPLY.getSerializedSize(), () -> isLeader);
+      new ReplyMemory(8L * REPLY.getSerializedSize(), () -> isLeader, nanos::get);
   private final AtomicInteger started = new AtomicInteger();
   private final List<ManagedChannel> channels = new ArrayList<>();
   private Server server;
@@ -131,6 +134,15 @@ class ReplyMemoryTest {
       assertThat(watch.read()).isEqualTo(Status.Code.OK);
     }
     await().until(() -> memory.usedBytes() == 0);
+  }
+
+  @Test
+  void aCallThatIsNotReadIsCancelledOnceOthersWaitForItsMemory() throws Exception {
+    List<Watch> watches = watches(7);
+    nanos.set(TimeUnit.MINUTES.toNanos(1));
+    assertThat(watches.get(6).read()).isEqualTo(Status.Code.OK);
+    assertThat(watches.get(0).read()).isNotEqualTo(Status.Code.OK);
+    assertThat(watches.get(1).read()).isEqualTo(Status.Code.OK);
   }
 
   @Test
