@@ -27,6 +27,7 @@ DRIVEN_BY_OTHER_FILES = ["CallMatrixIT", "ReadmeExampleIT"]
 # These use the client against servers in the same JVM, and break its connections.
 CLIENT_TESTS = ["BasicOperationsIT", "DuplicatesIT", "LeasesIT", "RangesIT", "RetriedWritesIT", "WatchesIT"]
 
+TEST_METHOD = re.compile(r"^  @\w*Test\b.*?^  void\s+(\w+)\(.*?^  }$", re.MULTILINE | re.DOTALL)
 LINK_ERROR = re.compile(r"java\.lang\.((NoSuchMethod|NoSuchField|NoClassDefFound|AbstractMethod|IllegalAccess"
                         r"|IncompatibleClassChange|Instantiation)Error: (?!Could not init).*)")
 
@@ -92,15 +93,15 @@ class Runner(threading.local):
 
 
 def run(tests, exceptions, is_internal=lambda link_error: False):
-    """Runs pairs of a setup and a class, and prints the results. Returns their number, and the flagged items."""
+    """Runs tuples of a setup, a class and optionally its methods. Returns the number of results, and the flagged items."""
     runner, pending, outcomes = Runner(is_internal), iter(tests), []
 
-    def check(setup, test_class):
+    def check(setup, test_class, methods=()):
         name = f"{setup.label} {test_class.removeprefix('io.ratiskv.')}#"
         results = [each._replace(status="EXPLAINED") if each.status == "FAILED" and name + each.method in exceptions else each
-                   for each in runner.run(setup, test_class)]
+                   for each in runner.run(setup, test_class, methods)]
         if failed := {each.method for each in results if each.status == "FAILED"}:
-            again = runner.run(setup, test_class, () if "*" in failed else failed)
+            again = runner.run(setup, test_class, methods if "*" in failed else failed)
             bad = {each.method for each in again if each.status != "SUCCESSFUL"}
             passed = {each.method for each in again} - bad if bad or not again else failed
             results = [each._replace(status="UNSTABLE") if each.status == "FAILED" and each.method in passed else each
@@ -129,14 +130,16 @@ def report(outcomes):
             print(f"- {item}: {message[:240]}")
 
 
-def reason_to_leave_out(test_class, source, current):
+def select(test_class, source, current):
+    """Returns why a class is left out, or None, and the methods to run, where none stands for all."""
     for reason, pattern in LEFT_OUT.items():
         if re.search(pattern, test_class):
-            return reason
+            return reason, ()
     text = source.read_text()
-    if ".it." in test_class and source.stem not in DRIVEN_BY_OTHER_FILES and "\n@Slow" in text and current.exists() and current.read_text() == text:
-        return "they are slow cluster tests that the gate still runs unchanged"
-    return None
+    if ".it." not in test_class or "\n@Slow" not in text or source.stem in DRIVEN_BY_OTHER_FILES or not current.exists():
+        return None, ()
+    changed = [method[1] for method in TEST_METHOD.finditer(text) if method[0] not in current.read_text()]
+    return None if changed else "they are slow cluster tests whose methods the gate still runs unchanged", changed
 
 
 def own_tests(old, new, match):
@@ -158,11 +161,12 @@ def own_tests(old, new, match):
             test_class = ".".join(source.relative_to(sources).with_suffix("").parts)
             if not match.search(test_class):
                 continue
-            if reason := reason_to_leave_out(test_class, source, new.root / source.relative_to(old.root)):
+            reason, methods = select(test_class, source, new.root / source.relative_to(old.root))
+            if reason:
                 left_out[reason].append(source.stem)
             else:
                 class_path = [trees.recompiled_tests(old, new, module), *new.class_path(module)]
-                tests.append((setup("test", old, module, class_path, *flags), test_class))
+                tests.append((setup("test", old, module, class_path, *flags), test_class, methods))
     for reason, names in left_out.items():
         print(f"\nLeft out, because {reason}: {', '.join(names)}")
 
