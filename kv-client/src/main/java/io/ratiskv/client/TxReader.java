@@ -91,6 +91,7 @@ final class TxReader {
   private long scannedBytes;
   private int unfinishedAttempts;
   private boolean wantsSnapshot;
+  private boolean leaderLacksSnapshots;
 
   /** If not null, all reads of the attempt so far have come from it. */
   private @Nullable SnapshotView snapshot;
@@ -132,6 +133,11 @@ final class TxReader {
     }
   }
 
+  /** Returns whether an attempt needed a snapshot, but the leader is older than 0.7.0. */
+  boolean leaderLacksSnapshots() {
+    return leaderLacksSnapshots;
+  }
+
   private void openSnapshotIfWanted() {
     if (!wantsSnapshot) {
       return;
@@ -143,6 +149,7 @@ final class TxReader {
       try {
         // A transaction must not queue behind reports, one of which may be its caller.
         snapshot = SnapshotView.open(new SnapshotCalls(calls), /* isNested= */ true);
+        leaderLacksSnapshots = snapshot == null;
       } catch (DeadlineExceededException e) {
         throw deadline.explain(e);
       } finally {

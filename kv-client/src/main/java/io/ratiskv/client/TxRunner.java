@@ -55,7 +55,7 @@ final class TxRunner {
   /** Null unless this is a {@link KvClient#transact}. */
   private @Nullable PlainWrites plainWrites;
 
-  /** What the last attempt with writes has used. */
+  /** What the next turn must cover; {@link Footprint#NONE} if the call needs no turn. */
   private Footprint footprint = Footprint.NONE;
 
   private long attemptStartNanos = System.nanoTime();
@@ -147,7 +147,10 @@ final class TxRunner {
           TxConflict conflict = tx.conflict();
           if (conflict != null) {
             record(conflict);
-            footprint = writes.size() == 0 ? footprint : reads.footprint(writes);
+            // Without a snapshot, only a turn lets the function reach its first write.
+            if (writes.size() > 0 || reader.leaderLacksSnapshots()) {
+              footprint = reads.footprint(writes);
+            }
             reader.retry(reads.keys(), /* hasFinished= */ false);
             expected = awaitRetry(0);
           } else if (expected != null && writes.size() == 0) {
@@ -257,7 +260,7 @@ final class TxRunner {
 
   private Turns.@Nullable Expected awaitRetry(long pauseNanos) {
     Turns.Expected expected = null;
-    if (!footprint.written().isEmpty()) {
+    if (!footprint.equals(Footprint.NONE)) {
       expected = awaitTurn(deadline.leftForRetriesNanos(), pauseNanos);
     }
     deadline.checkRetry();
