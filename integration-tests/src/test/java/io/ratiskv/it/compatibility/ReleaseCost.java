@@ -62,7 +62,10 @@ public final class ReleaseCost {
 
   public static void main(String[] args) throws Exception {
     List<ProcessHandle> servers =
-        Stream.of(args).skip(1).map(id -> ProcessHandle.of(Long.parseLong(id)).orElseThrow()).toList();
+        Stream.of(args)
+            .skip(1)
+            .map(id -> ProcessHandle.of(Long.parseLong(id)).orElseThrow())
+            .toList();
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     try (KvClient kv =
         KvClient.builder().endpoints(args[0].split(",", -1)).timeout(TIMEOUT).build()) {

@@ -83,7 +83,8 @@ public final class ReleaseTestRunner implements TestExecutionListener {
   private void report(String method, TestExecutionResult result) {
     result.getThrowable().ifPresent(cause -> cause.printStackTrace(out));
     String message = result.getThrowable().map(Throwable::toString).orElse("");
-    out.println("\n@@ " + result.getStatus() + " " + method + " " + message.replaceAll("\\s+", " "));
+    out.println(
+        "\n@@ " + result.getStatus() + " " + method + " " + message.replaceAll("\\s+", " "));
   }
 
   private static String method(@Nullable TestSource source) {
