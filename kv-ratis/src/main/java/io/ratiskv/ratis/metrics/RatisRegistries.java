@@ -116,13 +116,14 @@ public final class RatisRegistries extends MetricRegistries {
         .values();
   }
 
+  /** Synchronized, because Ratis's map can return null if the key is removed concurrently. */
   @Override
-  public RatisMetricRegistry create(MetricRegistryInfo info) {
+  public synchronized RatisMetricRegistry create(MetricRegistryInfo info) {
     return registries.put(info, () -> new Registry(info));
   }
 
   @Override
-  public boolean remove(MetricRegistryInfo key) {
+  public synchronized boolean remove(MetricRegistryInfo key) {
     return registries.remove(key) == null;
   }
 

@@ -9,6 +9,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.stream.IntStream;
 import org.apache.ratis.metrics.MetricRegistries;
 import org.apache.ratis.metrics.MetricRegistryInfo;
 import org.apache.ratis.metrics.RatisMetricRegistry;
@@ -21,6 +22,21 @@ class RatisRegistriesTest {
   @Test
   void ratisUsesOurRegistries() {
     assertThat(MetricRegistries.global()).isInstanceOf(RatisRegistries.class);
+  }
+
+  @Test
+  void aServerGetsItsRegistryWhileAnotherWithTheSameIdStops() {
+    RatisRegistries registries = new RatisRegistries();
+    MetricRegistryInfo info = new MetricRegistryInfo(MEMBER, "ratis", "part", "");
+    IntStream.range(0, 500_000)
+        .parallel()
+        .forEach(
+            i -> {
+              assertThat(registries.create(info)).isNotNull();
+              // The race needs a removal that has no matching creation.
+              registries.remove(info);
+              registries.remove(info);
+            });
   }
 
   @Test
