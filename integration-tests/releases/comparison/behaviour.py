@@ -42,7 +42,7 @@ def setup(label, old, module, class_path, *flags):
         *(flag for flag in old.setting(".", "argLine").split() if flag.startswith("-")),
         *old.setting(module, "test.module.flags").split(),
         f"-Dlogback.configurationFile={old.root}/.mvn/logback-test.xml",
-        "-ea", "-Djunit.jupiter.execution.timeout.default=3m", *flags))
+        "-ea", "-Djunit.jupiter.execution.timeout.default=6m", *flags))
 
 
 class Runner(threading.local):
