@@ -30,8 +30,6 @@ public final class Transaction {
   private static final Set<Operation.Kind> INCLUDABLE =
       Set.of(Operation.Kind.PUT, Operation.Kind.DELETE, Operation.Kind.EXPIRE);
 
-  private static final ClientLog LOG = ClientLog.of(Transaction.class);
-
   /** The ambiguous places of a job that this process has warned about. */
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
@@ -318,14 +316,16 @@ public final class Transaction {
     if (operation.getKind() == Operation.Kind.PUT
         && operation.getKey().toStringUtf8().contains("#")
         && WARNED.add(place)) {
-      LOG.warn(
-          "The job \"{}\" was added to a transaction after {}. It is queued {}. If you mean that,"
-              + " add it before {}. If not, decide inside transact and use queue.add(tx, job)."
-              + " This warning is logged once",
-          operation.getKey().toStringUtf8(),
-          place,
-          meaning,
-          place);
+      // Not a static field: the kv command loads this class before it configures logging.
+      ClientLog.of(Transaction.class)
+          .warn(
+              "The job \"{}\" was added to a transaction after {}. It is queued {}. If you mean that,"
+                  + " add it before {}. If not, decide inside transact and use queue.add(tx, job)."
+                  + " This warning is logged once",
+              operation.getKey().toStringUtf8(),
+              place,
+              meaning,
+              place);
     }
   }
 
