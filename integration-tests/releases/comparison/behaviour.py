@@ -1,5 +1,6 @@
 """Runs the tests and the client library of a release against a later version."""
 
+import atexit
 import re
 import shutil
 import subprocess
@@ -146,6 +147,12 @@ def own_tests(old, new, match):
     """Runs the old release's tests with the new libraries and packages."""
     print(f"\n## The tests of {old.name}")
     if old.version != new.version:
+        # The tests expect to find a single archive.
+        for archive in list(old.packages.glob("ratis-kv-*.tar.gz")):
+            if archive.is_symlink():
+                archive.unlink()
+            else:
+                atexit.register(archive.rename(archive.with_suffix(".aside")).rename, archive)
         for package in new.packages.glob(f"ratis-kv?{new.version}*"):
             (old.packages / package.name).unlink(missing_ok=True)
             (old.packages / package.name).symlink_to(package)
