@@ -19,6 +19,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,7 +31,14 @@ class DiskLimitsIT {
   private static final int MIB = 1 << 20;
   private static final ServiceLimits SMALL_HEAP = ServiceLimits.DEFAULT.withDefaultDataBytes(MIB);
 
+  private static final String RECEIVED = "RaftServerImpl.appendEntries";
+
   @TempDir Path directory;
+
+  @AfterEach
+  void removeHook() {
+    CodeInjectionForTesting.remove(RECEIVED);
+  }
 
   @Test
   void theDefaultDataLimitFollowsTheDisksOnceAllMembersUseRocksdbAndStaysWhileOneIsDown()
@@ -128,9 +138,28 @@ class DiskLimitsIT {
 
         servers.start(2, MEMORY);
         Eventually.until("growth is accepted", () -> tryPut(kv, new byte[100_000]));
+
+        // A follower that responds without catching up cannot replace the full one.
+        kv.delete("new");
+        rejectEntriesAt("n2");
+        Eventually.until(
+            "growth is rejected again", () -> !tryPut(kv, new byte[size.incrementAndGet()]));
         assertThat(servers.halts).isEmpty();
       }
     }
+  }
+
+  private static void rejectEntriesAt(String id) {
+    CodeInjectionForTesting.put(
+        RECEIVED,
+        (server, peer, arguments) -> {
+          if (server.toString().equals(id)
+              && arguments[arguments.length - 1] instanceof AppendEntriesRequestProto append
+              && append.getEntriesCount() > 0) {
+            throw new IllegalStateException("expected by the test");
+          }
+          return true;
+        });
   }
 
   private static boolean tryPut(KvClient kv, byte[] value) {

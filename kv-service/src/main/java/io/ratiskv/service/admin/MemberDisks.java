@@ -11,10 +11,12 @@ import io.ratiskv.service.commit.QuorumDisk;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.statemachine.DiskSpace;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -28,11 +30,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the disks of the members while this server is the leader, so that its writes fill none
  * that the quorum needs. A member that reports no disk counts as having space, and one that does
- * not respond does not count. Thread-safe and non-blocking.
+ * not respond or is still catching up does not count. Thread-safe and non-blocking.
  */
 public final class MemberDisks implements AutoCloseable {
   /** How long a response counts. It outlasts a pause of a follower, which must not fail writes. */
   private static final Duration RECENT = Duration.ofSeconds(5);
+
+  /** The number of polls in {@link #RECENT}. */
+  private static final int RECENT_POLLS = 10;
 
   /** The delay after a response without a disk. Only a restart can change that response. */
   private static final Duration UNREPORTED_DELAY = Duration.ofSeconds(10);
@@ -45,8 +50,11 @@ public final class MemberDisks implements AutoCloseable {
   private final @Nullable Credentials credentials;
   private final Supplier<ClusterIdentity> cluster;
 
-  /** Guarded by this, as are the next field and those of the followers. */
+  /** Guarded by this, as are the next fields and those of the followers. */
   private final Map<Peer, Follower> followers = new HashMap<>();
+
+  /** The commit index at each recent poll. A follower that lacks the oldest is catching up. */
+  private final Queue<Long> committed = new ArrayDeque<>();
 
   private boolean isClosed;
 
@@ -79,6 +87,10 @@ public final class MemberDisks implements AutoCloseable {
 
   /** Asks the followers, without waiting for them. Call it twice per second. */
   public synchronized void poll() {
+    committed.add(raft.membership().commitIndex());
+    if (committed.size() > RECENT_POLLS) {
+      committed.remove();
+    }
     List<Peer> members = raft.isLeader() && !isClosed ? raft.members() : List.of();
     followers.forEach(
         (member, follower) -> {
@@ -96,11 +108,12 @@ public final class MemberDisks implements AutoCloseable {
 
   /** Returns the disk that limits the writes; this server's own unless it is the leader. */
   public synchronized QuorumDisk limiting() {
-    Set<String> replicating = followers.isEmpty() ? Set.of() : raft.responsivePeers(RECENT);
+    Set<String> replicating =
+        followers.isEmpty() ? Set.of() : raft.membership().withData(committed.element(), RECENT);
     List<QuorumDisk> responding = new ArrayList<>();
     for (Follower follower : followers.values()) {
       boolean isRecent = System.nanoTime() - follower.validUntilNanos < 0;
-      if (isRecent || replicating.contains(follower.member.id())) {
+      if (replicating.contains(follower.member.id())) {
         responding.add(
             new QuorumDisk(follower.member.id(), false, isRecent ? follower.space : UNKNOWN));
       }
