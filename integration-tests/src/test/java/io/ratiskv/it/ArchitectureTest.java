@@ -38,9 +38,11 @@ import java.time.Clock;
 import java.time.Instant;
 import java.util.Timer;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -340,7 +342,7 @@ class ArchitectureTest {
           .that()
           .resideInAnyPackage(SERVER)
           .and()
-          .haveNameNotMatching(".*\\.(DaemonThreads|TaskThread)")
+          .haveNameNotMatching(".*\\.(DaemonThreads|TaskThread|TaskMonitor)")
           // These create shutdown hooks for offline commands.
           .and()
           .haveNameNotMatching(".*\\.(FileOwnership|NewCluster)")
@@ -348,7 +350,7 @@ class ArchitectureTest {
           .callCodeUnitWhere(
               DescribedPredicate.describe(
                   "a task's failure would be lost", ArchitectureTest::losesFailures))
-          .because("only DaemonThreads and TaskThread pass an Error to Fatal");
+          .because("only DaemonThreads, TaskThread and TaskMonitor pass an Error to Fatal");
 
   @ArchTest
   static final ArchRule onlyOneTableDividesTheMemory =
@@ -386,8 +388,12 @@ class ArchitectureTest {
     if (call.getName().equals("<init>")) {
       return owner.isEquivalentTo(Thread.class)
           || owner.isEquivalentTo(Timer.class)
+          || owner.isEquivalentTo(FutureTask.class)
           || owner.isEquivalentTo(ScheduledThreadPoolExecutor.class)
           || (owner.isEquivalentTo(ThreadPoolExecutor.class) && !hasFactory);
+    }
+    if (owner.isEquivalentTo(CompletableFuture.class)) {
+      return call.getName().matches("(run|supply|thenRun)Async");
     }
     return owner.isEquivalentTo(Executors.class)
         ? !hasFactory || call.getName().contains("Scheduled")

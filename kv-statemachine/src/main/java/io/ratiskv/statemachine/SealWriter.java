@@ -72,7 +72,7 @@ final class SealWriter {
   void begin(TermIndex applied, long logBytes, CompletableFuture<Long> request) {
     DiskState.Seal seal = database.state().seal(applied.getTerm(), applied.getIndex());
     requireNonNull(database.reclaimer()).sealBegun();
-    writing = CompletableFuture.runAsync(() -> write(seal, applied, logBytes, request), writer);
+    writing = TaskMonitor.runAsync(() -> write(seal, applied, logBytes, request), writer);
   }
 
   private void write(

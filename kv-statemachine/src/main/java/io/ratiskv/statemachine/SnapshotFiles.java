@@ -234,7 +234,7 @@ final class SnapshotFiles implements SnapshotStorage {
    * @param request completed with the snapshot's index once it is on disk, or exceptionally
    */
   void begin(SnapshotView view, CompletableFuture<Long> request) {
-    writing = CompletableFuture.supplyAsync(() -> take(view, request), writer);
+    writing = TaskMonitor.supplyAsync(() -> take(view, request), writer);
   }
 
   private long take(SnapshotView view, CompletableFuture<Long> request) {
@@ -255,7 +255,6 @@ final class SnapshotFiles implements SnapshotStorage {
       request.completeExceptionally(e);
       return -1;
     } catch (Error e) {
-      TaskMonitor.failed(e);
       request.completeExceptionally(e);
       throw e;
     }

@@ -2,8 +2,12 @@ package io.ratiskv.statemachine;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +49,34 @@ public final class TaskMonitor implements AutoCloseable {
         blocked.getName(),
         BLOCKED.toSeconds(),
         where);
+  }
+
+  /**
+   * Runs a task like {@link CompletableFuture#supplyAsync}, which would only store an {@link Error}
+   * in the future. Other exceptions are left to the caller.
+   */
+  public static <T extends @Nullable Object> CompletableFuture<T> supplyAsync(
+      Supplier<T> task, Executor executor) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return task.get();
+          } catch (Error e) {
+            failed(e);
+            throw e;
+          }
+        },
+        executor);
+  }
+
+  /** Runs a task without a result like {@link #supplyAsync}. */
+  public static CompletableFuture<Void> runAsync(Runnable task, Executor executor) {
+    return TaskMonitor.<@Nullable Void>supplyAsync(
+        () -> {
+          task.run();
+          return null;
+        },
+        executor);
   }
 
   /** Handles what a task on the current thread has thrown. */

@@ -51,6 +51,20 @@ class TaskMonitorTest {
   }
 
   @Test
+  void anErrorHaltsTheServerEvenIfNobodyReadsTheResultOfItsTask() {
+    assertThat(TaskMonitor.supplyAsync(() -> Integer.valueOf("no number"), Runnable::run))
+        .isCompletedExceptionally();
+    assertThat(halts).isEmpty();
+
+    Runnable failing =
+        () -> {
+          throw new OutOfMemoryError("simulated");
+        };
+    assertThat(TaskMonitor.runAsync(failing, Runnable::run)).isCompletedExceptionally();
+    assertThat(halts).containsExactly(Fatal.Reason.OUT_OF_MEMORY);
+  }
+
+  @Test
   void aPeriodicTaskContinuesAfterAnException() {
     AtomicInteger runs = new AtomicInteger();
     thread.every(

@@ -14,6 +14,7 @@ import io.ratiskv.ratis.server.AdminFailures;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.RatisMapping;
+import io.ratiskv.statemachine.TaskMonitor;
 import io.ratiskv.statemachine.core.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -93,7 +94,7 @@ public record Membership(
   }
 
   private static CompletableFuture<Void> later() {
-    return CompletableFuture.runAsync(() -> {}, LATER);
+    return TaskMonitor.runAsync(() -> {}, LATER);
   }
 
   private MemberList list(List<Peer> members, Reply.Configured configured) {
@@ -265,7 +266,7 @@ public record Membership(
 
   /** Completes after {@link #TIMEOUT}, and fails if the member has responded during that time. */
   private CompletableFuture<Void> awaitSilence(String id) {
-    return CompletableFuture.runAsync(
+    return TaskMonitor.runAsync(
         () -> {
           if (raft.responsivePeers(TIMEOUT).contains(id)) {
             throw refused(id + " is still running and cannot be replaced. Stop it first");

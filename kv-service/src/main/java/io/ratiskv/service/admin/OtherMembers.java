@@ -6,6 +6,7 @@ import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.TaskMonitor;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +53,7 @@ final class OtherMembers {
     return inFlight.computeIfAbsent(
         member.id(),
         id ->
-            CompletableFuture.supplyAsync(
+            TaskMonitor.supplyAsync(
                 () -> request(member),
                 task -> DaemonThreads.named("kv-member-status").newThread(task).start()));
   }

@@ -6,6 +6,7 @@ import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.service.bootstrap.PeerAdminClient;
 import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.TaskMonitor;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +56,6 @@ public final class ServerReports implements AppliedIndices {
   }
 
   private <T> CompletableFuture<T> ask(Supplier<T> request, T unknown) {
-    return CompletableFuture.supplyAsync(request, threads).exceptionally(failure -> unknown);
+    return TaskMonitor.supplyAsync(request, threads).exceptionally(failure -> unknown);
   }
 }

@@ -15,6 +15,8 @@ import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Waiting;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.Credentials;
+import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.TaskMonitor;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -187,7 +188,9 @@ public final class PeerAdminClient {
 
   /** Returns the leader, or null if none responds within a second. */
   @Nullable Leader presentLeader(ServerConfig config) {
-    return CompletableFuture.supplyAsync(() -> leader(config, List.of(), new LinkedHashMap<>()))
+    return TaskMonitor.<@Nullable Leader>supplyAsync(
+            () -> leader(config, List.of(), new LinkedHashMap<>()),
+            DaemonThreads.pool("kv-find-leader", 1))
         .completeOnTimeout(null, 1, TimeUnit.SECONDS)
         .join();
   }

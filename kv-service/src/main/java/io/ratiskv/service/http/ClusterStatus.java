@@ -3,6 +3,7 @@ package io.ratiskv.service.http;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.service.monitor.Json;
+import io.ratiskv.statemachine.TaskMonitor;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +68,7 @@ final class ClusterStatus {
         members.entrySet().stream()
             .map(
                 member ->
-                    CompletableFuture.supplyAsync(() -> ask(own, member), threads)
+                    TaskMonitor.supplyAsync(() -> ask(own, member), threads)
                         .completeOnTimeout(
                             unresponsive(member, ""), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
             .toList();

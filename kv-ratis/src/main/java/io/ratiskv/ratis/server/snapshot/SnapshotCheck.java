@@ -5,14 +5,16 @@ import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.TaskMonitor;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Iterator;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
@@ -35,7 +37,7 @@ public final class SnapshotCheck {
   /** A transfer to a follower that is down never gets this far, and so costs no verification. */
   private static final int FIRST_CHUNK = 2 * RaftSettings.SNAPSHOT_WINDOW;
 
-  private record Check(SnapshotInfo snapshot, FutureTask<Boolean> task) {}
+  private record Check(SnapshotInfo snapshot, Future<Boolean> task) {}
 
   private final RaftServer.Division leader;
   private @Nullable Check last;
@@ -54,21 +56,26 @@ public final class SnapshotCheck {
   private Check begin(SnapshotInfo snapshot) {
     Check check = last;
     if (check == null || !check.snapshot().equals(snapshot) || check.task().isDone()) {
-      check = new Check(snapshot, new FutureTask<>(() -> verify(snapshot)));
+      check =
+          new Check(
+              snapshot,
+              TaskMonitor.supplyAsync(
+                  () -> verify(snapshot), DaemonThreads.pool("kv-snapshot-check", 1)));
       last = check;
-      DaemonThreads.named("kv-snapshot-check").newThread(check.task()).start();
     }
     return check;
   }
 
   /** Returns false if a later snapshot has deleted the file, which the transfer still has open. */
-  private static boolean verify(SnapshotInfo snapshot) throws IOException {
+  private static boolean verify(SnapshotInfo snapshot) {
     try {
       var unused =
           new SnapshotFile(file(snapshot), snapshot.getTerm(), snapshot.getIndex()).check();
       return true;
     } catch (NoSuchFileException e) {
       return false;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.ratiskv.ratis.server.snapshot;
 
 import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.TaskMonitor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -48,7 +49,7 @@ final class Writeback {
     unsyncedBytes += bytes;
     if (unsyncedBytes >= STEP_BYTES && latest.isDone()) {
       unsyncedBytes = 0;
-      latest = latest.thenRunAsync(this::sync, syncing);
+      latest = latest.thenCompose(synced -> TaskMonitor.runAsync(this::sync, syncing));
     }
   }
 
