@@ -29,6 +29,7 @@ record ClientWrite(
     ClientStream stream,
     Command command,
     int steps,
+    long lingerNanos,
     BooleanSupplier isDiskFull,
     Supplier<String> diskFullReason,
     int bytes,
@@ -39,17 +40,19 @@ record ClientWrite(
         stream,
         command,
         steps,
+        0,
         isDiskFull,
         () -> "",
         command.getSerializedSize(),
         System.nanoTime());
   }
 
-  ClientWrite(ClientStream stream, Command command, int steps, DataLimit limit) {
+  ClientWrite(ClientStream stream, Command command, int steps, long lingerNanos, DataLimit limit) {
     this(
         stream,
         command,
         steps,
+        lingerNanos,
         limit::isDiskFull,
         limit::diskFullReason,
         command.getSerializedSize(),
@@ -73,7 +76,11 @@ record ClientWrite(
       return;
     }
     try {
-      stream.metrics.ended(kind(), outcome(reply), arrivedNanos);
+      if (lingerNanos == 0) {
+        stream.metrics.ended(kind(), outcome(reply), arrivedNanos);
+      } else {
+        stream.metrics.endedUntimed(kind(), outcome(reply));
+      }
       if (reply instanceof Reply.Opened opened) {
         stream.uses(opened.session());
       }

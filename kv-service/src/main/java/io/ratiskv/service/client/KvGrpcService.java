@@ -154,7 +154,11 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
   private final class ConnectHandler implements StreamObserver<ClientMessage> {
     private final Authorizer access;
     private final ClientStream stream;
+    private final IdleTraffic idle = new IdleTraffic(committer, System.nanoTime());
     private boolean greeted;
+
+    /** Whether {@link ClientPing#READ} is a ping. Every client that pings asks for progress too. */
+    private boolean sendsPings;
 
     /** Starts the stream, or fails it if the principal has too many open streams. */
     private ConnectHandler(Authorizer access, ClientStream stream) {
@@ -211,6 +215,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
 
     private void handleHello(Hello hello) {
       greeted = true;
+      sendsPings = hello.getWantsProgress();
       Refusal.Builder refusal =
           hello.getProtocolVersion() < PROTOCOL_VERSION
               ? Refusals.of(
@@ -255,18 +260,20 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     private void write(Command.Builder command) {
       Refusal.Builder refusal = committer.checkLeader();
       int steps = 0;
+      long lingerNanos = 0;
       try {
         if (refusal == null) {
           steps = check(command);
           refusal = refusal(command);
         }
+        if (refusal == null && command.hasBatch()) {
+          lingerNanos = idle.lingerNanos(command.getBatch().getOperations(), System.nanoTime());
+        }
       } catch (MalformedException e) {
         refusal = Refusals.of(e);
       }
-      enqueue(
-          new ClientWrite(
-              stream, command.setPrincipal(access.id()).build(), steps, committer.dataLimit()),
-          refusal);
+      Command built = command.setPrincipal(access.id()).build();
+      enqueue(new ClientWrite(stream, built, steps, lingerNanos, committer.dataLimit()), refusal);
     }
 
     /** Validates a command, and returns its {@link Request#steps}. */
@@ -302,7 +309,20 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       return refusal;
     }
 
+    /** Only a ping that follows another too closely counts against the rate limit. */
+    private void ping() {
+      if (idle.tryPing(System.nanoTime())) {
+        enqueue(new ClientPing(stream, IdleTraffic.MAX_LINGER_NANOS), null);
+      } else {
+        enqueue(new ClientPing(stream, 0), access.checkRateLimit());
+      }
+    }
+
     private void read(Read read) {
+      if (sendsPings && read.equals(ClientPing.READ)) {
+        ping();
+        return;
+      }
       if (read.getSession() != 0) {
         stream.uses(read.getSession());
       }

@@ -64,9 +64,12 @@ public final class RequestMetrics {
     }
   }
 
-  /** The metrics of one request kind. {@code nanos} sums latency; the histogram hides its sum. */
+  /** The metrics of one request kind. The adders repeat the histogram's hidden count and sum. */
   private record OfKind(
-      Map<Outcome, CounterDataPoint> outcomes, DistributionDataPoint times, LongAdder nanos) {}
+      Map<Outcome, CounterDataPoint> outcomes,
+      DistributionDataPoint times,
+      LongAdder timed,
+      LongAdder nanos) {}
 
   /** A number of requests and their total latency. */
   public record Times(long count, double seconds) {}
@@ -90,7 +93,9 @@ public final class RequestMetrics {
       for (Outcome outcome : Outcome.values()) {
         outcomes.put(outcome, requests.labelValues(label(kind), label(outcome)));
       }
-      kinds.put(kind, new OfKind(outcomes, times.labelValues(label(kind)), new LongAdder()));
+      kinds.put(
+          kind,
+          new OfKind(outcomes, times.labelValues(label(kind)), new LongAdder(), new LongAdder()));
     }
     keysRead = Metrics.counter(metrics, "ratiskv_read_keys_total", "Keys read for clients.");
   }
@@ -113,7 +118,13 @@ public final class RequestMetrics {
     requireNonNull(metrics.outcomes().get(outcome)).inc();
     long taken = System.nanoTime() - arrivedNanos;
     metrics.times().observe(taken / 1e9);
+    metrics.timed().increment();
     metrics.nanos().add(taken);
+  }
+
+  /** Records only the outcome of a request whose deliberate wait would distort the latency. */
+  void endedUntimed(Kind kind, Outcome outcome) {
+    requireNonNull(of(kind).outcomes().get(outcome)).inc();
   }
 
   void read(int keys) {
@@ -134,11 +145,9 @@ public final class RequestMetrics {
     return keysRead.getLongValue();
   }
 
-  /** Returns the count and total latency of all write batches. */
+  /** Returns the count and total latency of the timed write batches. */
   public Times writes() {
     OfKind batches = of(Kind.BATCH);
-    return new Times(
-        batches.outcomes().values().stream().mapToLong(CounterDataPoint::getLongValue).sum(),
-        batches.nanos().sum() / 1e9);
+    return new Times(batches.timed().sum(), batches.nanos().sum() / 1e9);
   }
 }

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Writes need an entry. Reads need one only to keep their place among writes that are waiting or
  * in flight, or if leadership checks fail; otherwise they move to {@link ReadChecks}. Requests that
  * take much work to apply may be held back by the {@link WorkScheduler}, and writes to a nearly
- * full disk by the {@link WriteThrottle} before it.
+ * full disk by the {@link WriteThrottle} before it. The requests of idle clients {@linkplain
+ * Request#lingerNanos linger} until any other request arrives.
  *
  * <p>Thread-safe. Locks are taken in this order: the state machine's, a {@link PendingEntry}'s or a
  * peer stream's, and this object's last. So no method here responds to a request, submits an entry
@@ -87,6 +88,12 @@ final class CommitQueue {
   /** Whether an entry was taken and is not submitted yet. No other step may overtake it. */
   private boolean submitting;
 
+  /** The shortest {@link Request#lingerNanos} of the waiting requests. */
+  private long lingerNanos;
+
+  /** When the last entry or leadership check began. */
+  private long lastStepNanos;
+
   private long lastEntryNanos;
   private long lastTicket;
 
@@ -106,6 +113,7 @@ final class CommitQueue {
     this.nanoTime = nanoTime;
     this.pacing = new Pacing(limits.entriesInFlight(), 1);
     this.lastEntryNanos = nanoTime.getAsLong();
+    this.lastStepNanos = lastEntryNanos;
     this.throttle = new WriteThrottle(lastEntryNanos);
     this.checks = new ReadChecks(pacing, nanoTime.getAsLong());
   }
@@ -159,6 +167,8 @@ final class CommitQueue {
   }
 
   private void schedule(Request request) {
+    boolean isFirst = waiting.isEmpty() && scheduler.heldRequests() == 0;
+    lingerNanos = isFirst ? request.lingerNanos() : Math.min(lingerNanos, request.lingerNanos());
     if (!scheduler.hold(request)) {
       waiting.add(request);
     }
@@ -166,7 +176,9 @@ final class CommitQueue {
       waitingWrites++;
       waitingWriteBytes += request.bytes();
     }
-    commitDelay.requestArrived();
+    if (request.lingerNanos() == 0) {
+      commitDelay.requestArrived();
+    }
   }
 
   /**
@@ -178,6 +190,7 @@ final class CommitQueue {
       return false;
     }
     scheduler.postpone(ticket, batch);
+    lingerNanos = 0;
     waitingWrites++;
     waitingWriteBytes += batch.bytes();
     return true;
@@ -243,8 +256,12 @@ final class CommitQueue {
             && (waitingWriteBytes + throttle.heldBytes() >= MAX_COMMAND_BYTES
                 || waiting.size() >= MAX_ENTRY_REQUESTS);
     long gap = isFull ? 0 : raft.minEntryGapNanos();
-    long wait = pacedWaitNanos(isFull, now);
+    long wait = Math.max(pacedWaitNanos(isFull, now), lingerWaitNanos(now));
     return gap == 0 ? wait : Math.max(wait, gap - (now - lastEntryNanos));
+  }
+
+  private long lingerWaitNanos(long now) {
+    return lingerNanos == 0 || closed ? 0 : lastStepNanos + lingerNanos - now;
   }
 
   private long pacedWaitNanos(boolean isFull, long now) {
@@ -264,7 +281,7 @@ final class CommitQueue {
     // An entry in flight may hold earlier reads of the same client, which must not be overtaken.
     return submitting || waiting.isEmpty() || needsEntry(now) || !entries.isEmpty()
         ? Pacing.UNTIL_ACKNOWLEDGED
-        : checks.waitNanos(raft.roundTripNanos(), now);
+        : Math.max(checks.waitNanos(raft.roundTripNanos(), now), lingerWaitNanos(now));
   }
 
   private long waitNanos(long now) {
@@ -287,7 +304,14 @@ final class CommitQueue {
       remove();
       reads.add(read);
     }
+    stepTaken(now);
     return checks.begin(reads, raft.roundTripNanos(), now);
+  }
+
+  private void stepTaken(long now) {
+    lastStepNanos = now;
+    // The requests that did not fit have waited long enough.
+    lingerNanos = 0;
   }
 
   /** Moves the reads of all checks back to the head of the queue. */
@@ -301,6 +325,7 @@ final class CommitQueue {
   private void fallBackToEntry() {
     cancelChecks();
     hasCheckFailed = true;
+    lingerNanos = 0;
   }
 
   /** Moves as many requests into an entry as fit. */
@@ -320,6 +345,7 @@ final class CommitQueue {
     waitingWriteBytes -= entry.writeBytes();
     entries.add(entry);
     lastEntryNanos = now;
+    stepTaken(now);
     writesInFlight += entry.writes();
     hasCheckFailed = false;
     submitting = true;
@@ -355,7 +381,7 @@ final class CommitQueue {
       long now = nanoTime.getAsLong();
       entries.remove(entry);
       writesInFlight -= entry.writes();
-      commitDelay.entryFinished(entry.size(), now - entry.createdNanos(), now);
+      commitDelay.entryFinished(entry.urgentRequests(), now - entry.createdNanos(), now);
       sleeper = sleeper(now);
       notifyAll();
     }

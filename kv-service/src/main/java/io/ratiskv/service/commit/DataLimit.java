@@ -135,6 +135,11 @@ public final class DataLimit {
     }
 
     @Override
+    public long lingerNanos() {
+      return write.lingerNanos();
+    }
+
+    @Override
     public Object client() {
       return write.client();
     }

@@ -36,6 +36,7 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
   private final List<Long> tickets = new ArrayList<>();
 
   private int writeBytes;
+  private int urgentRequests;
 
   /**
    * How many leading elements of {@link #requests} have a response or are postponed. Guarded by
@@ -65,6 +66,7 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
   void add(Request request, long ticket) {
     requests.add(request);
     tickets.add(ticket);
+    urgentRequests += request.lingerNanos() == 0 ? 1 : 0;
     if (request instanceof Request.Write write) {
       logEntry.addCommands(write.command());
       writeBytes += write.bytes();
@@ -73,6 +75,11 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
 
   int size() {
     return requests.size();
+  }
+
+  /** Returns the number of requests that may not linger. The others come from idle clients. */
+  int urgentRequests() {
+    return urgentRequests;
   }
 
   int writes() {

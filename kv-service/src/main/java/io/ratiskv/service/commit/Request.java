@@ -19,6 +19,14 @@ public interface Request {
     return 0;
   }
 
+  /**
+   * Returns until how long after the previous entry or leadership check this request may wait for
+   * others to share the next one; 0 if a caller may be waiting for it.
+   */
+  default long lingerNanos() {
+    return 0;
+  }
+
   /** Returns a key that identifies the client. Requests with equal keys keep their order. */
   default Object client() {
     return this;

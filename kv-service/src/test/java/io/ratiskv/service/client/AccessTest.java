@@ -17,6 +17,7 @@ import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Principal;
@@ -36,6 +37,8 @@ class AccessTest {
   private final FakeRaft raft = new FakeRaft();
   private final FakeCall<ServerMessage> call = new FakeCall<>();
   private final Committer committer = raft.committer();
+  private final PrometheusRegistry registry = new PrometheusRegistry();
+  private final Hello.Builder hello = Hello.newBuilder().setProtocolVersion(1);
   private ClientLimits limits = ClientLimits.DEFAULT;
 
   @BeforeEach
@@ -56,7 +59,7 @@ class AccessTest {
   private StreamObserver<ClientMessage> greeted(Principal client, String... rules) {
     AccessRules access = AccessRules.parse(List.of(rules));
     Quotas quotas = new Quotas(limits, () -> 0);
-    RequestMetrics metrics = new RequestMetrics(new PrometheusRegistry());
+    RequestMetrics metrics = new RequestMetrics(registry);
     KvGrpcService service =
         new KvGrpcService(
             new ServerIdentity("c", "n1"),
@@ -67,8 +70,7 @@ class AccessTest {
             null);
     StreamObserver<ClientMessage> handler =
         service.connect(new Authorizer(client, () -> access, raft, quotas), call);
-    handler.onNext(
-        ClientMessage.newBuilder().setHello(Hello.newBuilder().setProtocolVersion(1)).build());
+    handler.onNext(ClientMessage.newBuilder().setHello(hello).build());
     return handler;
   }
 
@@ -200,6 +202,50 @@ class AccessTest {
     assertThat(call.sent().get(1).getRead().getResultsList())
         .containsExactly(
             ReadResult.newBuilder().setDenied(true).build(), ReadResult.getDefaultInstance());
+  }
+
+  /** Returns a read of the key 0x00. Without an ID, it is the ping of releases since 0.4.0. */
+  private static ClientMessage zeroKey(long id) {
+    return ClientMessage.newBuilder()
+        .setRead(Read.newBuilder().setId(id).addKeys(ByteString.copyFrom(new byte[1])))
+        .build();
+  }
+
+  @Test
+  void aPingReadsNothingAndCountsNeitherAgainstTheRateLimitNorAsDenied() throws Exception {
+    limits = new ClientLimits(1, 1, 1);
+    hello.setWantsProgress(true);
+    StreamObserver<ClientMessage> handler = greeted("client/billing read billing/");
+
+    handler.onNext(zeroKey(0));
+    handler.onNext(zeroKey(1));
+    raft.nextLeadershipCheck().accept(0);
+
+    assertThat(call.sent().subList(1, 3)).allMatch(ServerMessage::hasRead);
+    assertThat(call.sent().get(1).getRead().getAllFields()).isEmpty();
+    assertThat(Metrics.text(registry))
+        .contains("{kind=\"read\",outcome=\"denied\"} 1.0", "{kind=\"read\",outcome=\"done\"} 0.0");
+  }
+
+  @Test
+  void aFloodOfPingsMeetsTheRateLimit() {
+    limits = new ClientLimits(1, 1, 1);
+    hello.setWantsProgress(true);
+    StreamObserver<ClientMessage> handler = greeted("client/billing read billing/");
+
+    for (int i = 0; i < 50; i++) {
+      handler.onNext(zeroKey(0));
+    }
+
+    assertThat(call.sent()).anyMatch(sent -> sent.getRefusal().getCode() == Code.OVERLOADED);
+  }
+
+  @Test
+  void aClientThatSendsNoPingsCanReadTheirKeyWithoutAnId() throws Exception {
+    greeted("client/billing read *").onNext(zeroKey(0));
+    raft.nextLeadershipCheck().accept(0);
+
+    assertThat(call.sent().get(1).getRead().getResultsCount()).isEqualTo(1);
   }
 
   @Test

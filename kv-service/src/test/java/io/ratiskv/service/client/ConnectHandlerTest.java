@@ -224,6 +224,31 @@ class ConnectHandlerTest {
     assertThat(raft.next().entry().getCommandsCount()).isEqualTo(2);
   }
 
+  @Test
+  void theRenewalOfAnIdleClientWaitsUntilItsNextWrite() throws Exception {
+    applyEntry(FeatureLevel.NEWEST);
+    StreamObserver<ClientMessage> handler = greeted();
+    handler.onNext(open());
+    raft.apply(raft.next());
+    handler.onNext(lease(1, Operation.Kind.OPEN_LEASE));
+    raft.apply(raft.next());
+    long opened = System.nanoTime();
+    await().until(() -> System.nanoTime() - opened > 2 * IdleTraffic.MAX_LINGER_NANOS);
+
+    handler.onNext(lease(2, Operation.Kind.RENEW_LEASE));
+    handler.onNext(lease(3, Operation.Kind.OPEN_LEASE));
+
+    assertThat(raft.next().entry().getCommandsCount()).isEqualTo(2);
+  }
+
+  private static ClientMessage lease(long sequence, Operation.Kind kind) {
+    Operation operation = Operation.newBuilder().setKind(kind).setLease(1).setMillis(9_000).build();
+    ByteString operations = Operations.newBuilder().addOperation(operation).build().toByteString();
+    ClientMessage.Builder message = expire().toBuilder();
+    message.getBatchBuilder().setSequence(sequence).setOperations(operations);
+    return message.build();
+  }
+
   private void applyEntry(int featureLevel) throws InterruptedException {
     var unused = committer.submitEmpty(featureLevel);
     raft.apply(raft.next());

@@ -270,6 +270,12 @@ public final class KvState {
     return store.expiries().deadlineMillis(value.expiry());
   }
 
+  /** Returns the cluster time at which a lease expires; 0 if it is not open. */
+  public long leaseDeadlineMillis(long id) {
+    Lease lease = store.expiries().lease(id);
+    return lease == null ? 0 : lease.deadlineMillis();
+  }
+
   /** Returns the number of open leases. */
   public int leases() {
     return store.expiries().leases().size();

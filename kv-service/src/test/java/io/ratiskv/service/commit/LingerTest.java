@@ -1,0 +1,145 @@
+package io.ratiskv.service.commit;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.protocol.v1.Command;
+import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.Reply;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how the requests of idle clients wait for each other. */
+class LingerTest {
+  private static final long LINGER = MILLISECONDS.toNanos(100);
+
+  private long now;
+  private final CommitQueue queue =
+      new CommitQueue(ServiceLimits.DEFAULT, new FakeRaft(), () -> now);
+
+  private record Update(int bytes, long lingerNanos) implements Request.Write {
+    @Override
+    public Command command() {
+      return Command.getDefaultInstance();
+    }
+
+    @Override
+    public void refused(Refusal.Builder refusal) {}
+
+    @Override
+    public void replied(Reply reply) {}
+  }
+
+  private record Query(int bytes, long lingerNanos) implements Request.ReadOnly {
+    @Override
+    public void refused(Refusal.Builder refusal) {}
+
+    @Override
+    public void serve(KvState state) {}
+  }
+
+  private void write(long lingerNanos) {
+    queue.add(new Update(1, lingerNanos), false);
+  }
+
+  private void read(long lingerNanos) {
+    queue.add(new Query(1, lingerNanos), false);
+  }
+
+  /** Lets a millisecond pass. Returns the number of requests in the step that was due, or 0. */
+  private int step() {
+    CommitQueue.Step step = queue.poll(now);
+    now += MILLISECONDS.toNanos(1);
+    if (step instanceof PendingEntry entry) {
+      queue.submitted();
+      queue.finished(entry);
+      return entry.size();
+    }
+    return step instanceof ReadChecks.Check check ? queue.takeReads(check).size() : 0;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anIdleFleetTakesTenStepsASecond(boolean hasLeases) {
+    int steps = 0;
+    while (now <= SECONDS.toNanos(1)) {
+      read(LINGER);
+      if (hasLeases) {
+        write(LINGER);
+      }
+      steps += step() > 0 ? 1 : 0;
+    }
+
+    assertThat(steps).isEqualTo(10);
+    assertThat(queue.load().waiting()).isZero();
+  }
+
+  @Test
+  void aRenewalDoesNotWaitInAQuietCluster() {
+    now = LINGER;
+    write(LINGER);
+
+    assertThat(step()).isEqualTo(1);
+  }
+
+  @Test
+  void anyOtherRequestReleasesTheLingeringOnesAndWaitsForNoIdleClient() {
+    write(LINGER);
+    write(0);
+    read(LINGER);
+    assertThat(step()).isEqualTo(3);
+
+    write(0);
+    assertThat(step()).as("without a commit delay for the idle clients").isEqualTo(1);
+
+    write(LINGER);
+    read(0);
+    assertThat(step()).isEqualTo(2);
+  }
+
+  @Test
+  void theShortestLingerDecides() {
+    write(LINGER / 4);
+    write(LINGER);
+    assertThat(step()).isZero();
+
+    now = LINGER / 4;
+
+    assertThat(step()).isEqualTo(2);
+  }
+
+  @Test
+  void theReadOfAFailedCheckDoesNotLingerWithALaterPing() {
+    read(0);
+    ReadChecks.Check check = (ReadChecks.Check) requireNonNull(queue.poll(now));
+    read(LINGER);
+
+    queue.checkFailed(check);
+
+    assertThat(step()).isEqualTo(2);
+  }
+
+  @Test
+  void aRenewalThatDoesNotFitIntoItsEntryDoesNotLingerAgain() {
+    for (int i = 0; i <= CommitQueue.MAX_ENTRY_REQUESTS; i++) {
+      write(LINGER);
+    }
+    now = LINGER;
+
+    assertThat(step()).isEqualTo(CommitQueue.MAX_ENTRY_REQUESTS);
+    assertThat(step()).isEqualTo(1);
+  }
+
+  @Test
+  void nothingLingersWhileTheServerStops() {
+    write(LINGER);
+    queue.close();
+
+    assertThat(step()).isEqualTo(1);
+  }
+}
