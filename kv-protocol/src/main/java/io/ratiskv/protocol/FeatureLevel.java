@@ -44,8 +44,11 @@ public final class FeatureLevel {
   /** The condition that a range has not changed. */
   public static final int RANGE_CONDITION = 6;
 
+  /** Each entry carries the limits on sessions, which follow the leader's settings. */
+  public static final int SESSION_LIMITS = 7;
+
   /** The highest level that this release supports. */
-  public static final int NEWEST = RANGE_CONDITION;
+  public static final int NEWEST = SESSION_LIMITS;
 
   private FeatureLevel() {}
 

@@ -4,7 +4,8 @@ package io.ratiskv.protocol;
  * The limits that clients and replicas share.
  *
  * <p>Some of them determine how a log entry is applied. Those are identical on every server, are
- * recorded in each snapshot, and change only with the log entry format. None is configurable.
+ * recorded in each snapshot, and change only with the log entry format. None is configurable, but
+ * from {@link FeatureLevel#SESSION_LIMITS} on an entry can raise those that say so.
  */
 public final class Limits {
   /** The maximum length of a key, in bytes. The minimum is one byte. */
@@ -93,12 +94,12 @@ public final class Limits {
    */
   public static final int SESSION_PAST_FAILURES = 1024;
 
-  /** The maximum number of sessions in a cluster. */
+  /** The maximum number of sessions in a cluster, unless an entry raises it. */
   public static final int MAX_SESSIONS = 10_000;
 
   /**
-   * The maximum number of sessions per principal. The anonymous principal is exempt, because
-   * without authentication all clients share it.
+   * The maximum number of sessions per principal, unless an entry raises it. The anonymous
+   * principal is exempt, because without authentication all clients share it.
    */
   public static final int MAX_SESSIONS_PER_PRINCIPAL = 1_000;
 
@@ -114,7 +115,10 @@ public final class Limits {
   /** The maximum number of leases in a cluster. */
   public static final int MAX_LEASES = 100_000;
 
-  /** The maximum number of leases per principal. It does not apply to anonymous clients. */
+  /**
+   * The maximum number of leases per principal, unless an entry raises it. It does not apply to
+   * anonymous clients.
+   */
   public static final int MAX_LEASES_PER_PRINCIPAL = 10_000;
 
   /** The maximum number of keys per lease. They are deleted atomically, in one log entry. */

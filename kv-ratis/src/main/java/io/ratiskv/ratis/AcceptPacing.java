@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  * and the requests of connected clients would wait behind them. Used only by the accepting thread.
  */
 final class AcceptPacing extends ChannelInboundHandlerAdapter {
-  private static final int CONNECTIONS_PER_TURN = 2;
+  /** One for each core, because the handshakes are spread over the event loops. */
+  private static final int CONNECTIONS_PER_TURN =
+      Math.max(2, Runtime.getRuntime().availableProcessors());
 
   private @Nullable Channel last;
 

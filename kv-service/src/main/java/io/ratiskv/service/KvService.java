@@ -28,6 +28,7 @@ import io.ratiskv.service.client.Scans;
 import io.ratiskv.service.client.Watches;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.ExpiryTrigger;
+import io.ratiskv.service.commit.FleetLimits;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.grpc.ClientPort;
 import io.ratiskv.service.grpc.ClusterCheck;
@@ -41,6 +42,7 @@ import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.readindex.PeerHandler;
 import io.ratiskv.service.readindex.ReadIndex;
 import io.ratiskv.service.relay.Relay;
+import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.Fatal;
@@ -130,16 +132,19 @@ public final class KvService implements AutoCloseable {
 
     // Writes and reads
     readIndex = new ReadIndex(raft, outgoing, gate);
-    committer = new Committer(limits, raft, readIndex, metrics, System::nanoTime);
+    FleetLimits fleet =
+        FleetLimits.of(security == null ? ClientLimits.DEFAULT : security.config().limits());
+    committer = new Committer(limits, fleet, raft, readIndex, metrics, System::nanoTime);
 
     // Clients
     RequestMetrics requests = new RequestMetrics(metrics);
     OpenSessions sessions =
         new OpenSessions(committer, requests, limits.streamRequests(), System::nanoTime);
     scans = new Scans(identity, committer, requests, limits.scans(), Scans.TIMEOUT);
+    int maxWatches = fleet.scale(limits.watches());
     watches =
         new Watches(
-            identity, committer, requests, limits.watches(), limits.watchBytes(), Watches.PROGRESS);
+            identity, committer, requests, maxWatches, limits.watchBytes(), Watches.PROGRESS);
     KvGrpcService clients =
         new KvGrpcService(
             identity, () -> cluster.get().epoch(), committer, sessions, scans, watches, security);

@@ -10,6 +10,7 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.metrics.Metrics;
+import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.DiskSpace;
 import io.ratiskv.statemachine.EntryMessage;
@@ -50,6 +51,7 @@ public final class Committer {
   private final CommitQueue queue;
   private final ClusterClock clusterClock;
   private final DataLimit dataLimit;
+  private final FleetLimits fleetLimits;
   private final StaleReads staleReads;
   private final Raft raft;
   private final LeadershipCheck leadershipCheck;
@@ -62,9 +64,20 @@ public final class Committer {
   /** The size of the writes in about the last minute, as a decaying sum. */
   private final AtomicLong recentWriteBytes = new AtomicLong();
 
+  /** Creates a committer for the default number of clients. */
+  public Committer(
+      ServiceLimits limits,
+      Raft raft,
+      LeadershipCheck leadershipCheck,
+      PrometheusRegistry metrics,
+      LongSupplier nanoTime) {
+    this(limits, FleetLimits.of(ClientLimits.DEFAULT), raft, leadershipCheck, metrics, nanoTime);
+  }
+
   /** Creates a committer whose thread does not run until {@link #start}. */
   public Committer(
       ServiceLimits limits,
+      FleetLimits fleetLimits,
       Raft raft,
       LeadershipCheck leadershipCheck,
       PrometheusRegistry metrics,
@@ -72,6 +85,7 @@ public final class Committer {
     this.queue = new CommitQueue(limits, raft, nanoTime);
     this.clusterClock = new ClusterClock(raft, nanoTime);
     this.dataLimit = new DataLimit(limits.dataBytes(), raft);
+    this.fleetLimits = fleetLimits;
     this.staleReads = new StaleReads(raft, queue);
     this.raft = raft;
     this.leadershipCheck = leadershipCheck;
@@ -202,6 +216,10 @@ public final class Committer {
     }
   }
 
+  public FleetLimits fleetLimits() {
+    return fleetLimits;
+  }
+
   public DataLimit dataLimit() {
     return dataLimit;
   }
@@ -276,6 +294,7 @@ public final class Committer {
   private void submit(PendingEntry entry) {
     recentWriteBytes.addAndGet(entry.writeBytes());
     LogEntry.Builder logEntry = entry.logEntry().setMaxDataBytes(dataLimit.bytes());
+    fleetLimits.addTo(logEntry);
     if (raft.state().isOnDisk()) {
       logEntry.setMaxWork(Limits.MAX_ENTRY_WORK_ON_DISK);
     }

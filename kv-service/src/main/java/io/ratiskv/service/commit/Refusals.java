@@ -54,7 +54,12 @@ public final class Refusals {
       case OUT_OF_ORDER -> "batch " + actual + " is out of order; expected batch " + limit;
       case WINDOW_EXCEEDED ->
           "too many unacknowledged batches in the session: " + actual + ", limit " + limit;
-      case TOO_MANY_SESSIONS -> "too many open sessions: " + actual + ", limit " + limit;
+      case TOO_MANY_SESSIONS ->
+          "too many open sessions: "
+              + actual
+              + ", limit "
+              + limit
+              + "; close unused clients, or raise max-clients-per-principal and max-connections";
       case OVERLOADED -> "the server is overloaded: " + actual + " pending, limit " + limit;
       default -> code + ": " + actual + ", limit " + limit;
     };

@@ -147,7 +147,8 @@ public record ServerGauges(
         "ratiskv_duplicates_total",
         "Retried batches that were deduplicated by the session table.",
         state.duplicates());
-    out.addLimited("ratiskv_sessions", "Open sessions.", state.sessions(), Limits.MAX_SESSIONS);
+    int maxSessions = server.committer().fleetLimits().sessions(state.featureLevel());
+    out.addLimited("ratiskv_sessions", "Open sessions.", state.sessions(), maxSessions);
     out.add("ratiskv_sessions_expired_total", "Expired sessions.", state.expired());
     out.add(
         "ratiskv_history_bytes",
@@ -186,7 +187,8 @@ public record ServerGauges(
         "ratiskv_scan_timeouts_total",
         "Scans that were aborted because their client stopped reading.",
         scans.timeouts());
-    out.addLimited("ratiskv_watches", "Open watches.", watches.open(), limits.watches());
+    int maxWatches = server.committer().fleetLimits().scale(limits.watches());
+    out.addLimited("ratiskv_watches", "Open watches.", watches.open(), maxWatches);
     out.add("ratiskv_watch_changes_total", "Changes sent to watches.", watches.changes());
     out.add(
         "ratiskv_watch_restarts_total",

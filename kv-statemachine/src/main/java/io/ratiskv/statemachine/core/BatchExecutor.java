@@ -40,6 +40,8 @@ final class BatchExecutor {
 
   private BatchResult.Builder result = BatchResult.newBuilder();
 
+  private int maxLeasesPerPrincipal = Limits.MAX_LEASES_PER_PRINCIPAL;
+
   /** The principal of the client whose batch is being executed. */
   private String principal = "";
 
@@ -63,6 +65,11 @@ final class BatchExecutor {
   void beginEntry(int featureLevel, long maxDataBytes, int maxWork) {
     budget.beginEntry(featureLevel, maxWork);
     quota.setLimit(featureLevel >= FeatureLevel.ENFORCED_LIMITS ? maxDataBytes : 0);
+  }
+
+  /** Sets the limit on the leases of a principal that an entry carries. */
+  void setLeaseLimit(int ofPrincipal) {
+    maxLeasesPerPrincipal = Math.max(Limits.MAX_LEASES_PER_PRINCIPAL, ofPrincipal);
   }
 
   /**
@@ -404,8 +411,8 @@ final class BatchExecutor {
       return refuse(Code.TOO_MANY_LEASES, open, Limits.MAX_LEASES);
     }
     int own = expiries.leasesOf(principal);
-    if (!principal.isEmpty() && own >= Limits.MAX_LEASES_PER_PRINCIPAL) {
-      return refuse(Code.TOO_MANY_LEASES, own, Limits.MAX_LEASES_PER_PRINCIPAL);
+    if (!principal.isEmpty() && own >= maxLeasesPerPrincipal) {
+      return refuse(Code.TOO_MANY_LEASES, own, maxLeasesPerPrincipal);
     }
     Lease lease = new Lease(id, principal, after(millis));
     expiries.put(lease);

@@ -20,6 +20,7 @@ import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.statemachine.core.watch.ChangeHistory;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -120,6 +121,10 @@ public final class KvState {
       }
       begin(term, read);
       executor.beginEntry(featureLevel, read.getMaxDataBytes(), read.getMaxWork());
+      if (featureLevel >= FeatureLevel.SESSION_LIMITS) {
+        sessions.setLimits(read.getMaxSessions(), read.getMaxSessionsPerPrincipal());
+        executor.setLeaseLimit(read.getMaxSessionsPerPrincipal());
+      }
       int prefetched = 0;
       for (int i = 0; i < decoded.requests().size(); i++) {
         if (i == prefetched && isOnDisk()) {
@@ -346,6 +351,11 @@ public final class KvState {
   public boolean isOwnedByOtherPrincipal(long session, String principal) {
     Session known = sessions.all().get(session);
     return known != null && !known.principal().equals(principal);
+  }
+
+  /** Returns the open sessions, as a view that follows later entries. */
+  public Collection<Session> openSessions() {
+    return Collections.unmodifiableCollection(sessions.all().values());
   }
 
   /** Returns the index of the last log entry that used a session, by session id. */

@@ -36,6 +36,11 @@ public final class SessionTable {
   /** Whether sessions track the outcomes of writes whose replies were dropped. */
   private boolean remembers;
 
+  /** This limit and the next are those of the entry that is being applied. */
+  private int maxSessions = Limits.MAX_SESSIONS;
+
+  private int maxPerPrincipal = Limits.MAX_SESSIONS_PER_PRINCIPAL;
+
   /** The id of the session opened last. Ids are never reused. */
   private long lastId;
 
@@ -73,6 +78,12 @@ public final class SessionTable {
     sessions.replaceAll((id, session) -> session.remembering());
   }
 
+  /** Sets the limits that an entry carries. The sessions beyond them stay open. */
+  void setLimits(int inCluster, int ofPrincipal) {
+    maxSessions = Math.max(Limits.MAX_SESSIONS, inCluster);
+    maxPerPrincipal = Math.max(Limits.MAX_SESSIONS_PER_PRINCIPAL, ofPrincipal);
+  }
+
   /** Opens a session, or returns the one that the same nonce opened. */
   Reply open(long index, String principal, Bytes nonce) {
     Long known = openers.get(new Opener(principal, nonce));
@@ -80,13 +91,12 @@ public final class SessionTable {
       sessions.computeIfPresent(known, (id, session) -> session.touch(index, 1));
       return new Reply.Opened(known);
     }
-    if (sessions.size() >= Limits.MAX_SESSIONS) {
-      return new Reply.Refused(Code.TOO_MANY_SESSIONS, sessions.size(), Limits.MAX_SESSIONS);
+    if (sessions.size() >= maxSessions) {
+      return new Reply.Refused(Code.TOO_MANY_SESSIONS, sessions.size(), maxSessions);
     }
     int ofPrincipal = perPrincipal.getOrDefault(principal, 0);
-    if (!principal.isEmpty() && ofPrincipal >= Limits.MAX_SESSIONS_PER_PRINCIPAL) {
-      return new Reply.Refused(
-          Code.TOO_MANY_SESSIONS, ofPrincipal, Limits.MAX_SESSIONS_PER_PRINCIPAL);
+    if (!principal.isEmpty() && ofPrincipal >= maxPerPrincipal) {
+      return new Reply.Refused(Code.TOO_MANY_SESSIONS, ofPrincipal, maxPerPrincipal);
     }
     lastId++;
     Session opened = new Session(lastId, principal, nonce, 1, List.of(), index, null);

@@ -11,7 +11,10 @@ import java.util.List;
 
 /** The header section, which holds a {@link SnapshotSummary} except for its retired servers. */
 final class SnapshotHeader {
-  /** The limits that the state obeys. They must be the same on all replicas. */
+  /**
+   * The limits that the state obeys, except that entries can raise those on sessions. They must be
+   * the same on all replicas.
+   */
   private static final int[] LIMITS = {
     Limits.MAX_KEY_BYTES,
     Limits.MAX_VALUE_BYTES,
