@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.client.Change;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.Expiry;
+import io.ratiskv.client.Firewall;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Lease;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -93,10 +95,17 @@ class LeasesIT {
   @Test
   void aLeaseOutlivesALeaderAndARestartOfAllServers() throws IOException {
     try (KvClient kv = cluster.client()) {
-      Lease lease = kv.lease(Eventually.TIMEOUT);
+      Lease lease = kv.lease(Duration.ofSeconds(30));
       kv.put("worker", "me", lease);
       cluster.elect(cluster.followers().get(0));
       cluster.restartAll();
+      long restarted = System.nanoTime();
+      Eventually.until(
+          "the lease lasts longer than a renewal before the restart could make it",
+          () -> {
+            long passed = System.nanoTime() - restarted;
+            return lease.isHeld() && passed + lease.remaining().toNanos() > lease.ttl().toNanos();
+          });
       assertThat(kv.get("worker").found()).isTrue();
       assertThat(lease.isHeld()).isTrue();
 
@@ -109,18 +118,26 @@ class LeasesIT {
 
   @Test
   void aClientWithoutAQuorumConsidersItsLeaseLostBeforeTheServersExpireIt() {
-    try (KvClient kv = cluster.client();
-        KvClient other = cluster.client()) {
-      Lease lease = kv.lease(Duration.ofSeconds(2));
+    String leader = cluster.leader();
+    Predicate<String> isLeader = cluster.endpoint(leader)::equals;
+    try (KvClient kv = clientWithout(isLeader.negate());
+        KvClient other = clientWithout(isLeader)) {
+      Lease lease = kv.lease(Duration.ofSeconds(5));
       kv.put("leader", "me", lease);
-      cluster.ids().forEach(cluster::isolate);
-      Eventually.until("the lease is lost for its client", () -> !lease.isHeld());
-      cluster.heal();
+      cluster.isolate(leader);
 
-      // Cluster time did not advance during the partition, so the key still exists at first.
-      Eventually.until("the lease has ended", () -> !other.get("leader").found());
+      Eventually.until("the quorum has expired the lease", () -> !other.get("leader").found());
+
+      assertThat(lease.isHeld()).isFalse();
+      cluster.heal();
       assertThat(lease.lost()).succeedsWithin(Eventually.TIMEOUT);
     }
+  }
+
+  private static KvClient clientWithout(Predicate<String> blockedEndpoints) {
+    return Firewall.around(cluster.builder(), null, blockedEndpoints)
+        .timeout(Eventually.TIMEOUT)
+        .build();
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.client.AccessDeniedException;
+import io.ratiskv.client.Expiry;
 import io.ratiskv.client.Firewall;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvAdmin;
@@ -112,10 +113,11 @@ class LoadBalancerIT {
 
   @Test
   void everyKindOfCallWorksThroughTheLoadBalancerWhicheverServerIsLeader() throws Exception {
+    Duration ttl = Duration.ofSeconds(12);
     try (KvClient kv = reachingOnly(balancer, certificate("client", "writer"));
         KvAdmin admin = servers.admin(servers.admin);
         Mirror mirror = kv.mirror(KeyRange.prefix("led/"));
-        KvLock.Held lock = new KvLock(kv, "balanced", Duration.ofMinutes(1)).acquire()) {
+        KvLock.Held lock = new KvLock(kv, "balanced", ttl).acquire()) {
       int count = 0;
       for (ServerProcess next : servers.all()) {
         Eventually.eventually(
@@ -126,11 +128,13 @@ class LoadBalancerIT {
         assertThat(kv.get(key).valueAsString()).isEqualTo("once");
         assertThat(kv.count(KeyRange.prefix("led/"))).isEqualTo(++count);
         Eventually.until("the mirror has " + key, () -> mirror.get(key).found());
-        assertThat(lock.isHeld()).isTrue();
       }
+      kv.put("one TTL later", "", Expiry.after(ttl));
       for (int i = 0; i < servers.all().size(); i++) {
         assertThat(admin.backup(balancer, OutputStream.nullOutputStream())).isPositive();
       }
+      Eventually.until("the lock has needed a renewal", () -> !kv.get("one TTL later").found());
+      assertThat(lock.isHeld()).isTrue();
     }
   }
 
