@@ -238,7 +238,7 @@ public final class KvAdmin implements AutoCloseable {
    * @throws IOException if {@code out} throws it
    */
   public long backup(String endpoint, OutputStream out) throws IOException {
-    return backup(parse(endpoint).relay(), BackupRequest.getDefaultInstance(), out);
+    return backup(parse(endpoint).relay(), BackupRequest.newBuilder(), out);
   }
 
   /**
@@ -247,10 +247,12 @@ public final class KvAdmin implements AutoCloseable {
    * behaves like {@link #backup}.
    */
   public long staleBackup(String endpoint, OutputStream out) throws IOException {
-    return backup(parse(endpoint), BackupRequest.newBuilder().setStale(true).build(), out);
+    return backup(parse(endpoint), BackupRequest.newBuilder().setStale(true), out);
   }
 
-  private long backup(Endpoint server, BackupRequest request, OutputStream out) throws IOException {
+  private long backup(Endpoint server, BackupRequest.Builder kind, OutputStream out)
+      throws IOException {
+    BackupRequest request = kind.setFeatureLevel(FeatureLevel.NEWEST).build();
     requireNonNull(out, "out");
     try {
       return invoke(server, stub -> receive(stub, request, out));

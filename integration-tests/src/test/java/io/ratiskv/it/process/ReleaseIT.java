@@ -245,6 +245,30 @@ class ReleaseIT {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void theBackupCommandOfThePreviousReleaseStillWorks(Engine engine) throws Exception {
+    List<Integer> ports = FreePorts.next(2);
+    Member self = Member.parse("n1=127.0.0.1:" + ports.get(0) + "/127.0.0.1:" + ports.get(1));
+    String endpoint = self.client().toString();
+    ServerConfig.Builder config =
+        ServerConfig.builder(Release.CLUSTER, "n1", List.of(self), folder.resolve("data"));
+    KvServer server = start(Engines.configure(config, engine).build());
+    try (KvClient kv = KvClient.builder().endpoints(endpoint).build()) {
+      kv.put("k", "v");
+      Path output = folder.resolve("output");
+      String file = folder.resolve("backup").toString();
+
+      Process backup =
+          Release.V0_6_0.start(List.of("backup", file, "--endpoints", endpoint), output);
+
+      assertThat(backup.waitFor(Eventually.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      assertThat(backup.exitValue()).as(Files.readString(output)).isZero();
+    } finally {
+      server.close();
+    }
+  }
+
   private static boolean sells(KvClient kv, Transaction sale) {
     try {
       return kv.commit(sale).applied();
