@@ -208,6 +208,7 @@ public final class KvService implements AutoCloseable {
             raft.membership()::checkElectionTimer,
             health::check,
             sessions::check,
+            clients::announceLeader,
             snapshots::check,
             new ExpiryTrigger(() -> raft.state().nextExpiryMillis(), committer)::check,
             silent::check,
@@ -216,6 +217,7 @@ public final class KvService implements AutoCloseable {
             () -> committer.adaptTo(memberDisks.limiting()),
             featureLevel::check,
             check);
+    raft.onLeaderChange(() -> checkExecutor.execute(() -> run(clients::announceLeader)));
     replies = new ReplyMemory(raft::isLeader);
     Relay relay = new Relay(raft, outgoing, gate, metrics);
     server =

@@ -66,6 +66,7 @@ public final class KvStateMachine extends BaseStateMachine {
   private final Consumer<LogEntryProto> members;
   private final Runnable leaderChanged;
   private final long historyBytes;
+  private volatile Runnable leaderListener = () -> {};
 
   /** Null until the machine is initialized. */
   private volatile @Nullable HistoryFile historyFile;
@@ -366,9 +367,15 @@ public final class KvStateMachine extends BaseStateMachine {
     }
   }
 
+  /** Sets a task to run when this server learns of a new leader. It runs under Ratis's lock. */
+  public void onLeaderChange(Runnable listener) {
+    leaderListener = listener;
+  }
+
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId self, @Nullable RaftPeerId leader) {
     leaderChanged.run();
+    leaderListener.run();
     LOG.info("{}: {}", self.getPeerId(), leader == null ? "no leader" : "the leader is " + leader);
   }
 

@@ -145,6 +145,11 @@ public final class RatisRaft implements Raft {
     return members;
   }
 
+  /** Sets a task to run when this server learns of a new leader. It must not block. */
+  public void onLeaderChange(Runnable listener) {
+    machine().onLeaderChange(listener);
+  }
+
   public RaftMembership membership() {
     return membership;
   }

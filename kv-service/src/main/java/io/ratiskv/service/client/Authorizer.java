@@ -15,6 +15,7 @@ import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -31,6 +32,7 @@ final class Authorizer {
   private final Raft raft;
   private final Quotas quotas;
   private final Quotas.Kind kind;
+  private final AtomicBoolean hasEnded = new AtomicBoolean();
 
   /** Null if the principal has too many open streams. */
   private final Quotas.@Nullable Use use;
@@ -55,7 +57,7 @@ final class Authorizer {
   }
 
   void end() {
-    if (use != null) {
+    if (use != null && !hasEnded.getAndSet(true)) {
       quotas.end(use, kind);
     }
   }

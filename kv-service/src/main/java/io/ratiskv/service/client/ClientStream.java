@@ -1,6 +1,7 @@
 package io.ratiskv.service.client;
 
 import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.Progress;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
@@ -53,8 +54,9 @@ final class ClientStream {
   private boolean awaitingMessage;
   private volatile boolean closed;
   private boolean wantsProgress;
+  private boolean wantsEndpoints;
 
-  /** The last Welcome sent; null unless the client asked for the members' addresses. */
+  /** The last Welcome sent; null before the first. */
   private @Nullable Welcome lastWelcome;
 
   /** Whether requests were pending at the last progress check, and nothing was sent since. */
@@ -116,15 +118,27 @@ final class ClientStream {
   }
 
   /** Responds to the client's Hello. */
-  synchronized void welcome(Welcome welcome, boolean wantsEndpoints) {
-    lastWelcome = wantsEndpoints ? welcome : null;
+  synchronized void welcome(Welcome welcome, boolean asksForEndpoints) {
+    lastWelcome = welcome;
+    wantsEndpoints = asksForEndpoints;
     respond(ServerMessage.newBuilder().setWelcome(welcome).build());
   }
 
   /** Resends the Welcome if the members' addresses have changed and the client asked for them. */
   synchronized void reportEndpoints(List<String> endpoints) {
-    if (lastWelcome != null && !endpoints.equals(lastWelcome.getEndpointsList()) && out.isReady()) {
+    if (wantsEndpoints
+        && lastWelcome != null
+        && !endpoints.equals(lastWelcome.getEndpointsList())
+        && out.isReady()) {
       lastWelcome = lastWelcome.toBuilder().clearEndpoints().addAllEndpoints(endpoints).build();
+      send(ServerMessage.newBuilder().setWelcome(lastWelcome).build());
+    }
+  }
+
+  /** Resends the Welcome if it named another leader, or none. */
+  synchronized void announce(Leader leader) {
+    if (lastWelcome != null && !leader.equals(lastWelcome.getLeader()) && out.isReady()) {
+      lastWelcome = lastWelcome.toBuilder().setLeader(leader).build();
       send(ServerMessage.newBuilder().setWelcome(lastWelcome).build());
     }
   }

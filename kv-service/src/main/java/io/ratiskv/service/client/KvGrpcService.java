@@ -30,6 +30,7 @@ import io.ratiskv.statemachine.core.decode.EntryDecoder;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -55,6 +56,9 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
   private final ExpectedWatches expectedWatches;
   private final Supplier<AccessRules> rules;
   private final Quotas quotas;
+
+  /** The open streams that have asked for announcements. */
+  private final Set<ClientStream> subscribers = ConcurrentHashMap.newKeySet();
 
   /** Creates a service that reports the epoch of its state. */
   KvGrpcService(
@@ -98,6 +102,21 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     this.quotas =
         new Quotas(
             security == null ? ClientLimits.DEFAULT : security.config().limits(), System::nanoTime);
+  }
+
+  /** Sends the current leader to each subscribed client that was last sent another. */
+  public void announceLeader() {
+    Leader leader = leader();
+    if (leader != null) {
+      subscribers.forEach(stream -> stream.announce(leader));
+    }
+  }
+
+  /** Returns the leader to report; null if there is none, or if this one cannot serve yet. */
+  private @Nullable Leader leader() {
+    Leader leader = committer.raft().leader();
+    boolean isSelf = leader != null && leader.getServer().equals(identity.server());
+    return isSelf && committer.checkLeader() != null ? null : leader;
   }
 
   /** Identifies the caller, and counts the current call against its quota until the call closes. */
@@ -160,6 +179,8 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     /** Whether {@link ClientPing#READ} is a ping. Every client that pings asks for progress too. */
     private boolean sendsPings;
 
+    private boolean isSubscriber;
+
     /** Starts the stream, or fails it if the principal has too many open streams. */
     private ConnectHandler(Authorizer access, ClientStream stream) {
       this.access = access;
@@ -182,6 +203,12 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
             Status.INVALID_ARGUMENT.withDescription(
                 "a stream must start with Hello and must not repeat it, got "
                     + message.getKindCase()));
+        return;
+      }
+      if (isSubscriber) {
+        stream.fail(
+            Status.INVALID_ARGUMENT.withDescription(
+                "a stream for announcements carries no requests, got " + message.getKindCase()));
         return;
       }
       switch (message.getKindCase()) {
@@ -230,12 +257,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
         return;
       }
       // Check leadership before reading the feature level: a serving leader's level is current.
-      Leader leader = committer.raft().leader();
-      if (leader != null
-          && leader.getServer().equals(identity.server())
-          && committer.checkLeader() != null) {
-        leader = null;
-      }
+      Leader leader = leader();
       int featureLevel = committer.raft().state().featureLevel();
       stream.recordHandshake(featureLevel, hello.getWantsProgress());
       Welcome.Builder welcome =
@@ -254,7 +276,25 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
       if (hello.getWantsEndpoints()) {
         welcome.addAllEndpoints(committer.raft().endpoints().values());
       }
-      stream.welcome(welcome.build(), hello.getWantsEndpoints());
+      if (hello.getWantsAnnouncements()) {
+        subscribe(welcome, hello.getWantsEndpoints());
+      } else {
+        stream.welcome(welcome.build(), hello.getWantsEndpoints());
+      }
+    }
+
+    /** Moves the stream to a separate quota, so that it displaces no client or watch. */
+    private void subscribe(Welcome.Builder welcome, boolean wantsEndpoints) {
+      isSubscriber = true;
+      access.end();
+      Refusal.Builder tooMany = begin(Quotas.Kind.ANNOUNCEMENTS).checkStreamLimit();
+      if (tooMany != null) {
+        stream.fail(Status.RESOURCE_EXHAUSTED.withDescription(tooMany.getMessage()));
+        return;
+      }
+      subscribers.add(stream);
+      Context.current().addListener(ended -> subscribers.remove(stream), Runnable::run);
+      stream.welcome(welcome.setAnnouncesLeaders(true).build(), wantsEndpoints);
     }
 
     private void write(Command.Builder command) {

@@ -33,7 +33,8 @@ public final class Quotas {
   enum Kind {
     ORDINARY,
     VIEW,
-    VIEW_READ
+    VIEW_READ,
+    ANNOUNCEMENTS
   }
 
   private final ClientLimits limits;

@@ -23,8 +23,8 @@ public final class ClientPort {
   private static final long HANDSHAKE_SECONDS = 5;
 
   /**
-   * How long a connection may stay open without a call. Clients replace their standby connections
-   * sooner.
+   * How long a connection may stay open without a call. Clients probe their standby connections
+   * more often.
    */
   private static final long IDLE_MINUTES = 5;
 
