@@ -131,6 +131,7 @@ class ClassLoaderTest {
     public void run() {
       try (KvClient client = KvClient.builder().endpoints(endpoint).build();
           KvAdmin admin = KvAdmin.withTimeout(Duration.ofSeconds(30))) {
+        KvClient.builder().endpoints(endpoint).tls(Tls.of(null, null, null)).build().close();
         client.put("k", "v");
         client.async().put("k", "w").thenCompose(put -> client.async().get("k")).join();
         assertThat(CompletableFuture.supplyAsync(() -> admin.status(endpoint)).join()).isNotNull();

@@ -13,6 +13,7 @@ import java.util.Optional;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.jspecify.annotations.Nullable;
 
 /** The client's TLS files. The context built from them is cached until one changes. Thread-safe. */
@@ -77,7 +78,10 @@ public final class TlsFiles {
   }
 
   private SslContext read() throws IOException {
-    SslContextBuilder builder = GrpcSslContexts.forClient();
+    SslContextBuilder builder =
+        isPermanent(SslContext.class.getClassLoader())
+            ? GrpcSslContexts.forClient()
+            : GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
     List<X509Certificate> trusted = new ArrayList<>();
     for (Path file : authorities) {
       trusted.addAll(Pem.certificates(file));
@@ -90,6 +94,16 @@ public final class TlsFiles {
       builder.keyManager(own.key(), own.chain());
     }
     return builder.build();
+  }
+
+  /**
+   * Returns whether a class loader lives as long as the process: that of the class path, or of an
+   * executable Spring Boot jar. Netty's native TLS is faster, but its loader is never collected.
+   */
+  private static boolean isPermanent(@Nullable ClassLoader loader) {
+    return loader == null
+        || loader.equals(ClassLoader.getSystemClassLoader())
+        || loader.getClass().getName().startsWith("org.springframework.boot.loader.");
   }
 
   /** Returns the identity to present: the new one, unless only the previous one is usable. */
