@@ -11,7 +11,6 @@ import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
-import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -55,8 +54,13 @@ public final class Firewall implements Transport {
   }
 
   @Override
-  public boolean standBy(List<Endpoint> servers) {
-    return transport.standBy(servers.stream().map(this::route).toList());
+  public void retain(Predicate<Endpoint> addresses) {
+    transport.retain(addresses);
+  }
+
+  @Override
+  public void abandonAll() {
+    transport.abandonAll();
   }
 
   @Override

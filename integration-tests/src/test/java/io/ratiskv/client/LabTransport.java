@@ -68,6 +68,11 @@ final class LabTransport implements Transport {
   }
 
   @Override
+  public void abandonAll() {
+    grpc.abandonAll();
+  }
+
+  @Override
   public void reset() {
     grpc.reset();
   }

@@ -185,7 +185,6 @@ final class KeptLease implements Lease, Releasable<Transaction> {
             .withTimeout(leftNanos())
             .lease(Operation.Kind.RENEW_LEASE, id, millis)
             .whenComplete(this::renewed);
-    calls.engine().prepareFailover();
   }
 
   private synchronized long leftNanos() {

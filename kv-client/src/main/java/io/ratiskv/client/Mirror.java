@@ -6,6 +6,7 @@ import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.internal.MustStartInTime;
 import io.ratiskv.protocol.v1.WatchRequest;
+import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -18,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory copy of a key range that a watch keeps up to date. It lags the cluster by a fraction
- * of a second, and becomes stale while no server is reachable. Readers see each transaction
- * atomically. Thread-safe.
+ * of a second, and becomes stale while it is {@linkplain #outOfContact out of contact}. Readers see
+ * each transaction atomically. Thread-safe.
  *
  * <p>Reads wait for the initial state, and throw a {@link DeadlineExceededException} after the
  * client's timeout. Once the mirror is closed or the servers have rejected it permanently, reads
@@ -131,6 +132,16 @@ public final class Mirror implements AutoCloseable {
       awaitState();
       return version;
     }
+  }
+
+  /**
+   * Returns how long the mirror has been out of contact with the cluster's leader, or zero while it
+   * is connected. The client takes several seconds to notice a silent failure; the result then
+   * includes that time. It does not include the delay of slow actions. Never waits or throws, even
+   * before the initial state or after the mirror is closed.
+   */
+  public Duration outOfContact() {
+    return Duration.ofNanos(watch.outOfContactNanos());
   }
 
   /**

@@ -88,6 +88,10 @@ final class OpenWatch implements Watch {
     call.requestPosition();
   }
 
+  long outOfContactNanos() {
+    return call.outOfContactNanos();
+  }
+
   @Override
   public long version() {
     return version;

@@ -45,18 +45,6 @@ final class ScriptedTransport implements Transport {
       new LinkedBlockingQueue<>();
 
   private volatile Session leader;
-  private volatile List<Endpoint> standbys = List.of();
-
-  @Override
-  public boolean standBy(List<Endpoint> servers) {
-    standbys = servers;
-    return !servers.isEmpty();
-  }
-
-  /** Returns the servers to which the client wants standby connections. */
-  List<Endpoint> standbys() {
-    return standbys;
-  }
 
   @Override
   public Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener) {
@@ -187,6 +175,7 @@ final class ScriptedTransport implements Transport {
     private final BlockingQueue<M> sent = new LinkedBlockingQueue<>();
     private final AtomicInteger unconsumed = new AtomicInteger();
     private volatile boolean cancelled;
+    private volatile boolean abandoned;
     private boolean alone;
     private volatile boolean isDuplex;
 
@@ -203,6 +192,17 @@ final class ScriptedTransport implements Transport {
     @Override
     public void cancel() {
       cancelled = true;
+    }
+
+    @Override
+    public void abandon() {
+      abandoned = true;
+      cancel();
+    }
+
+    /** Returns whether the client has given up the stream's connection. */
+    boolean isAbandoned() {
+      return abandoned;
     }
 
     @Override

@@ -2,113 +2,246 @@ package io.ratiskv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.ratiskv.client.ScriptedTransport.Session;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.leader.ClientSettings;
 import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.leader.LeaderConnection;
+import io.ratiskv.client.internal.leader.Outage;
 import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.protocol.v1.ServerMessage;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
-/** Tests to which servers a client wants standby connections. Each test advances the time. */
+/** Tests the failover of a client with a lease or a watch. Each test advances the time. */
 class StandbyTest implements Connection.Owner {
   private static final Endpoint N1 = new Endpoint("h1", 1);
   private static final Endpoint N2 = new Endpoint("h2", 2);
   private static final Endpoint N3 = new Endpoint("h3", 3);
+  private static final Endpoint BALANCER = new Endpoint("balancer", 1);
 
   private final ScriptedTransport transport = new ScriptedTransport();
   private LeaderConnection leader;
+  private Session session;
+  private Map<Endpoint, Session> standbys;
   private long now = System.nanoTime();
+  private long deadline = now + TimeUnit.HOURS.toNanos(1);
+  private boolean hasLease = true;
+  private boolean hasWatch;
+  private boolean announces = true;
 
   @Test
-  void afterAFailoverTheNewFollowersAreConnectedOnlyOnceTheOtherClientsHadTime() {
-    start(N1, N2, N3);
-    assertThat(transport.standbys()).containsExactly(N2, N3);
-    closeConnection();
+  void onlyAClientWithALeaseOrAWatchConnectsToTheFollowers() {
+    hasLease = false;
+    start();
+    assertThat(standbys).isEmpty();
 
-    reachLeader(N2);
+    hasLease = true;
+    assertThat(after(0)).isEmpty();
+    answer(after(3));
+    assertThat(standbys).containsOnlyKeys(N2, N3);
 
-    leader.prepareFailover(pause(9));
-    assertThat(transport.standbys()).containsExactly(N2, N3);
-    leader.prepareFailover(pause(11));
-    assertThat(transport.standbys()).containsExactly(N1, N3);
+    hasLease = false;
+    assertThat(after(61)).isEmpty();
+    assertThat(standbys.values()).allMatch(Session::isCancelled);
   }
 
   @Test
-  void aSilentLeaderClosesThemAllBecauseAFirewallMayHaveDroppedThemToo() {
-    start(N1, N2, N3);
-    leader.check(true, pause(2));
-    assertThat(transport.standbys()).containsExactly(N2, N3);
+  void aClientMovesToAnAnnouncedLeaderAtOnceAndOnlyOnce() {
+    start();
 
-    leader.check(true, pause(3));
+    standbys.get(N3).reply(welcome(N3, N2, 2));
+    Session next = after(0).get(N2);
+    standbys.get(N2).reply(welcome(N2, N2, 2));
+    standbys.get(N3).reply(welcome(N3, N1, 1));
 
-    assertThat(transport.standbys()).isEmpty();
+    assertThat(session.isCancelled()).isTrue();
+    assertThat(after(5)).as("the new leader is busy").isEmpty();
+    next.reply(welcome(N2, N2, 2));
+    assertThat(leader.route().endpoint()).isEqualTo(N2);
+    assertThat(after(9)).as("other clients are still moving").isEmpty();
+    assertThat(after(11)).containsOnlyKeys(N1);
   }
 
   @Test
-  void aClientWaitsASecondForAnElectionBeforeItAsksForARelay() {
-    start(N1, N2, N3);
-    var unused = transport.accept();
-    closeConnection();
-    long lost = now;
+  void anAnnouncementFromAnotherClusterIsIgnored() {
+    start();
+    ServerMessage.Builder foreign = welcome(N2, N2, 2).toBuilder();
+    foreign.getWelcomeBuilder().setEpoch(9);
 
-    for (Endpoint server = nextAttempt(); !server.isRelay(); server = nextAttempt()) {
-      assertThat(now - lost).isLessThan(TimeUnit.SECONDS.toNanos(2));
-      if (server.equals(N1)) {
-        closeConnection();
-      } else {
-        ServerMessage redirect = Messages.welcome("c", "other", Messages.leader("id", "h1:1"));
-        leader.received(leader.connection(), redirect, now);
+    standbys.get(N2).reply(foreign.build());
+
+    assertThat(session.isCancelled()).isFalse();
+    assertThat(standbys.get(N2).isAbandoned()).isTrue();
+  }
+
+  @Test
+  void aSilentLeaderCostsNoConnectionToAFollowerThatResponds() {
+    answer(startAndMissAPing());
+    after(2);
+    assertThat(session.isCancelled()).as("an announcement may come").isFalse();
+
+    after(1.1);
+
+    assertThat(session.isAbandoned()).isTrue();
+    assertThat(standbys.values()).noneMatch(Session::isCancelled);
+    after(0.1).get(N2).reply(welcome(N2, N1, 1));
+    assertThat(after(0)).containsOnlyKeys(N2.relay());
+  }
+
+  @Test
+  void aCallNearItsDeadlineDoesNotWaitForAnAnnouncement() {
+    answer(startAndMissAPing());
+    deadline = now + TimeUnit.SECONDS.toNanos(3);
+
+    after(1.1);
+
+    assertThat(session.isAbandoned()).isTrue();
+  }
+
+  @Test
+  void allConnectionsAreReplacedTogetherIfTheFollowersAreSilentToo() {
+    Map<Endpoint, Session> unanswered = startAndMissAPing();
+
+    after(1.1);
+
+    assertThat(session.isAbandoned()).isTrue();
+    assertThat(unanswered.values()).hasSize(2).allMatch(Session::isAbandoned);
+  }
+
+  @Test
+  void aClientPingsRarelyIfFollowersAnnounceLeaders() {
+    start();
+    hasWatch = true;
+
+    after(0.9);
+
+    session.assertNothingSent();
+  }
+
+  @Test
+  void olderFollowersKeepTheirConnectionsButNoStreams() {
+    announces = false;
+    start();
+
+    assertThat(standbys.values()).allMatch(each -> each.isCancelled() && !each.isAbandoned());
+    assertThat(after(120)).as("before the servers' idle timeout").containsOnlyKeys(N2, N3);
+  }
+
+  @Test
+  void aClientBehindALoadBalancerRestartsItsSessionOnTheSameConnection() {
+    create(BALANCER);
+    after(0).get(BALANCER).reply(welcome(N3, N1, 1));
+    after(0).get(N1).disconnect();
+    after(0.1).get(BALANCER).reply(welcome(N3, N1, 1));
+    session = after(0).get(BALANCER.relay());
+    session.reply(welcome(N1, N1, 1));
+    standbys = after(3);
+    assertThat(standbys).doesNotContainKeys(N2, N3);
+
+    standbys.get(BALANCER).reply(welcome(N3, N2, 2));
+
+    assertThat(after(0)).containsOnlyKeys(BALANCER.relay());
+    assertThat(session.isAbandoned()).isFalse();
+  }
+
+  @Test
+  void aLongOutageLogsOneWarningAndOneLineAtItsEnd() {
+    Logger logger = (Logger) LoggerFactory.getLogger(Outage.class);
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.setLevel(Level.INFO);
+    logger.addAppender(log);
+    try {
+      hasLease = false;
+      start();
+      for (int seconds : new int[] {3, 60}) {
+        for (int i = 0; i < seconds; i++) {
+          session.disconnect();
+          session = after(1).values().iterator().next();
+        }
+        session.reply(welcome(session.endpoint(), session.endpoint(), 2));
       }
+
+      assertThat(log.list)
+          .extracting(ILoggingEvent::getLevel)
+          .containsExactly(Level.WARN, Level.INFO);
+    } finally {
+      logger.detachAppender(log);
+      logger.setLevel(null);
     }
-
-    assertThat(now - lost).isGreaterThan(TimeUnit.SECONDS.toNanos(1));
   }
 
-  @Test
-  void aClientBehindALoadBalancerHasNone() {
-    start(new Endpoint("balancer", 1));
-
-    assertThat(transport.standbys()).isEmpty();
-  }
-
-  private void start(Endpoint... endpoints) {
+  private void create(Endpoint... endpoints) {
     ClientSettings settings =
         new ClientSettings(List.of(endpoints), "", false, 1, 1, 1, Runnable::run, Tuning.DEFAULT);
     leader = new LeaderConnection(settings, transport, this, () -> {});
-    reachLeader(N1);
-    leader.prepareFailover(now);
+    now = System.nanoTime();
   }
 
-  private void reachLeader(Endpoint advertised) {
-    leader.connectIfDue(pause(60));
-    ServerMessage.Builder welcome =
-        Messages.welcome("c", "id", Messages.leader("id", advertised.toString())).toBuilder();
-    welcome.getWelcomeBuilder().addAllEndpoints(List.of("h1:1", "h2:2", "h3:3"));
-    assertThat(leader.received(leader.connection(), welcome.build(), now)).isTrue();
+  private void start() {
+    create(N1, N2, N3);
+    session = after(0).get(N1);
+    session.reply(welcome(N1, N1, 1));
+    answer(after(3));
   }
 
-  private void closeConnection() {
-    leader.closed(leader.connection(), new Failure(Failure.Kind.UNAVAILABLE, "reset"), now);
+  /** Returns the streams on which the client asks the followers after a second of silence. */
+  private Map<Endpoint, Session> startAndMissAPing() {
+    start();
+    hasWatch = true;
+    after(30);
+    assertThat(session.takeRead().getKeysCount()).isOne();
+    return after(1);
   }
 
-  private Endpoint nextAttempt() {
-    now = leader.connectAtOr(now + TimeUnit.MINUTES.toNanos(1));
-    leader.connectIfDue(now);
-    return transport.accept().endpoint();
+  private void answer(Map<Endpoint, Session> followers) {
+    standbys = followers;
+    followers.forEach((server, stream) -> stream.reply(welcome(server, N1, 1)));
   }
 
-  private long pause(int seconds) {
-    now += TimeUnit.SECONDS.toNanos(seconds);
-    return now;
+  private ServerMessage welcome(Endpoint server, Endpoint elected, long term) {
+    var named = Messages.leader(elected.host(), elected.toString()).toBuilder().setTerm(term);
+    ServerMessage.Builder message = Messages.welcome("c", server.host(), named.build()).toBuilder();
+    message
+        .getWelcomeBuilder()
+        .setAnnouncesLeaders(announces)
+        .addAllEndpoints(List.of("h1:1", "h2:2", "h3:3"));
+    return message.build();
+  }
+
+  /** Runs a tick after this time, and returns the streams that the client has opened. */
+  private Map<Endpoint, Session> after(double seconds) {
+    now += (long) (seconds * 1e9);
+    leader.check(hasWatch, hasLease, deadline, now);
+    if (leader.connection() == null) {
+      leader.connectIfDue(now);
+    }
+    Map<Endpoint, Session> opened = new HashMap<>();
+    while (!transport.isIdle()) {
+      Session stream = transport.accept();
+      opened.put(stream.endpoint(), stream);
+    }
+    return opened;
   }
 
   @Override
-  public void received(Connection from, ServerMessage message, Runnable consumed) {}
+  public void received(Connection from, ServerMessage message, Runnable consumed) {
+    leader.received(from, message, now);
+    consumed.run();
+  }
 
   @Override
-  public void closed(Connection which, Failure why) {}
+  public void closed(Connection which, Failure why) {
+    leader.closed(which, why, now);
+  }
 }

@@ -36,6 +36,15 @@ class WatchConnectionsTest {
   }
 
   @Test
+  void writesWatchesSmallScansAndStaleGetsUseOneConnection() {
+    client.put("k", "v");
+    watch(3);
+    client.count(KeyRange.all());
+    client.stale().get("k");
+    assertThat(cluster.connections()).isOne();
+  }
+
+  @Test
   void watchesOfAClientShareConnections() {
     client.get("k");
     int before = cluster.connections();

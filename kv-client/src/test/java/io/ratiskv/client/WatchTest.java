@@ -595,6 +595,26 @@ class WatchTest {
   }
 
   @Test
+  void aMirrorIsOutOfContactFromTheLastResponseUntilItHasResumed() {
+    Mirror mirror = client.async().mirror(RANGE);
+    ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
+    long before = System.nanoTime();
+    server.reply(state(5));
+    long after = System.nanoTime();
+    assertThat(mirror.outOfContact()).isZero();
+
+    transport.leader().disconnect();
+    long least = System.nanoTime() - after;
+    assertThat(mirror.outOfContact().toNanos()).isBetween(least, System.nanoTime() - before);
+
+    server.disconnect();
+    server = transport.acceptWatch();
+    assertThat(mirror.outOfContact()).isPositive();
+    server.reply(changes(5));
+    assertThat(mirror.outOfContact()).isZero();
+  }
+
+  @Test
   void aWatchKeepsItsStreamWhenTheClientReconnectsToTheSameLeader() {
     client.watch(RANGE, recorder);
     ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();

@@ -11,11 +11,14 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
+import io.ratiskv.client.LabNetwork;
+import io.ratiskv.client.Lease;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.PutResult;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.StaleReads;
 import io.ratiskv.it.Eventually;
+import io.ratiskv.protocol.Limits;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
@@ -33,6 +36,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests clusters behind firewalls, slow links, high latency and load balancers. */
 @Slow
@@ -79,6 +84,54 @@ class NetworkFaultsIT {
   }
 
   @Test
+  void aLeaseOutlastsItsTtlAfterAFirewallDropsAllConnections() {
+    try (KvClient kv = client().build();
+        Lease lease = kv.lease(Duration.ofSeconds(10))) {
+      Eventually.until("a renewal is near", () -> lease.remaining().toMillis() < 7000);
+
+      servers.forgetAll();
+
+      assertOutlastsItsTtl(lease);
+    }
+  }
+
+  /** A renewal would wait 20 s behind the state alone, and no timeout replaces the connection. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLargeStateAnUnreadScanAndABlockedListenerDelayNoRenewalOnASlowLink(boolean isRelayed) {
+    String server = isRelayed ? servers.follower() : servers.leader();
+    TcpProxy link = servers.clientProxy(server);
+    String endpoint = link.endpoint().toString();
+    CompletableFuture<Void> unblocked = new CompletableFuture<>();
+    try (KvClient kv =
+        Firewall.around(
+                LabNetwork.toleratingPauses(client()), null, other -> !other.equals(endpoint))
+            .endpoints(endpoint)
+            .build()) {
+      kv.mirror(KeyRange.prefix("bulk/")).onChange(unblocked::join);
+      for (int i = 0; i < 40; i++) {
+        kv.put("state/" + i, new byte[100_000]);
+      }
+      link.throttle(50_000);
+      Lease lease = kv.lease(Duration.ofSeconds(6));
+      kv.put("bulk/1", "blocks the listener");
+
+      var unusedMirror = kv.async().mirror(KeyRange.prefix("state/"));
+      var unusedScan = kv.scan(KeyRange.prefix("state/"));
+
+      try {
+        assertOutlastsItsTtl(lease);
+      } finally {
+        unblocked.complete(null);
+      }
+    }
+  }
+
+  private static void assertOutlastsItsTtl(Lease lease) {
+    await().during(lease.ttl()).atMost(lease.ttl().multipliedBy(2)).until(lease::isHeld);
+  }
+
+  @Test
   void theFollowersElectALeaderEvenIfTheirIdleConnectionsWereDropped() throws IOException {
     String leader = servers.leader();
     servers.forgetAll();
@@ -111,8 +164,12 @@ class NetworkFaultsIT {
     var leader = servers.listener(servers.leader());
     try (TcpProxy follower = new TcpProxy(List.of(servers.listener(servers.follower())));
         TcpProxy balancer = new TcpProxy(List.of(leader, follower.endpoint(), leader));
-        KvClient kv = client().endpoints(balancer.endpoint().toString()).build();
-        Mirror mirror = kv.mirror(KeyRange.prefix("balanced/"))) {
+        KvClient kv = client().endpoints(balancer.endpoint().toString()).build()) {
+      // These fill the session's connection.
+      for (int i = 0; i < Limits.MAX_STREAMS_PER_CONNECTION; i++) {
+        var unused = kv.mirror(KeyRange.prefix("quiet/"));
+      }
+      Mirror mirror = kv.mirror(KeyRange.prefix("balanced/"));
       assertThat(follower.forget()).isOne();
 
       kv.put("balanced/1", "v");

@@ -1,15 +1,19 @@
 package io.ratiskv.it.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.client.Firewall;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Lease;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -17,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tests how soon a watching client sees changes after the leader fails silently. */
+/** Tests watches and leases after the leader fails silently. */
 @Slow
 @ExtendWith(ServerDiagnostics.class)
 class LostLeaderIT {
@@ -46,6 +50,36 @@ class LostLeaderIT {
     servers = KvProcesses.start(folder);
     assertSeenSoonAfter("a kill", ServerProcess::kill, server -> servers.start(server));
     assertSeenSoonAfter("a freeze", ServerProcess::pause, ServerProcess::resume);
+  }
+
+  @Test
+  void leasesOutlastTheirTtlAndMirrorsFollowWhileTheLeaderHangsAlsoBehindARelay()
+      throws IOException {
+    servers = KvProcesses.start(folder);
+    ServerProcess leader = servers.leader();
+    String relay = servers.all().stream().filter(each -> each != leader).toList().get(1).endpoint();
+    Duration ttl = Duration.ofSeconds(10);
+    try (KvClient direct = servers.client().build();
+        KvClient relayed =
+            Firewall.around(KvClient.builder(), null, other -> !other.equals(relay))
+                .endpoints(relay)
+                .build();
+        Mirror mirror = relayed.mirror(KeyRange.all())) {
+      List<Lease> leases = List.of(direct.lease(ttl), relayed.lease(ttl));
+      // The worst moment is just before a renewal.
+      Eventually.until("a renewal is near", () -> leases.get(0).remaining().toMillis() < 7000);
+
+      leader.pause();
+
+      await()
+          .during(ttl)
+          .atMost(ttl.multipliedBy(2))
+          .until(() -> leases.stream().allMatch(Lease::isHeld));
+      assertThat(mirror.outOfContact()).isZero();
+      mirror.awaitVersion(direct.put("k", "after").version());
+    } finally {
+      leader.resume();
+    }
   }
 
   /** Clients can still reach the partitioned leader. */

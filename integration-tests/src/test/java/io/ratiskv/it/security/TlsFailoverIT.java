@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.cli.x509.Authority;
 import io.ratiskv.client.AccessDeniedException;
 import io.ratiskv.client.CallListener;
+import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.LabNetwork;
 import io.ratiskv.client.Lease;
+import io.ratiskv.client.Mirror;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.ServerProcess;
 import io.ratiskv.testing.Slow;
@@ -52,7 +54,7 @@ class TlsFailoverIT {
 
   private Lease holdALease() {
     Lease lease = kv.lease(Duration.ofSeconds(12));
-    // The first renewal starts the handshakes.
+    // The handshakes start within a few seconds.
     Eventually.until("the lease is renewed twice", () -> renewals.get() >= 2);
     return lease;
   }
@@ -68,17 +70,24 @@ class TlsFailoverIT {
 
   @Test
   void aLeaseHolderReachesTheNextLeaderWithoutAHandshake() throws IOException {
-    assertThatAFailoverNeedsNoHandshake();
+    assertThatAFailoverNeedsNoHandshake(false);
+  }
+
+  /** The client's own timeouts are longer than the TTL. */
+  @Test
+  void aLeaseHolderLeavesAHungLeaderWhenAFollowerAnnouncesTheNext() throws IOException {
+    assertThatAFailoverNeedsNoHandshake(true);
   }
 
   @Test
   void aLeaseHolderNeedsNoHandshakeEvenWhileItRejectsItsRenewedCertificate() throws IOException {
     files.expired("client", "writer");
 
-    assertThatAFailoverNeedsNoHandshake();
+    assertThatAFailoverNeedsNoHandshake(false);
   }
 
-  private void assertThatAFailoverNeedsNoHandshake() throws IOException {
+  private void assertThatAFailoverNeedsNoHandshake(boolean hangs) throws IOException {
+    Mirror mirror = kv.mirror(KeyRange.prefix("key"));
     Lease lease = holdALease();
     ServerProcess leader = servers.leader();
     files.trust("clients-ca", Authority.create("others"));
@@ -88,13 +97,18 @@ class TlsFailoverIT {
           () -> !Wire.letsIn(server.clientPort(), files.path("ops.crt"), files.path("ops.key")));
     }
 
-    leader.kill();
+    if (hangs) {
+      leader.pause();
+    } else {
+      leader.kill();
+    }
 
     // The first of these renewals may still be the old leader's.
     int goal = renewals.get() + 2;
     Eventually.until(
         "the lease is renewed or lost", () -> renewals.get() >= goal || !lease.isHeld());
     assertThat(lease.isHeld()).isTrue();
+    mirror.awaitVersion(kv.put("key", "after").version());
   }
 
   @Test

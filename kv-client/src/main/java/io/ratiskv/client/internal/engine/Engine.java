@@ -21,7 +21,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -42,16 +41,6 @@ public final class Engine implements Connection.Owner {
   /** The default timeout of {@link #close}. */
   public static final long DEFAULT_CLOSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long SLEEP_NANOS = TimeUnit.HOURS.toNanos(1);
-
-  /**
-   * The tick interval, in sweep intervals, while ticks only check for an unresponsive server, a
-   * probe's result or a blocked callback pool.
-   */
-  private static final int QUIET_SWEEPS = 5;
-
-  private static final long CLOSE_SESSION_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Failure CLOSED = new Failure(Kind.CLOSED, "the client is closed");
   private static final Failure CANCELLED = new Failure(Kind.CANCELLED, "the call was cancelled");
 
@@ -65,6 +54,7 @@ public final class Engine implements Connection.Owner {
   private final LeaderConnection leader;
   private final StaleGets stale;
   private final ReleaseWait releaseWait;
+  private final TickSchedule ticks;
 
   /** The scans and watches that are still open, as of the last tick. */
   private final Set<StreamCall<?>> streams = ConcurrentHashMap.newKeySet();
@@ -72,7 +62,7 @@ public final class Engine implements Connection.Owner {
   /** Tasks that close the leases when the client closes. */
   private final Set<Runnable> closeTasks = ConcurrentHashMap.newKeySet();
 
-  /** Tasks that report the leases as lost when the cluster was replaced. */
+  /** Tasks that report the leases as lost when the cluster was replaced; one for each lease. */
   private final Set<Runnable> resetTasks = ConcurrentHashMap.newKeySet();
 
   /** Whether new calls are rejected. Written under the lock. */
@@ -83,9 +73,6 @@ public final class Engine implements Connection.Owner {
 
   /** Whether even the calls of leases are rejected, because they would follow the session's end. */
   private boolean drained;
-
-  /** When the client last had work other than keeping its leases, watches and connection. */
-  private long activeNanos = System.nanoTime();
 
   public Engine(ClientSettings settings, Transport transport, long closeTimeoutNanos) {
     this.transport = transport;
@@ -107,6 +94,7 @@ public final class Engine implements Connection.Owner {
             (change, consumed) -> step(now -> change.run(), false, consumed));
     this.stale = new StaleGets(completions, leader, scans, () -> step(now -> {}));
     this.calls = new PendingCalls(completions, stale, tuning);
+    this.ticks = new TickSchedule(completions, calls, stale, leader);
   }
 
   /**
@@ -128,7 +116,9 @@ public final class Engine implements Connection.Owner {
           if (closed || drained || (closing && (call.isStale() || !call.bypassesLimits()))) {
             completions.giveUp(call, CLOSED);
           } else {
-            activeNanos = call.bypassesLimits() && !call.isStale() ? activeNanos : now;
+            if (!call.bypassesLimits() || call.isStale()) {
+              ticks.active(now);
+            }
             calls.add(call);
           }
         },
@@ -154,7 +144,7 @@ public final class Engine implements Connection.Owner {
             completions::execute,
             timeoutNanos,
             mustStartInTime,
-            () -> step(now -> activeNanos = now),
+            () -> step(ticks::active),
             this::runSoon);
     WatchStart start = watch.start();
     if (start != null) {
@@ -168,7 +158,7 @@ public final class Engine implements Connection.Owner {
     if (closing) {
       stream.close();
     } else {
-      step(now -> activeNanos = now);
+      step(ticks::active);
       stream.beginIfDue();
     }
     return stream;
@@ -234,11 +224,6 @@ public final class Engine implements Connection.Owner {
     }
   }
 
-  /** See {@link LeaderConnection#prepareFailover}. */
-  public void prepareFailover() {
-    step(leader::prepareFailover);
-  }
-
   public void abandon(PendingCall<?> call, Failure why) {
     step(now -> calls.fail(each -> each == call ? why : null, leader.connection()));
   }
@@ -253,19 +238,18 @@ public final class Engine implements Connection.Owner {
   public void received(Connection from, ServerMessage message, Runnable consumed) {
     step(
         now -> {
-          if (from == leader.connection()) {
-            if (leader.received(from, message, now)) {
-              calls.connected(from);
-              releaseWait.leaderReached();
-              if (!streams.isEmpty()) {
-                // A tick moves the streams that still wait for a hung leader.
-                ticker.scheduleBy(now + tuning.sweepNanos());
-              }
-            } else if (from == leader.connection()) {
-              calls.received(from, message, now);
-            } else {
-              failOverdue(now);
+          boolean isSession = from == leader.connection();
+          if (leader.received(from, message, now)) {
+            calls.connected(from);
+            releaseWait.leaderReached();
+            if (!streams.isEmpty()) {
+              // A tick moves the streams that still wait for a hung leader.
+              ticker.scheduleBy(now + tuning.sweepNanos());
             }
+          } else if (from == leader.connection()) {
+            calls.received(from, message, now);
+          } else if (isSession) {
+            failOverdue(now);
           } else {
             stale.received(from, message, now);
           }
@@ -281,13 +265,15 @@ public final class Engine implements Connection.Owner {
   public void closed(Connection which, Failure why) {
     step(
         now -> {
-          if (which == leader.connection()) {
-            leader.closed(which, why, now);
-            failOverdue(now);
-          } else {
-            stale.closed(which, why, now);
-          }
+          leader.closed(which, why, now);
+          stale.closed(which, why, now);
+          failOverdue(now);
         });
+  }
+
+  @Override
+  public void displaced() {
+    step(ticker::scheduleBy);
   }
 
   public void tick() {
@@ -295,6 +281,8 @@ public final class Engine implements Connection.Owner {
     long start = System.nanoTime();
     streams.removeIf(stream -> stream.tick(start));
     boolean hasTimeouts = streams.stream().anyMatch(StreamCall::hasTimeout);
+    boolean hasLeaseOrWatch =
+        !resetTasks.isEmpty() || streams.stream().anyMatch(WatchCall.class::isInstance);
     step(
         now -> {
           calls.fail(
@@ -302,10 +290,12 @@ public final class Engine implements Connection.Owner {
               leader.connection());
           calls.removeStartedWatches();
           if (hasTimeouts || !calls.areOnlyForLeases()) {
-            activeNanos = now;
+            ticks.active(now);
           }
           stale.check(now);
-          leader.check(!streams.isEmpty(), now);
+          if (!closed) {
+            leader.check(!streams.isEmpty(), hasLeaseOrWatch, calls.deadlineNanos(), now);
+          }
           if (completions.hasUndelivered() && !closed) {
             ticker.scheduleBy(now + tuning.sweepNanos());
           }
@@ -319,10 +309,11 @@ public final class Engine implements Connection.Owner {
 
   /** Returns the failure of a call that has timed out or met a fatal failure; otherwise null. */
   private @Nullable Failure overdue(PendingCall<?> call, long now) {
-    Failure fatal = leader.fatalFailureSince(call.createdNanos());
+    Failure fatal = leader.outage().fatalFailureSince(call.createdNanos());
     boolean isTimedOut = now - call.createdNanos() >= call.timeoutNanos();
     return fatal == null && isTimedOut
-        ? Failure.timedOut(call.timeoutNanos(), leader.lastFailureSince(call.createdNanos()))
+        ? Failure.timedOut(
+            call.timeoutNanos(), leader.outage().lastFailureSince(call.createdNanos()))
         : fatal;
   }
 
@@ -348,7 +339,8 @@ public final class Engine implements Connection.Owner {
       }
       settled = completions.take();
       if (!closed) {
-        ticker.scheduleBy(nextTick(settled.size() > 1, now));
+        ticker.scheduleBy(
+            ticks.next(settled.size() > 1, !streams.isEmpty(), needsConnection(), now));
       }
       if (closing) {
         changed.signalAll();
@@ -376,42 +368,11 @@ public final class Engine implements Connection.Owner {
   }
 
   /**
-   * Returns when the next tick is needed. Each tick wakes a thread, which costs about as much as a
-   * call, so ticks are frequent only near a deadline and while callbacks could block each other. An
-   * idle client has none, and one that only keeps leases and watches has one per ping. That holds
-   * during a failover too: all clients of a machine search at once, and their ticks would starve
-   * the threads that connect them.
-   *
-   * @param hasSeveralResults whether this step has settled more than one call
-   */
-  private long nextTick(boolean hasSeveralResults, long now) {
-    Connection connection = leader.connection();
-    boolean isResponsePending = connection != null && connection.isResponsePending();
-    if (completions.hasUndelivered()) {
-      activeNanos = now;
-    }
-    boolean isActive = now - activeNanos < IDLE_NANOS;
-    long sweep = tuning.sweepNanos();
-    long wait = SLEEP_NANOS;
-    if (hasSeveralResults) {
-      wait = sweep;
-    } else if (isActive || isResponsePending || !calls.isEmpty() || !streams.isEmpty()) {
-      long check = Math.max(QUIET_SWEEPS * sweep, isActive ? 0 : leader.untilCheckNanos(now));
-      wait = Math.max(sweep, Math.min(check, calls.deadlineNanos() - now));
-    }
-    long next = stale.backoffEndOr(now + wait, now);
-    if (connection != null) {
-      return connection.isReady() ? calls.backoffEndOr(next, now) : next;
-    }
-    return needsConnection() ? leader.connectAtOr(next) : next;
-  }
-
-  /**
    * Rejects new calls, waits for pending calls, and closes the session unless it has unknown
    * outcomes. Calls that are not settled in time fail. All futures are complete on return.
    */
   public void close(long timeoutNanos) {
-    long end = System.nanoTime() + timeoutNanos;
+    CloseWait wait = new CloseWait(lock, changed, timeoutNanos);
     step(
         now -> {
           closing = true;
@@ -419,11 +380,10 @@ public final class Engine implements Connection.Owner {
           calls.fail(call -> call.isStale() ? CLOSED : null, leader.connection());
         });
     closeTasks.forEach(Runnable::run);
-    CloseDeadline deadline = new CloseDeadline(end);
-    if (await(this::checkDrained, deadline)) {
+    if (wait.until(() -> closed || checkDrained())) {
       step(now -> calls.closeSession(leader.connection()));
-      deadline.shorten();
-      await(calls::isSessionClosed, deadline);
+      wait.shorten();
+      wait.until(() -> closed || calls.isSessionClosed());
     }
     step(
         now -> {
@@ -431,56 +391,18 @@ public final class Engine implements Connection.Owner {
           calls.fail(call -> CLOSED, leader.connection());
           leader.close();
         });
-    // Clear the interrupt: the remaining steps wait for threads to exit, and must not be cut short.
-    deadline.wasInterrupted |= Thread.interrupted();
-    ticker.stop();
-    streams.forEach(StreamCall::close);
-    transport.close();
-    completions.finish();
-    if (deadline.wasInterrupted) {
-      Thread.currentThread().interrupt();
-    }
+    wait.finish(
+        () -> {
+          ticker.stop();
+          streams.forEach(StreamCall::close);
+          transport.close();
+          completions.finish();
+        });
   }
 
   /** Returns whether a close has nothing left to wait for. */
   private boolean checkDrained() {
     drained |= completions.unsettled() == 0;
     return drained;
-  }
-
-  /** The deadline of a close. An interrupt only shortens it, so that leases are still released. */
-  private static final class CloseDeadline {
-    private long endNanos;
-    private boolean wasInterrupted;
-
-    CloseDeadline(long endNanos) {
-      this.endNanos = endNanos;
-    }
-
-    void shorten() {
-      long soon = System.nanoTime() + CLOSE_SESSION_NANOS;
-      endNanos = soon - endNanos < 0 ? soon : endNanos;
-    }
-  }
-
-  private boolean await(BooleanSupplier condition, CloseDeadline deadline) {
-    lock.lock();
-    try {
-      while (!closed && !condition.getAsBoolean()) {
-        long left = deadline.endNanos - System.nanoTime();
-        if (left <= 0) {
-          return false;
-        }
-        try {
-          changed.awaitNanos(left);
-        } catch (InterruptedException e) {
-          deadline.wasInterrupted = true;
-          deadline.shorten();
-        }
-      }
-      return true;
-    } finally {
-      lock.unlock();
-    }
   }
 }

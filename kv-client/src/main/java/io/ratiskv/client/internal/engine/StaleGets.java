@@ -5,7 +5,6 @@ import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.client.internal.Refusals;
 import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.leader.LeaderConnection;
-import io.ratiskv.client.internal.leader.LeaderFinder;
 import io.ratiskv.client.internal.leader.Route;
 import io.ratiskv.client.internal.leader.StaleRoute;
 import io.ratiskv.client.internal.stream.ScanCall;
@@ -123,10 +122,10 @@ final class StaleGets {
     if (refusal.getCode() == Code.OVERLOADED) {
       // The refusals of all requests in flight count as one attempt.
       if (!reads.backoff.isOn(now)) {
-        failed(Refusals.describe(refusal), null, failures + 1 >= MAX_OVERLOADS, now);
+        failed(Refusals.describe(refusal), null, refusal, now);
       }
     } else if (Refusals.isRetryable(refusal.getCode())) {
-      failed(Refusals.describe(refusal), null, true, now);
+      failed(Refusals.describe(refusal), null, refusal, now);
     }
     if (by == connection) {
       reads.onRefusal(refusal, by, now);
@@ -135,7 +134,7 @@ final class StaleGets {
 
   void closed(Connection which, Failure why, long now) {
     if (which == connection && !reads.isEmpty()) {
-      failed("closed the stream: " + why.text(), why.cause(), true, now);
+      failed("closed the stream: " + why.text(), why.cause(), null, now);
     }
   }
 
@@ -148,21 +147,21 @@ final class StaleGets {
       // The client itself may be holding back the responses.
       connection.onProgress();
     }
-    long allowed = Math.min(failures + 1, LeaderFinder.MAX_TIMES) * leader.tuning().silenceNanos();
+    long allowed = leader.tuning().timeoutNanos(failures);
     if (connection != null && connection.stalledNanos(now) > allowed) {
-      failed("does not respond", null, true, now);
+      failed("does not respond", null, null, now);
     }
   }
 
-  /** Records a failed attempt, and moves on to the next server if {@code leaves} is set. */
-  private void failed(String why, @Nullable Throwable cause, boolean leaves, long now) {
+  /** Records a failed attempt, and moves on to the next server unless a backoff may help. */
+  private void failed(String why, @Nullable Throwable cause, @Nullable Refusal refusal, long now) {
     if (route == null) {
       return;
     }
-    failures = Math.min(failures + 1, Math.max(MAX_OVERLOADS, LeaderFinder.MAX_TIMES));
+    failures = Math.min(failures + 1, MAX_OVERLOADS);
     lastFailure = new Failure(Kind.UNAVAILABLE, route.endpoint() + " " + why, cause);
-    if (leaves) {
-      leader.stale().failed(route, lastFailure, now);
+    if (refusal == null || refusal.getCode() != Code.OVERLOADED || failures >= MAX_OVERLOADS) {
+      leader.stale().failed(route, lastFailure, refusal != null, now);
       use(null, null);
     }
   }
@@ -174,7 +173,9 @@ final class StaleGets {
   @Nullable Failure overdue(PendingCall<?> get, long now) {
     ScanCall scan = scans.of(get);
     if (now - get.createdNanos() < get.timeoutNanos()) {
-      return route == null && scan == null ? leader.fatalFailureSince(get.createdNanos()) : null;
+      return route == null && scan == null
+          ? leader.outage().fatalFailureSince(get.createdNanos())
+          : null;
     }
     if (scan != null) {
       return scan.timedOut(get.timeoutNanos());

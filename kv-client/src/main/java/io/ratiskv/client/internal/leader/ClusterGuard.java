@@ -29,7 +29,7 @@ final class ClusterGuard {
   private static final int PROTOCOL_VERSION = 1;
 
   /** A survey is discarded after this many timeouts, which leaves enough time to reconnect. */
-  private static final int SURVEY_TIMEOUTS = 2 + LeaderFinder.MAX_TIMES;
+  private static final int SURVEY_TIMEOUTS = 3 + Tuning.MAX_EXTENSIONS;
 
   /** The decision whether the client may use a server. */
   sealed interface Verdict {}
@@ -57,8 +57,8 @@ final class ClusterGuard {
   /** The epoch in use; 0 until a server is admitted. */
   private volatile long epoch;
 
-  /** The member addresses that were discovered from servers and are not configured endpoints. */
-  private volatile List<Endpoint> learned = List.of();
+  /** The advertised addresses of the members, which may be unreachable from this client. */
+  private volatile List<Endpoint> members = List.of();
 
   /**
    * The epoch last reported by a configured endpoint that knew a leader. Guarded by {@code this},
@@ -83,25 +83,23 @@ final class ClusterGuard {
     this.cluster = settings.cluster();
   }
 
-  /** Returns the first message of a connection. */
-  ClientMessage hello(boolean wantsEndpoints) {
-    return ClientMessage.newBuilder()
-        .setHello(
-            Hello.newBuilder()
-                .setProtocolVersion(PROTOCOL_VERSION)
-                .setCluster(cluster)
-                .setWantsProgress(true)
-                .setWantsEndpoints(wantsEndpoints))
-        .build();
+  Hello.Builder hello() {
+    return Hello.newBuilder()
+        .setProtocolVersion(PROTOCOL_VERSION)
+        .setCluster(cluster)
+        .setWantsProgress(true);
   }
 
-  Probe probe(Endpoint server, long deadlineNanos, Runnable onChange) {
-    return new Probe(transport, server, hello(false), deadlineNanos, onChange);
+  /** Opens a stream, and sends its first message. */
+  Connection connect(Endpoint server, Hello.Builder hello, Connection.Owner owner, long now) {
+    Connection connection = new Connection(server, transport, owner, now);
+    connection.send(() -> ClientMessage.newBuilder().setHello(hello).build());
+    return connection;
   }
 
   /** Probes a server with the default timeout. */
   Probe probe(Endpoint server) {
-    return probe(server, System.nanoTime() + settings.tuning().silenceNanos(), () -> {});
+    return new Probe(this, server, System.nanoTime() + settings.tuning().silenceNanos(), () -> {});
   }
 
   /** Returns whether this address is a configured endpoint. False for a relay. */
@@ -109,24 +107,28 @@ final class ClusterGuard {
     return settings.endpoints().contains(server);
   }
 
-  /** Returns the discovered member addresses, which may be unreachable from this client. */
-  List<Endpoint> learned() {
-    return learned;
+  List<Endpoint> members() {
+    return members;
+  }
+
+  /** Returns whether an address is a member's own, and so not that of a load balancer. */
+  boolean isMember(Endpoint server) {
+    return members.contains(server.direct());
   }
 
   /** Returns the configured endpoints, followed by the discovered addresses. */
   List<Endpoint> servers() {
-    return Stream.concat(settings.endpoints().stream(), learned.stream()).toList();
+    return Stream.concat(settings.endpoints().stream(), members.stream()).distinct().toList();
   }
 
   /** Replaces the discovered addresses with those that an admitted server reported. */
-  void learn(List<Endpoint> members) {
-    learned =
-        members.stream()
-            .filter(member -> !isConfigured(member))
-            .distinct()
-            .limit(LeaderFinder.MAX_KNOWN)
-            .toList();
+  void learn(List<Endpoint> reported) {
+    members = reported;
+  }
+
+  /** Returns whether a server belongs to the cluster in use. */
+  boolean isOwn(Welcome welcome) {
+    return welcome.getCluster().equals(cluster) && welcome.getEpoch() == epoch;
   }
 
   /** Returns whether any server of a cluster has been admitted. */
@@ -189,7 +191,9 @@ final class ClusterGuard {
         enter(server, offered);
       }
     }
-    return objection != null ? objection : new Admitted(new Route(transport, via, cluster, epoch));
+    return objection != null
+        ? objection
+        : new Admitted(new Route(transport, via, cluster, epoch, welcome.getLeader()));
   }
 
   /** Returns why the client cannot switch to this server's epoch, or null if it can. */
@@ -208,8 +212,8 @@ final class ClusterGuard {
               .formatted(server, offered, epoch);
       return new Rejected(new Failure(Kind.WRONG_CLUSTER, text), true);
     }
-    int members = welcome.getMembers();
-    boolean isSmall = members > 0 && members < settings.endpoints().size();
+    int size = welcome.getMembers();
+    boolean isSmall = size > 0 && size < settings.endpoints().size();
     if (epoch == 0 && !isSmall && !isDisputed) {
       return null;
     }
@@ -261,7 +265,7 @@ final class ClusterGuard {
           server,
           Long.toHexString(offered),
           Long.toHexString(former));
-      learned = List.of();
+      members = List.of();
       onReset.run();
     }
   }

@@ -15,10 +15,11 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One stream to a server, and the requests on it. The engine ignores messages from all connections
- * except its current ones: that to the leader, and that for stale gets.
+ * except its current ones: that to the leader, that for stale gets, and those of probes.
  */
 public final class Connection implements Transport.Listener<ServerMessage> {
   /** Receives the connection's events, on the transport's threads. */
@@ -26,6 +27,9 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     void received(Connection from, ServerMessage message, Runnable consumed);
 
     void closed(Connection which, Failure why);
+
+    /** Reports that the session should move to another TCP connection. */
+    default void displaced() {}
   }
 
   /** A read that checks whether the server is still the leader. Its key is unlikely to exist. */
@@ -41,7 +45,11 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   /** Messages that were received but whose calls haven't all been delivered yet. */
   private final AtomicInteger unconsumed = new AtomicInteger();
 
+  /** When the current silence began. */
   private volatile long receivedNanos;
+
+  private volatile long messageNanos;
+  private volatile boolean isDisplaced;
 
   /** When bytes of a large message last moved, in either direction. */
   private volatile long transferNanos;
@@ -56,7 +64,12 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   private final Map<Object, Long> pending = new LinkedHashMap<>(16, 0.75f, true);
 
   private final RecentMinimum latency = new RecentMinimum(Duration.ofSeconds(2));
+
+  /** The silence at which the timeout that was last checked expires. */
+  private long allowedNanos = Long.MAX_VALUE;
+
   private boolean ready;
+  private @Nullable Endpoint advertised;
   private Welcome welcome = Welcome.getDefaultInstance();
 
   Connection(Endpoint endpoint, Transport transport, Owner owner, long now) {
@@ -71,7 +84,7 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     return endpoint;
   }
 
-  /** Returns whether the server has confirmed that it is the leader. */
+  /** Returns whether the server was accepted: for the session, as the leader. */
   public boolean isReady() {
     return ready;
   }
@@ -79,6 +92,34 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   void setReady(Welcome by) {
     ready = true;
     welcome = by;
+    advertised = Welcomes.endpoint(by.getLeader());
+  }
+
+  /** Returns the address that the server has named for its leader, if any. */
+  @Nullable Endpoint advertised() {
+    return advertised;
+  }
+
+  /** Makes this the session's stream; see {@link Transport.Stream#carrySession}. */
+  void carrySession() {
+    stream.carrySession(
+        () -> {
+          isDisplaced = true;
+          owner.displaced();
+        });
+  }
+
+  boolean isDisplaced() {
+    return isDisplaced;
+  }
+
+  /** Returns the server's id; empty unless the connection is ready. */
+  String server() {
+    return welcome.getServer();
+  }
+
+  long messageNanos() {
+    return messageNanos;
   }
 
   public long epoch() {
@@ -96,7 +137,7 @@ public final class Connection implements Transport.Listener<ServerMessage> {
 
   /** Sends a request, and tracks it as pending until {@link #end} is called. */
   public void send(Object request, long now, Supplier<ClientMessage> message) {
-    if (pending.isEmpty()) {
+    if (pending.isEmpty() && !pinged) {
       receivedNanos = now;
     }
     pending.put(request, now);
@@ -148,8 +189,16 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     return stream.isQueued() || unconsumed.get() > 0 ? 0 : now - receivedNanos;
   }
 
-  boolean isOnStandby() {
-    return stream.isOnStandby();
+  /** Returns whether the server, and not a pause or overload of this process, caused a timeout. */
+  boolean isSilentFor(long nanos, long now) {
+    allowedNanos = nanos;
+    return silentNanos(now) > nanos && stream.hasPolledSince(receivedNanos + nanos);
+  }
+
+  /** Returns how long until the silence reaches its timeout or a multiple of {@code step}. */
+  public long untilCheckNanos(long step, long now) {
+    long silent = silentNanos(now);
+    return Math.min(step - silent % step, isIdle() ? step : allowedNanos - Math.max(0, silent));
   }
 
   boolean isHandshaking() {
@@ -163,17 +212,24 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     send(() -> PING);
   }
 
-  boolean isPinged() {
-    return pinged;
+  /** Returns whether the server owes no response, not even to a ping. */
+  boolean isIdle() {
+    return !isResponsePending() && !pinged;
   }
 
-  void close() {
-    stream.cancel();
+  /** Closes the stream. Later streams use its TCP connection only if that is kept. */
+  void close(boolean keepsConnection) {
+    if (keepsConnection) {
+      stream.cancel();
+    } else {
+      stream.abandon();
+    }
   }
 
   @Override
   public void onMessage(ServerMessage message, Runnable consumed) {
     receivedNanos = System.nanoTime();
+    messageNanos = receivedNanos;
     pinged = false;
     if (message.getProgress().getReceiving()) {
       onProgress();

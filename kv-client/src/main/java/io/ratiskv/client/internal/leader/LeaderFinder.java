@@ -5,19 +5,19 @@ import io.ratiskv.client.internal.net.Endpoint;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the next server to try, and the backoff before the attempt. Follows redirects; without
- * one, picks the least recently tried server. If the leader is unreachable, asks the server that
- * sent the redirect to relay. Guarded by the engine's lock.
+ * one, picks the least recently tried server. A server that has recently failed to respond is
+ * suspect: it is tried last, and as the leader it is reached through a relay. Guarded by the
+ * engine's lock.
  */
-public final class LeaderFinder {
+final class LeaderFinder {
   /** The maximum number of known endpoints, including the configured ones. */
   static final int MAX_KNOWN = 64;
 
@@ -30,47 +30,30 @@ public final class LeaderFinder {
    */
   private static final long MAX_ELECTION_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /**
-   * The maximum multiplier of the timeout for a server's first response, which grows per attempt.
-   */
-  public static final int MAX_TIMES = 3;
+  /** Longer than followers take to replace a leader whose process has exited. */
+  private static final long ELECTION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** How long a failed connection attempt makes the client prefer a relay to that server. */
-  private static final long UNREACHABLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long SUSPECT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The longer period for a discovered address, which may never be reachable from this client. */
-  private static final long UNREACHABLE_HINT_NANOS = TimeUnit.MINUTES.toNanos(10);
-
-  /**
-   * After this many responses without a leader (a few seconds), the responding servers may be a
-   * minority partition.
-   */
-  private static final int MAX_LEADERLESS = 60;
+  private static final long SUSPECT_DISCOVERED_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final List<Endpoint> configured;
-
-  /** Known servers that were unreachable, each with the time at which that mark expires. */
-  private final Map<Endpoint, Long> unreachableUntil = new HashMap<>();
 
   /** The known servers, from least to most recently tried. */
   private final List<Endpoint> known;
 
-  /**
-   * Servers that stopped responding, each with the time until which it is tried last. The other
-   * servers elect a leader in the meantime, and redirect to such a server only if they can still
-   * reach it.
-   */
-  private final Map<Endpoint, Long> silentUntil = new HashMap<>();
+  /** The known servers that have not responded since they failed, and the end of the suspicion. */
+  private final Map<Endpoint, Long> suspectUntil = new HashMap<>();
 
-  /** Known servers that stopped responding, and have not responded since. */
-  private final Set<Endpoint> suspects = new HashSet<>();
-
-  private final Tuning tuning;
   private final Backoff backoff;
   private @Nullable Endpoint hint;
-  private @Nullable Endpoint lastLeader;
+  private @Nullable Endpoint lostLeader;
+
+  /** Until then, followers may name the lost leader only because they have not replaced it yet. */
+  private long electionEndNanos;
+
   private int redirects;
-  private int leaderless;
 
   /** The number of connection attempts that have timed out since a request last got a response. */
   private int timeouts;
@@ -84,7 +67,6 @@ public final class LeaderFinder {
   LeaderFinder(List<Endpoint> endpoints, Tuning tuning) {
     configured = endpoints;
     known = new ArrayList<>(endpoints);
-    this.tuning = tuning;
     backoff = new Backoff(tuning);
   }
 
@@ -98,53 +80,53 @@ public final class LeaderFinder {
     return next;
   }
 
-  Endpoint inTurn(long now) {
-    silentUntil.values().removeIf(until -> until - now <= 0);
-    // Each unreachable address costs a timeout, so try those only when no other server leads to a
-    // leader.
-    boolean includesUnreachable = tries > 3 * configured.size() || leaderless > MAX_LEADERLESS;
-    Endpoint next =
-        known.stream()
-            .filter(
-                server ->
-                    configured.contains(server)
-                        || includesUnreachable
-                        || !isUnreachable(server, now))
-            .min(Comparator.comparing(silentUntil::containsKey))
-            .orElseThrow();
-    leaderless = configured.contains(next) ? leaderless : 0;
-    return next;
+  private Endpoint inTurn(long now) {
+    // A discovered suspect would cost a timeout, so only probes try it.
+    return known.stream()
+        .filter(server -> !isSuspect(server, now))
+        .findFirst()
+        .or(() -> known.stream().filter(configured::contains).findFirst())
+        .orElseThrow();
   }
 
-  private boolean isUnreachable(Endpoint server, long now) {
-    unreachableUntil.values().removeIf(until -> until - now <= 0);
-    return unreachableUntil.containsKey(server);
+  private boolean isSuspect(Endpoint server, long now) {
+    return suspectUntil.getOrDefault(server, now) - now > 0;
   }
 
-  /** Records that a connection attempt failed without any response. */
-  void unreachable(Endpoint server, long now) {
+  /** Records that a server has failed to respond. A relay is not blamed for its leader. */
+  void suspect(Endpoint server, long now) {
     if (known.contains(server)) {
-      unreachableUntil.put(
-          server, now + (configured.contains(server) ? UNREACHABLE_NANOS : UNREACHABLE_HINT_NANOS));
+      long nanos = configured.contains(server) ? SUSPECT_NANOS : SUSPECT_DISCOVERED_NANOS;
+      suspectUntil.put(server, now + nanos);
     }
   }
 
   /** Records that a connection attempt timed out. */
   void timedOut(Endpoint server, long now) {
-    timeouts = Math.min(timeouts + 1, MAX_TIMES);
-    unreachable(server, now);
+    timeouts = Math.min(timeouts + 1, Tuning.MAX_EXTENSIONS);
+    suspect(server, now);
   }
 
-  /** Makes a server that has responded to a probe the next one to try. */
+  int timeouts() {
+    return timeouts;
+  }
+
+  /** Makes a server the next one to try. */
   void prefer(Endpoint server) {
-    unreachableUntil.remove(server);
     hint = server;
+    remember(server.direct());
   }
 
   /** Adds a member that has responded to a probe to the rotation. */
   void add(Endpoint member) {
-    unreachableUntil.remove(member);
+    suspectUntil.remove(member);
     remember(member);
+  }
+
+  /** Returns the members and the targets of redirects that are not configured endpoints. */
+  Stream<Endpoint> discovered(List<Endpoint> members) {
+    return Stream.concat(members.stream(), known.stream())
+        .filter(each -> !configured.contains(each));
   }
 
   private void remember(Endpoint server) {
@@ -156,6 +138,7 @@ public final class LeaderFinder {
   /** Forgets the addresses that are neither configured nor those of these members. */
   void retain(List<Endpoint> members) {
     known.removeIf(server -> !configured.contains(server) && !members.contains(server));
+    suspectUntil.keySet().retainAll(known);
   }
 
   /**
@@ -164,20 +147,31 @@ public final class LeaderFinder {
    *
    * @param members sorted by id
    */
-  void expectSuccessor(Endpoint leader, List<Endpoint> members, long now) {
-    lastLeader = leader;
+  void expectSuccessor(Endpoint leader, List<Endpoint> members) {
     if (members.containsAll(known)) {
       known.sort(
           Comparator.<Endpoint, Boolean>comparing(leader::equals)
-              .thenComparing(server -> suspects.contains(server) || isUnreachable(server, now))
+              .thenComparing(suspectUntil::containsKey)
               .thenComparing(members::indexOf));
     }
   }
 
-  /** Records a response from a server that knows no leader. Returns the backoff in nanoseconds. */
-  long leaderless() {
-    leaderless++;
-    return failed();
+  /** Records the loss of the leader. No relay is asked to reach it while an election may run. */
+  void lost(Endpoint leader, long now) {
+    lostLeader = leader;
+    electionEndNanos = now + ELECTION_NANOS;
+  }
+
+  /** Allows a relay to the lost leader at once, because an election would have been announced. */
+  void expectNoElection() {
+    electionEndNanos -= ELECTION_NANOS;
+  }
+
+  /** Returns whether a leader was lost, and this is another server that has not failed. */
+  boolean maySucceedLeader(Endpoint server) {
+    return lostLeader != null
+        && !lostLeader.direct().equals(server.direct())
+        && !suspectUntil.containsKey(server.direct());
   }
 
   /**
@@ -186,47 +180,14 @@ public final class LeaderFinder {
    * @param relay the server that sent the redirect; null if it cannot relay
    */
   long redirected(Endpoint leader, @Nullable Endpoint relay, long now) {
-    if (relay == null || !isUnreachable(leader, now)) {
-      return redirected(leader);
-    }
-    hint = relay.relay();
+    boolean mayBeDead = leader.equals(lostLeader) && electionEndNanos - now > 0;
+    prefer(relay != null && isSuspect(leader, now) && !mayBeDead ? relay.relay() : leader);
     return ++redirects <= PROMPT_REDIRECTS ? 0 : failed();
-  }
-
-  /**
-   * Returns the timeout for the Welcome of the server that was chosen last. It grows while attempts
-   * fail: connections are expensive, so quick retries would keep an overloaded leader overloaded.
-   */
-  long welcomeTimeoutNanos() {
-    return Math.min(Math.max(tries, timeouts + 1), MAX_TIMES) * tuning.silenceNanos();
-  }
-
-  /**
-   * Returns the timeout for the Welcome on a connection. After a failover, all clients start a TLS
-   * handshake at once, and each one that gives up adds two more: at a follower, and again here.
-   */
-  long welcomeTimeoutNanos(Connection on) {
-    if (on.isOnStandby()) {
-      // Less than for a handshake, because this connection may have died since its last ping.
-      return 2 * tuning.silenceNanos();
-    }
-    Endpoint server = on.endpoint().direct();
-    boolean isFailover = lastLeader != null && !lastLeader.equals(server);
-    return isFailover && !suspects.contains(server) && on.isHandshaking()
-        ? MAX_TIMES * tuning.silenceNanos()
-        : welcomeTimeoutNanos();
-  }
-
-  /** Records that a server stopped responding. The caller must also call {@link #failed}. */
-  void silent(Endpoint server, long now) {
-    silentUntil.put(server.direct(), now + tuning.silenceNanos());
-    suspects.add(server.direct());
-    suspects.retainAll(known);
   }
 
   /** Records that a server responded, even if it is not the leader. */
   void reached(Endpoint server) {
-    suspects.remove(server.direct());
+    suspectUntil.remove(server.direct());
     tries = 0;
     reachedBefore = true;
   }
@@ -245,19 +206,10 @@ public final class LeaderFinder {
     return tries > known.size() ? backoff.next() : backoff.next(MAX_ELECTION_PAUSE_NANOS);
   }
 
-  /** Makes a redirect's target the next server to try. Returns the backoff in nanoseconds. */
-  long redirected(Endpoint leader) {
-    hint = leader;
-    remember(leader);
-    redirects++;
-    return redirects <= PROMPT_REDIRECTS ? 0 : failed();
-  }
-
   /** Records that the leader responded to a request, which resets the backoff. */
   void found() {
     backoff.reset();
     redirects = 0;
-    leaderless = 0;
     timeouts = 0;
   }
 }

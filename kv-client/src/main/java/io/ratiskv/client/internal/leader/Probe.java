@@ -3,13 +3,11 @@ package io.ratiskv.client.internal.leader;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Refusals;
 import io.ratiskv.client.internal.net.Endpoint;
-import io.ratiskv.client.internal.net.Transport;
-import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.Welcome;
 import org.jspecify.annotations.Nullable;
 
-/** A connection that fetches a server's {@link Welcome}. Its creator polls it. */
+/** A stream that fetches a server's {@link Welcome}. Its creator polls it. */
 final class Probe implements Connection.Owner {
   private final Endpoint endpoint;
   private final long deadlineNanos;
@@ -26,17 +24,11 @@ final class Probe implements Connection.Owner {
    *
    * @param onChange runs on a transport thread when the server responds or the connection closes
    */
-  Probe(
-      Transport transport,
-      Endpoint endpoint,
-      ClientMessage hello,
-      long deadlineNanos,
-      Runnable onChange) {
+  Probe(ClusterGuard guard, Endpoint endpoint, long deadlineNanos, Runnable onChange) {
     this.endpoint = endpoint;
     this.deadlineNanos = deadlineNanos;
     this.onChange = onChange;
-    this.connection = new Connection(endpoint, transport, this, System.nanoTime());
-    connection.send(() -> hello);
+    this.connection = guard.connect(endpoint, guard.hello(), this, System.nanoTime());
   }
 
   /** Returns the connection, for requests of {@code owner}. The Welcome must have arrived. */
@@ -64,10 +56,9 @@ final class Probe implements Connection.Owner {
     return failure;
   }
 
-  /** Closes the connection. Returns the server's Welcome, or null if none has arrived. */
-  @Nullable Welcome finish() {
-    connection.close();
-    return welcome;
+  /** See {@link Connection#close}. */
+  void close(boolean keepsConnection) {
+    connection.close(keepsConnection);
   }
 
   @Override

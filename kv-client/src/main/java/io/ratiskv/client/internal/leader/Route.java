@@ -2,6 +2,7 @@ package io.ratiskv.client.internal.leader;
 
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.Transport;
+import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.WatchReply;
@@ -18,12 +19,19 @@ public final class Route {
   private final Endpoint endpoint;
   private final String cluster;
   private final long epoch;
+  private final Leader leader;
 
-  Route(Transport transport, Endpoint endpoint, String cluster, long epoch) {
+  Route(Transport transport, Endpoint endpoint, String cluster, long epoch, Leader leader) {
     this.transport = transport;
     this.endpoint = endpoint;
     this.cluster = cluster;
     this.epoch = epoch;
+    this.leader = leader;
+  }
+
+  /** Compares the leaders too, because a load balancer's address outlives them. */
+  boolean isSameAs(Route other) {
+    return endpoint.equals(other.endpoint) && epoch == other.epoch && leader.equals(other.leader);
   }
 
   public Endpoint endpoint() {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The probe of the chosen server stays open. If it closes, the server may have been replaced,
  * which a scan would not detect on a server before release 0.4.0. Stale gets use the probe's own
- * connection, so they reach exactly the server that was admitted.
+ * stream, so they reach exactly the server that was admitted.
  */
 public final class StaleRoute {
   /**
@@ -32,7 +32,7 @@ public final class StaleRoute {
 
   private final ClusterGuard guard;
   private final Connection.Owner owner;
-  private final long silenceNanos;
+  private final Tuning tuning;
 
   /** Guarded by {@code this}, as are the fields below. */
   private final Backoff backoff;
@@ -55,7 +55,7 @@ public final class StaleRoute {
   StaleRoute(ClusterGuard guard, Connection.Owner owner, Tuning tuning) {
     this.guard = guard;
     this.owner = owner;
-    this.silenceNanos = tuning.silenceNanos();
+    this.tuning = tuning;
     this.backoff = new Backoff(tuning);
   }
 
@@ -81,7 +81,8 @@ public final class StaleRoute {
     if (candidate == null && now - dueNanos >= 0 && (choice == null || choice.position > 0)) {
       List<Endpoint> servers = guard.servers();
       position = position < servers.size() ? position : 0;
-      candidate = guard.probe(servers.get(position), now + (rounds + 1) * silenceNanos, this::wake);
+      candidate =
+          new Probe(guard, servers.get(position), now + tuning.timeoutNanos(rounds), this::wake);
       // Drop old waiters: those whose calls are still active poll again anyway.
       waiters.clear();
     }
@@ -119,9 +120,15 @@ public final class StaleRoute {
     }
   }
 
-  /** Reports that a read has failed on this route, so that later reads use the next server. */
-  public synchronized void failed(Route route, Failure why, long now) {
+  /**
+   * Reports that a read has failed on this route, so that later reads use the next server.
+   *
+   * @param isRefusal whether the server has responded. A new connection then helps only at a load
+   *     balancer
+   */
+  public synchronized void failed(Route route, Failure why, boolean isRefusal, long now) {
     if (choice != null && choice.server.route == route) {
+      choice.probe.close(isRefusal && guard.isMember(route.endpoint()));
       position = choice.position;
       abandon(choice, now);
       skip(why, now);
@@ -131,7 +138,10 @@ public final class StaleRoute {
   /** Moves on to the next server. */
   private void skip(Failure why, long now) {
     lastFailure = why;
-    dropCandidate();
+    if (candidate != null) {
+      candidate.close(candidate.failure() != null && guard.isMember(candidate.endpoint()));
+      candidate = null;
+    }
     position++;
     dueNanos = now;
     if (choice != null && position >= choice.position) {
@@ -139,29 +149,29 @@ public final class StaleRoute {
     } else if (position >= guard.servers().size()) {
       position = 0;
       dueNanos = now + backoff.next();
-      rounds = Math.min(rounds + 1, LeaderFinder.MAX_TIMES - 1);
+      rounds = Math.min(rounds + 1, Tuning.MAX_EXTENSIONS);
     }
   }
 
   private void awaitReturn(long now) {
     position = 0;
-    dueNanos = now + 2 * silenceNanos;
+    dueNanos = now + 2 * tuning.silenceNanos();
   }
 
   private void abandon(Choice former, long now) {
     // A server that responds to probes but rejects reads must not reset the backoff.
-    if (now - former.sinceNanos > silenceNanos) {
+    if (now - former.sinceNanos > tuning.silenceNanos()) {
       backoff.reset();
       rounds = 0;
     }
-    var unused = former.probe.finish();
+    former.probe.close(true);
     choice = null;
     dropCandidate();
   }
 
   private void dropCandidate() {
     if (candidate != null) {
-      var unused = candidate.finish();
+      candidate.close(true);
       candidate = null;
     }
   }

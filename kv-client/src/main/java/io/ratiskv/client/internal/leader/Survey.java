@@ -34,11 +34,12 @@ final class Survey {
     return probes.stream().allMatch(probe -> probe.isDone(now));
   }
 
-  /** Closes the connections, and returns the replies. */
+  /** Closes the streams, and returns the replies. */
   List<Reply> finish() {
     List<Reply> replies = new ArrayList<>(List.of(first));
     for (Probe probe : probes) {
-      Welcome welcome = probe.finish();
+      Welcome welcome = probe.welcome();
+      probe.close(welcome != null);
       if (welcome != null) {
         replies.add(new Reply(probe.endpoint(), welcome));
       }

@@ -22,6 +22,9 @@ public record Tuning(
     long sweepNanos,
     long minBackoffNanos,
     long maxBackoffNanos) {
+  /** The most extensions of a {@linkplain #timeoutNanos timeout}. */
+  public static final int MAX_EXTENSIONS = 2;
+
   private static final Duration QUIET = Duration.ofSeconds(45);
 
   /** The defaults. A partitioned leader sends nothing, and an election takes about a second. */
@@ -32,6 +35,14 @@ public record Tuning(
           Duration.ofMillis(20),
           Duration.ofMillis(10),
           Duration.ofMillis(500));
+
+  /**
+   * Returns how long any stream waits for a silent server. Failed attempts and signs of life extend
+   * the time, because quick retries would keep an overloaded server overloaded.
+   */
+  public long timeoutNanos(int extensions) {
+    return (1 + Math.min(extensions, MAX_EXTENSIONS)) * silenceNanos;
+  }
 
   public static Tuning of(
       Duration silence, Duration stall, Duration sweep, Duration minBackoff, Duration maxBackoff) {

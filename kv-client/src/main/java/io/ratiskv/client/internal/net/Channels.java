@@ -45,15 +45,6 @@ public record Channels(@Nullable TlsFiles tls) {
 
   /** Opens a channel likewise, and reports each socket that it creates. */
   ManagedChannel open(Endpoint endpoint, EventLoop loop, Consumer<Channel> onSocket) {
-    return NetworkThreads.open(builder(endpoint, onSocket), loop);
-  }
-
-  /** Opens a channel likewise, which detects a dead connection even while it has no call. */
-  ManagedChannel openStandby(Endpoint endpoint, EventLoop loop) {
-    return NetworkThreads.open(builder(endpoint, socket -> {}).keepAliveWithoutCalls(true), loop);
-  }
-
-  private NettyChannelBuilder builder(Endpoint endpoint, Consumer<Channel> onSocket) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(ServerNames.target(endpoint.toString()))
             .channelFactory(
@@ -67,9 +58,11 @@ public record Channels(@Nullable TlsFiles tls) {
             .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
             // A fixed window, because gRPC would otherwise tune it with a ping for each message.
             .flowControlWindow(Limits.MAX_MESSAGE_BYTES)
+            .keepAliveWithoutCalls(true)
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    return tls == null ? builder.usePlaintext() : builder.sslContext(tls.context());
+    return NetworkThreads.open(
+        tls == null ? builder.usePlaintext() : builder.sslContext(tls.context()), loop);
   }
 
   /**
@@ -87,14 +80,13 @@ public record Channels(@Nullable TlsFiles tls) {
     }
   }
 
-  /** Loads the TLS files on the calling thread, so that a network thread does not have to. */
-  void prepare() {
+  /** Loads the TLS files, and returns their context; null for plaintext or after a failure. */
+  @Nullable Object prepare() {
     try {
-      if (tls != null) {
-        var unused = tls.context();
-      }
+      return tls == null ? null : tls.context();
     } catch (UncheckedIOException e) {
-      // The first connection will fail in the same way, and report the error.
+      // A new connection will fail in the same way, and report the error.
+      return null;
     }
   }
 }

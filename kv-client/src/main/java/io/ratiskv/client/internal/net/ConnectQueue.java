@@ -11,8 +11,7 @@ import java.util.concurrent.Executor;
  * and all of them would time out together, as would the established connections. A started attempt
  * holds no place in this queue, so an unresponsive server does not delay attempts at other servers.
  *
- * <p>Holds at most one attempt per open stream, and one per client for its standby connections.
- * Used only by its network thread.
+ * <p>Holds at most one attempt per open stream. Used only by its network thread.
  */
 final class ConnectQueue {
   static final int ATTEMPTS_PER_TURN = 16;

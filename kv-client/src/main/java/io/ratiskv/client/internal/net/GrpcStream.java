@@ -2,14 +2,13 @@ package io.ratiskv.client.internal.net;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Failure.Kind;
-import io.ratiskv.client.internal.net.GrpcTransport.Link;
 import io.ratiskv.client.internal.net.Transport.Stream;
 import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.SlowMessage;
+import io.ratiskv.protocol.v1.KvGrpc;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
@@ -25,7 +24,9 @@ import org.jspecify.annotations.Nullable;
  * the connection's network thread.
  */
 final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M> {
+  private final GrpcTransport transport;
   private final Link link;
+  private final Endpoint endpoint;
   private final long epoch;
   private volatile MethodDescriptor<M, A> method;
   private final int window;
@@ -52,6 +53,7 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   /** The first message, if there is a fallback. */
   private @Nullable M first;
 
+  private boolean carriesSession;
   private boolean hasEnded;
   private boolean hasReplied;
   private boolean isStopped;
@@ -60,12 +62,16 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   private long receivedBefore;
 
   GrpcStream(
+      GrpcTransport transport,
       Link link,
+      Endpoint endpoint,
       long epoch,
       MethodDescriptor<M, A> method,
       int window,
       Transport.Listener<A> listener) {
+    this.transport = transport;
     this.link = link;
+    this.endpoint = endpoint;
     this.epoch = epoch;
     this.method = method;
     this.window = window;
@@ -73,10 +79,15 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
     this.attempt = () -> run(this::start);
   }
 
-  /** Starts the stream when the {@link ConnectQueue} allows it. */
-  Stream<M> enqueue(ConnectQueue connects, boolean isRetry) {
-    waitingIn = connects;
-    execute(isRetry ? () -> connects.addRetry(attempt) : () -> connects.add(attempt));
+  /** Starts the stream. On a new connection, it waits for its turn in the {@link ConnectQueue}. */
+  Stream<M> begin(boolean isRetry) {
+    if (link.received > 0) {
+      execute(this::start);
+    } else {
+      ConnectQueue connects = NetworkThreads.connects(link.loop);
+      waitingIn = connects;
+      execute(isRetry ? () -> connects.addRetry(attempt) : () -> connects.add(attempt));
+    }
     return this;
   }
 
@@ -86,9 +97,8 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
     return this;
   }
 
-  Stream<M> startNow() {
-    execute(this::start);
-    return this;
+  private boolean isScanOrWatch() {
+    return !method.equals(KvGrpc.getConnectMethod());
   }
 
   private void start() {
@@ -96,13 +106,12 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
       listener.onProgress();
       waitingIn = null;
     }
-    receivedBefore = link.received();
     ClientCall<M, A> started =
-        link.channel()
-            .newCall(
-                method,
-                CallOptions.DEFAULT.withStreamTracerFactory(new Download(this::progressed)));
-    Metadata headers = link.endpoint().headers();
+        link.channel(!isScanOrWatch())
+            .newCall(method, CallOptions.DEFAULT.withStreamTracerFactory(new Download()));
+    receivedBefore = link.received;
+    link.isRelayed |= endpoint.isRelay() && isScanOrWatch() && link.use != Link.Use.DEDICATED;
+    Metadata headers = endpoint.headers();
     if (epoch != 0) {
       headers.put(Headers.EPOCH, Long.toUnsignedString(epoch));
     }
@@ -119,8 +128,25 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   }
 
   @Override
-  public boolean isOnStandby() {
-    return link.isOnStandby();
+  public void carrySession(Runnable move) {
+    execute(
+        () -> {
+          if (!hasEnded) {
+            carriesSession = true;
+            link.moveSession = move;
+            link.changed();
+          }
+        });
+  }
+
+  @Override
+  public boolean isOnLastingConnection() {
+    return link.use == Link.Use.LASTING;
+  }
+
+  @Override
+  public boolean hasPolledSince(long nanos) {
+    return link.hasPolledSince(nanos);
   }
 
   @Override
@@ -182,19 +208,17 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
     } else if (call != null) {
       call.cancel("cancelled by the client", null);
     }
-    end(link.received() != receivedBefore);
+    end(link.received != receivedBefore);
   }
 
   @Override
   public void abandon() {
     // On this thread, because the caller opens its next stream immediately.
-    link.abandon();
+    transport.retire(link::equals);
+    if (!isScanOrWatch()) {
+      transport.retire(each -> each.address.equals(link.address) && each.use != Link.Use.LASTING);
+    }
     cancel();
-  }
-
-  private void progressed() {
-    link.active();
-    listener.onProgress();
   }
 
   /**
@@ -206,7 +230,10 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   private void end(boolean isReusable) {
     if (!hasEnded) {
       hasEnded = true;
-      link.release(isReusable);
+      if (carriesSession) {
+        link.moveSession = null;
+      }
+      transport.leave(link, isReusable);
     }
   }
 
@@ -222,11 +249,7 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   }
 
   private void execute(Runnable action) {
-    try {
-      link.loop().execute(() -> run(action));
-    } catch (RejectedExecutionException e) {
-      // The network threads stopped when the last client closed, so this stream has no reader.
-    }
+    link.execute(() -> run(action));
   }
 
   private void run(Runnable action) {
@@ -277,7 +300,8 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   }
 
   private String describe(Status status) {
-    String mismatch = link.received() == 0 ? TlsFailures.mismatch(status, link.hasTls()) : null;
+    String mismatch =
+        link.received == 0 ? TlsFailures.mismatch(status, link.channels.hasTls()) : null;
     if (mismatch != null) {
       return mismatch;
     }
@@ -289,14 +313,8 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
     return TlsFailures.withReasons(text, status.getCause());
   }
 
-  /** Reports the progress of messages that take long to arrive. */
-  private static final class Download extends ClientStreamTracer.Factory {
-    private final Runnable onProgress;
-
-    Download(Runnable onProgress) {
-      this.onProgress = onProgress;
-    }
-
+  /** Reports messages that take long to arrive, and transfers that would delay the session. */
+  private final class Download extends ClientStreamTracer.Factory {
     @Override
     public ClientStreamTracer newClientStreamTracer(
         ClientStreamTracer.StreamInfo info, Metadata headers) {
@@ -310,7 +328,11 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
         @Override
         public void inboundWireSize(long bytes) {
           if (message.continued()) {
-            onProgress.run();
+            link.checkRelay();
+            listener.onProgress();
+          }
+          if (!carriesSession && link.moveSession != null && link.isCrowdedBy(bytes)) {
+            transport.setAside(link);
           }
         }
       };

@@ -108,15 +108,13 @@ public final class NetworkThreads {
 
   /** Returns the queue for the connection attempts on an event loop from {@link #next}. */
   static synchronized ConnectQueue connects(EventLoop loop) {
-    return resources.connects.computeIfAbsent(loop, NetworkThreads::newConnectQueue);
+    return resources.connects.computeIfAbsent(
+        loop, key -> new ConnectQueue(task -> afterPoll(loop, task)));
   }
 
-  private static ConnectQueue newConnectQueue(EventLoop loop) {
-    return new ConnectQueue(
-        task -> {
-          // A task without a delay could run before the loop polls its connections again.
-          var unused = loop.schedule(task, 1, TimeUnit.MILLISECONDS);
-        });
+  /** Runs a task once a loop has polled its connections again. Called on that loop. */
+  static void afterPoll(EventLoop loop, Runnable task) {
+    var unused = loop.schedule(task, 1, TimeUnit.MILLISECONDS);
   }
 
   /**

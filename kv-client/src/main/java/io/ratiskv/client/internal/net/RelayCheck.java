@@ -15,7 +15,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoop;
 
 /**
- * Closes an idle watch connection that no longer reaches the leader. Behind a load balancer, it may
+ * Closes an idle side connection that no longer reaches the leader. Behind a load balancer, it may
  * pass through a different follower than the session does, so the session cannot detect that this
  * follower hangs or is partitioned. Used only by the connection's network thread.
  */

@@ -7,7 +7,7 @@ import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
-import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Opens streams to servers. Production uses gRPC; test transports drop and duplicate messages. */
@@ -23,8 +23,7 @@ public interface Transport extends AutoCloseable {
    *
    * @param epoch a server of another epoch rejects the call; 0 for any
    * @param alone whether the scan gets a dedicated connection. On a shared connection its unhandled
-   *     messages are unbounded, because a slow reader would otherwise fill the flow control window
-   *     and block all other streams
+   *     messages are unbounded
    */
   Stream<ScanRequest> scan(
       Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener);
@@ -35,17 +34,14 @@ public interface Transport extends AutoCloseable {
    */
   Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener);
 
-  /** Makes later scans and watches use new connections, because the existing ones may be dead. */
+  /** Gives up the connections that only scans and watches use, which may lead to an old leader. */
   default void reset() {}
 
-  /**
-   * Prepares connections to exactly these servers for later calls of {@link #connect}, if
-   * connections are expensive. Must be repeated to replace those that have closed. Does not block.
-   * Returns whether it prepares any.
-   */
-  default boolean standBy(List<Endpoint> servers) {
-    return false;
-  }
+  /** Makes all later streams use new connections, because the existing ones may be dead. */
+  default void abandonAll() {}
+
+  /** Disconnects from each address that has no stream, except from these. */
+  default void retain(Predicate<Endpoint> addresses) {}
 
   @Override
   void close();
@@ -74,8 +70,23 @@ public interface Transport extends AutoCloseable {
       return false;
     }
 
-    /** Returns whether the stream uses a connection from {@link Transport#standBy}. Thread-safe. */
-    default boolean isOnStandby() {
+    /**
+     * Returns whether this process has read the connection since the given time. If not, silence
+     * proves nothing, and the caller should ask again soon. Thread-safe.
+     */
+    default boolean hasPolledSince(long nanos) {
+      return true;
+    }
+
+    /**
+     * Marks this stream as the session's, which no other stream may delay.
+     *
+     * @param move runs on a transport thread when a new stream would get a better connection
+     */
+    default void carrySession(Runnable move) {}
+
+    /** Returns whether the session or a probe checks this connection. Thread-safe. */
+    default boolean isOnLastingConnection() {
       return false;
     }
 

@@ -5,51 +5,40 @@ import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.client.internal.Refusals;
 import io.ratiskv.client.internal.leader.Backoff;
 import io.ratiskv.client.internal.leader.LeaderConnection;
-import io.ratiskv.client.internal.leader.LeaderFinder;
 import io.ratiskv.client.internal.leader.Route;
 import io.ratiskv.client.internal.leader.StaleRoute;
+import io.ratiskv.client.internal.leader.Tuning;
+import io.ratiskv.client.internal.leader.Welcomes;
 import io.ratiskv.client.internal.net.Transport;
-import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
-import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call with a streaming response. It uses the {@link Route} of the client's main connection and
- * does not follow redirects itself, so it fails over when writes do.
+ * A call with a streaming response. It uses the {@link Route} of the client's session and does not
+ * follow redirects itself, so it fails over when writes do.
  *
  * <p>Replies are buffered until the caller takes them. Flow control or {@link #shouldRestart}
  * bounds the buffer. Thread-safe; subclass methods are called with the lock held.
  *
  * @param <A> the reply type
  */
-public abstract class StreamCall<A extends MessageLite> {
-  private record Page<A>(A reply, Runnable consumed) {}
+public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
+  /**
+   * The failed attempts after which a call gives up the session's connection. The session normally
+   * fails too, but a relay that has lost its leader rejects only new streams.
+   */
+  private static final int MAX_TRIES_BESIDE_SESSION = 8;
 
   private final LeaderConnection leader;
   private final Runnable begin = this::beginIfDue;
-  private final Executor executor;
   private final long quietNanos;
-
-  /** Submits the task that was registered with {@link #onChange}. */
-  private volatile @Nullable Runnable task;
-
-  /**
-   * The number of events that the task has not handled. The thread that raises it from 0 submits
-   * the task.
-   */
-  private final AtomicInteger changes = new AtomicInteger();
 
   /** Guarded by {@code this}, as are the fields below. */
   private final Backoff backoff;
 
-  private final ArrayDeque<Page<A>> pages = new ArrayDeque<>();
-  private long waitingBytes;
   private long timeoutNanos;
 
   /** The current attempt; null between attempts and after the call has completed. */
@@ -68,13 +57,8 @@ public abstract class StreamCall<A extends MessageLite> {
    */
   private boolean needsLeader;
 
-  /** The time since which the caller has been waiting for a reply. */
-  private long waitingSinceNanos = System.nanoTime();
-
-  private boolean over;
-
-  /** Why the call failed; null if it is active or has completed normally. */
-  private @Nullable Failure failure;
+  /** When the call last had a working stream to a leader that responded. */
+  private long contactNanos = System.nanoTime();
 
   private String lastFailure = "";
 
@@ -86,8 +70,8 @@ public abstract class StreamCall<A extends MessageLite> {
    * @param timeoutNanos how long the caller waits for the first reply, and for each later one
    */
   StreamCall(LeaderConnection leader, Executor executor, long quietNanos, long timeoutNanos) {
+    super(executor);
     this.leader = leader;
-    this.executor = executor;
     this.quietNanos = quietNanos;
     this.timeoutNanos = timeoutNanos;
     this.backoff = new Backoff(leader.tuning());
@@ -133,16 +117,8 @@ public abstract class StreamCall<A extends MessageLite> {
     return true;
   }
 
-  /** Runs when a reply has arrived, and when the caller has taken one. */
-  void bufferChanged() {}
-
   /** Handles a reply with a refusal that a retry may overcome. */
   void postponed(A reply) {}
-
-  /**
-   * Runs after a reply, a refusal or the end, before the caller learns of it. The lock is not held.
-   */
-  void afterEvent() {}
 
   /** Runs when the server has failed an attempt, which a tick retries. The lock is not held. */
   void afterFailure() {}
@@ -152,15 +128,6 @@ public abstract class StreamCall<A extends MessageLite> {
     return true;
   }
 
-  /** Returns the {@linkplain #sizeOf size} of the buffered replies. */
-  final long waitingBytes() {
-    return waitingBytes;
-  }
-
-  final boolean isOver() {
-    return over;
-  }
-
   /** Returns whether a stream is open. */
   final boolean isOpen() {
     return attempt != null;
@@ -168,7 +135,7 @@ public abstract class StreamCall<A extends MessageLite> {
 
   /** Marks the call as complete: no further reply will arrive. */
   final void finish() {
-    over = true;
+    end(null);
     attempt = null;
   }
 
@@ -182,40 +149,9 @@ public abstract class StreamCall<A extends MessageLite> {
     timeoutNanos = Long.MAX_VALUE;
   }
 
-  /**
-   * Registers a task that runs now, whenever a reply is available, and when the call completes. The
-   * task never runs concurrently with itself.
-   */
-  public final void onChange(Runnable next) {
-    onChange(next, executor);
-  }
-
-  /** Registers a task like {@link #onChange(Runnable)}, but runs it on the given executor. */
-  public final void onChange(Runnable next, Executor on) {
-    task = () -> on.execute(() -> handleChanges(next));
-    changed();
-  }
-
-  /** Schedules the registered task, because it may be able to make progress. */
-  public final void changed() {
-    afterEvent();
-    Runnable next = task;
-    if (next != null && changes.getAndIncrement() == 0) {
-      next.run();
-    }
-  }
-
-  private void handleChanges(Runnable next) {
-    int handled = changes.get();
-    do {
-      next.run();
-      handled = changes.addAndGet(-handled);
-    } while (handled != 0);
-  }
-
   /** Starts an attempt, unless one is in flight, a backoff is running, or the buffer must drain. */
   public final synchronized void beginIfDue() {
-    if (over || attempt != null || (!pages.isEmpty() && !isPaced())) {
+    if (isOver() || attempt != null || (!isEmpty() && !isPaced())) {
       return;
     }
     long now = System.nanoTime();
@@ -228,7 +164,7 @@ public abstract class StreamCall<A extends MessageLite> {
       try {
         next.stream = openStream(route, next);
       } catch (RuntimeException e) {
-        lost(next, "could not be reached: " + e, false, e);
+        lost(next, "could not be reached: " + e, null, e);
       }
     }
   }
@@ -257,16 +193,19 @@ public abstract class StreamCall<A extends MessageLite> {
     Attempt silent = null;
     Failure end = null;
     synchronized (this) {
-      if (over) {
+      if (isOver()) {
         return true;
       }
-      long waited = pages.isEmpty() && expectsReply() ? now - waitingSinceNanos : 0;
+      if (isInContact()) {
+        contactNanos = leader.contactOr(contactNanos);
+      }
+      long waited = isEmpty() && expectsReply() ? now - waitingSinceNanos : 0;
       if (waited > timeoutNanos) {
         Failure timeout = timedOut(timeoutNanos);
         end = failsAfter(timeout) ? timeout : null;
         waitForever();
       } else if (attempt == null) {
-        end = leader.fatalFailureSince(nextAttemptNanos);
+        end = leader.outage().fatalFailureSince(nextAttemptNanos);
       } else if (attempt.isSilent(now, waited)) {
         silent = attempt;
       }
@@ -276,10 +215,24 @@ public abstract class StreamCall<A extends MessageLite> {
       return true;
     }
     if (silent != null) {
-      lost(silent, "does not respond", false, null);
+      lost(silent, "does not respond", null, null);
     }
     beginIfDue();
     return false;
+  }
+
+  private boolean isInContact() {
+    return attempt != null && attempt.isAnswered && attempt.route == leader.route();
+  }
+
+  /** Returns the time since the leader last responded; 0 while the call has a stream to it. */
+  public final synchronized long outOfContactNanos() {
+    return isInContact() ? 0 : System.nanoTime() - contactNanos;
+  }
+
+  /** Returns whether a retry can start without a new leader, whose arrival starts it anyway. */
+  final boolean hasRoute() {
+    return leader.route() != null;
   }
 
   /** Returns the failure of a call that has waited this long. */
@@ -288,67 +241,15 @@ public abstract class StreamCall<A extends MessageLite> {
     if (!usesLeader() && attempt == null) {
       last = leader.stale().lastFailure();
     } else if (usesLeader() && (leader.route() == null || lastFailure.isEmpty())) {
-      last = leader.lastFailureSince(waitingSinceNanos);
+      last = leader.outage().lastFailureSince(waitingSinceNanos);
     }
     return Failure.timedOut(nanos, last);
-  }
-
-  /** Returns the next buffered reply without blocking, or null if there is none. */
-  public final @Nullable A poll() {
-    Page<A> page;
-    synchronized (this) {
-      page = pages.poll();
-      if (page == null) {
-        return null;
-      }
-      waitingSinceNanos = System.nanoTime();
-      waitingBytes -= sizeOf(page.reply());
-      bufferChanged();
-    }
-    page.consumed().run();
-    return page.reply();
-  }
-
-  /** Returns the approximate heap that a buffered reply takes, in bytes. */
-  static long sizeOf(MessageLite reply) {
-    return (long) reply.getSerializedSize() + Limits.REPLY_OVERHEAD_BYTES;
-  }
-
-  /** Waits for the next reply. Returns null if the call has completed or failed. */
-  public final @Nullable A take() throws InterruptedException {
-    synchronized (this) {
-      while (pages.isEmpty() && !over) {
-        wait();
-      }
-    }
-    return poll();
-  }
-
-  /** Like {@link #take()}, but also returns null after this time. */
-  public final @Nullable A take(long nanos) throws InterruptedException {
-    long start = System.nanoTime();
-    synchronized (this) {
-      long left = nanos;
-      while (pages.isEmpty() && !over && left > 0) {
-        TimeUnit.NANOSECONDS.timedWait(this, left);
-        left = nanos - (System.nanoTime() - start);
-      }
-    }
-    return poll();
-  }
-
-  /** Returns why the call failed, once all buffered replies are taken; otherwise null. */
-  public final synchronized @Nullable Failure failure() {
-    return pages.isEmpty() ? failure : null;
   }
 
   /** Closes the call and discards buffered replies. Further reads fail, since data is missing. */
   public final void close() {
     Failure closed = new Failure(Kind.CLOSED, "the stream or its client is closed");
-    synchronized (this) {
-      pages.clear();
-      failure = closed;
-    }
+    discard(closed);
     fail(null, closed);
   }
 
@@ -359,15 +260,14 @@ public abstract class StreamCall<A extends MessageLite> {
   /** Fails the call, unless {@code last} is an attempt that has already been replaced. */
   private void fail(@Nullable Attempt last, Failure why) {
     synchronized (this) {
-      if (over || (last != null && attempt != last)) {
+      if (isOver() || (last != null && attempt != last)) {
         return;
       }
       if (attempt != null && attempt.stream != null) {
         attempt.stream.finish();
       }
-      finish();
-      failure = why;
-      notifyAll();
+      attempt = null;
+      end(why);
     }
     changed();
   }
@@ -375,16 +275,20 @@ public abstract class StreamCall<A extends MessageLite> {
   /**
    * Handles a failed attempt: retries if the call can still fail over, and otherwise fails it.
    *
-   * @param isBusy whether the server is only overloaded, which a new connection would make worse
+   * @param refusal null unless the server has rejected the attempt
    */
-  private void lost(Attempt from, String why, boolean isBusy, @Nullable Throwable cause) {
+  private void lost(
+      Attempt from, String why, @Nullable Refusal refusal, @Nullable Throwable cause) {
+    // A new connection would make an overload worse.
+    boolean isBusy = refusal != null && refusal.getCode() == Code.OVERLOADED;
     Failure failed = new Failure(Kind.UNAVAILABLE, from + " " + why, cause);
     synchronized (this) {
       if (attempt != from) {
         return;
       }
       long now = System.nanoTime();
-      if (isBusy) {
+      boolean isShared = from.stream != null && from.stream.isOnLastingConnection();
+      if (isBusy || (isShared && tries < MAX_TRIES_BESIDE_SESSION)) {
         from.cancel();
       } else if (from.stream != null) {
         from.stream.abandon();
@@ -392,7 +296,7 @@ public abstract class StreamCall<A extends MessageLite> {
       if (usesLeader() && !isBusy) {
         leader.failed(from.route);
       } else if (!usesLeader() && (!isBusy || tries > 2)) {
-        leader.stale().failed(from.route, failed, now);
+        leader.stale().failed(from.route, failed, refusal != null, now);
       }
       if (!isBound()) {
         attempt = null;
@@ -406,12 +310,12 @@ public abstract class StreamCall<A extends MessageLite> {
     fail(from, failed.withPrefix("connection lost: "));
   }
 
-  /** Handles a redirect: the call now needs the leader, which the main connection finds. */
+  /** Handles a redirect: the call now needs the leader, which the session finds. */
   private void redirected(Attempt from, Refusal refusal) {
     synchronized (this) {
       needsLeader = true;
     }
-    lost(from, LeaderConnection.named(LeaderConnection.endpoint(refusal.getLeader())), false, null);
+    lost(from, Welcomes.redirect(refusal.getLeader()), refusal, null);
   }
 
   private void received(Attempt from, A reply, Runnable consumed) {
@@ -421,15 +325,14 @@ public abstract class StreamCall<A extends MessageLite> {
         return;
       }
       from.isAnswered = true;
+      contactNanos = System.nanoTime();
       backoff.reset();
       tries = 0;
       lastFailure = from + " stopped sending";
       whole = arrived(reply);
-      boolean isLeft = !over && shouldRestart(waitingBytes);
+      boolean isLeft = !isOver() && shouldRestart(waitingBytes());
       if (whole != null) {
-        pages.add(new Page<>(whole, consumed));
-        waitingBytes += sizeOf(whole);
-        notifyAll();
+        add(whole, consumed);
       }
       if (isLeft) {
         renew();
@@ -479,19 +382,22 @@ public abstract class StreamCall<A extends MessageLite> {
      * @param waited how long the caller has waited for a reply, possibly across several attempts
      */
     boolean isSilent(long now, long waited) {
-      if (stream != null && stream.isQueued()) {
+      if (stream == null || stream.isQueued()) {
         return false;
       }
+      Tuning tuning = leader.tuning();
       Route present = leader.route();
-      boolean isReplaced = isToLeader && present != null && present != route;
-      // The main connection shows that the leader is alive, and a new handshake would be no faster.
-      // Behind a load balancer, this connection may lead to another server.
-      boolean isBusy =
-          isToLeader && !route.endpoint().isRelay() && stream != null && stream.isHandshaking();
-      int patience = isBusy ? LeaderFinder.MAX_TIMES : Math.min(tries, LeaderFinder.MAX_TIMES);
-      int times = isReplaced ? 1 : patience;
-      long allowed =
-          isAnswered && !isReplaced ? quietNanos : times * leader.tuning().silenceNanos();
+      long allowed;
+      if (isToLeader && present != null && present != route) {
+        // The former route may still deliver what it has.
+        allowed = isBound() ? tuning.timeoutNanos(0) : tuning.timeoutNanos(0) / 4;
+      } else if (isAnswered || (isToLeader && stream.isOnLastingConnection())) {
+        allowed = quietNanos;
+      } else {
+        // Behind a load balancer, this handshake may be with another server than the session's.
+        boolean isBusy = isToLeader && !route.endpoint().isRelay() && stream.isHandshaking();
+        allowed = tuning.timeoutNanos(isBusy ? Tuning.MAX_EXTENSIONS : tries - 1);
+      }
       return Math.min(waited, now - activeNanos) > allowed;
     }
 
@@ -509,7 +415,7 @@ public abstract class StreamCall<A extends MessageLite> {
             postponed(reply);
           }
         }
-        lost(this, Refusals.describe(refusal), refusal.getCode() == Code.OVERLOADED, null);
+        lost(this, Refusals.describe(refusal), refusal, null);
         afterEvent();
         afterFailure();
       } else {
@@ -527,7 +433,7 @@ public abstract class StreamCall<A extends MessageLite> {
       if (why.kind() == Kind.DENIED) {
         fail(this, why.withPrefix(this + ": "));
       } else {
-        lost(this, "closed the stream: " + why.text(), false, why.cause());
+        lost(this, "closed the stream: " + why.text(), null, why.cause());
         afterFailure();
       }
     }

@@ -190,7 +190,9 @@ public final class WatchCall extends StreamCall<WatchReply> {
 
   @Override
   void afterFailure() {
-    wake.run();
+    if (hasRoute()) {
+      wake.run();
+    }
   }
 
   @Override

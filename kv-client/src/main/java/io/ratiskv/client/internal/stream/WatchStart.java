@@ -4,8 +4,8 @@ import io.ratiskv.protocol.v1.WatchRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides where a watch of the next change starts. Writes use another connection and can overtake
- * the watch. So it starts where its server proposes, or just before the first such write if that is
+ * Decides where a watch of the next change starts. Writes use another stream and can overtake the
+ * watch. So it starts where its server proposes, or just before the first such write if that is
  * earlier. Thread-safe; no other lock is taken under this one.
  */
 public final class WatchStart {

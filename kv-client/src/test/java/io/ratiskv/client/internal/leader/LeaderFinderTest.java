@@ -22,16 +22,16 @@ class LeaderFinderTest {
     List<Endpoint> members = List.of(ONE, OTHER, THIRD);
     LeaderFinder three = new LeaderFinder(List.of(THIRD, OTHER, ONE), Tuning.DEFAULT);
 
-    three.expectSuccessor(OTHER, members, 0);
+    three.expectSuccessor(OTHER, members);
     assertThat(List.of(three.next(0), three.next(0), three.next(0)))
         .containsExactly(ONE, THIRD, OTHER);
 
-    three.unreachable(ONE, 0);
-    three.expectSuccessor(OTHER, members, 0);
+    three.suspect(ONE, 0);
+    three.expectSuccessor(OTHER, members);
     assertThat(three.next(0)).isEqualTo(THIRD);
 
-    three.silent(ONE, 0);
-    three.expectSuccessor(OTHER, members, 100 * SILENCE);
+    three.suspect(ONE, 0);
+    three.expectSuccessor(OTHER, members);
     assertThat(three.next(100 * SILENCE)).as("long after the first has hung").isEqualTo(THIRD);
   }
 
@@ -60,7 +60,7 @@ class LeaderFinderTest {
     finder.next(0);
     for (int i = 0; i < 20; i++) {
       finder.reached(OTHER);
-      assertThat(finder.redirected(OTHER)).isLessThanOrEqualTo(ELECTION_PAUSE);
+      assertThat(finder.redirected(OTHER, null, 0)).isLessThanOrEqualTo(ELECTION_PAUSE);
       assertThat(finder.next(0)).isEqualTo(OTHER);
       assertThat(finder.failed()).isLessThanOrEqualTo(ELECTION_PAUSE);
       finder.next(0);
@@ -71,10 +71,10 @@ class LeaderFinderTest {
   void anUnresponsiveServerIsRetriedLastEvenIfItWasFoundByARedirect() {
     LeaderFinder three = new LeaderFinder(List.of(ONE, OTHER, THIRD), Tuning.DEFAULT);
     assertThat(three.next(0)).isEqualTo(ONE);
-    three.redirected(OTHER);
+    three.redirected(OTHER, null, 0);
     assertThat(three.next(0)).isEqualTo(OTHER);
     three.found();
-    three.silent(OTHER, 0);
+    three.suspect(OTHER, 0);
     assertThat(three.next(0)).isEqualTo(THIRD);
     assertThat(three.next(0)).isEqualTo(ONE);
   }
@@ -83,34 +83,51 @@ class LeaderFinderTest {
   void responsiveServersArePolledWhileTheyReplaceAnUnresponsiveLeader() {
     LeaderFinder three = new LeaderFinder(List.of(ONE, OTHER, THIRD), Tuning.DEFAULT);
     assertThat(three.next(0)).isEqualTo(ONE);
-    three.silent(ONE, 0);
+    three.suspect(ONE, 0);
     for (int i = 0; i < 3; i++) {
       assertThat(three.next(1)).isEqualTo(OTHER);
       assertThat(three.next(1)).isEqualTo(THIRD);
     }
     // After a while it is tried again: it may have recovered, but be partitioned from the others.
-    assertThat(three.next(SILENCE)).isEqualTo(ONE);
+    assertThat(three.next(3 * SILENCE)).isEqualTo(ONE);
   }
 
   @Test
   void anUnresponsiveServerIsRetriedImmediatelyAfterARedirectOrIfItIsTheOnlyServer() {
-    finder.silent(ONE, 0);
-    finder.redirected(ONE);
+    finder.suspect(ONE, 0);
+    finder.redirected(ONE, null, 0);
     assertThat(finder.next(0)).isEqualTo(ONE);
     LeaderFinder alone = new LeaderFinder(List.of(ONE), Tuning.DEFAULT);
-    alone.silent(ONE, 0);
+    alone.suspect(ONE, 0);
     assertThat(alone.next(0)).isEqualTo(ONE);
   }
 
   @Test
-  void theWelcomeTimeoutGrowsUntilAServerResponds() {
-    for (int tries : new int[] {1, 2, 3, 3}) {
-      finder.next(0);
-      assertThat(finder.welcomeTimeoutNanos()).isEqualTo(tries * SILENCE);
+  void theTimeoutGrowsWithEachAttemptThatTimesOut() {
+    for (int times : new int[] {1, 2, 3, 3}) {
+      assertThat(Tuning.DEFAULT.timeoutNanos(finder.timeouts())).isEqualTo(times * SILENCE);
+      finder.timedOut(finder.next(0), 0);
     }
-    finder.reached(OTHER);
-    finder.next(0);
-    assertThat(finder.welcomeTimeoutNanos()).isEqualTo(SILENCE);
+  }
+
+  @Test
+  void onlyAnotherServerThatHasNotFailedMaySucceedALostLeader() {
+    assertThat(finder.maySucceedLeader(OTHER)).as("at the start").isFalse();
+    finder.lost(ONE, 0);
+    assertThat(finder.maySucceedLeader(ONE)).isFalse();
+    assertThat(finder.maySucceedLeader(OTHER)).isTrue();
+    finder.suspect(OTHER, 0);
+    assertThat(finder.maySucceedLeader(OTHER)).isFalse();
+  }
+
+  @Test
+  void aClientWaitsForAnElectionBeforeItAsksForARelayToTheLostLeader() {
+    finder.lost(ONE, 0);
+    finder.suspect(ONE, 0);
+    finder.redirected(ONE, OTHER, 0);
+    assertThat(finder.next(0)).isEqualTo(ONE);
+    finder.redirected(ONE, OTHER, SILENCE);
+    assertThat(finder.next(SILENCE)).isEqualTo(OTHER.relay());
   }
 
   @Test
@@ -121,13 +138,13 @@ class LeaderFinderTest {
     finder.timedOut(OTHER, 0);
 
     assertThat(finder.next(0)).isEqualTo(ONE);
-    finder.reached(OTHER);
+    finder.reached(ONE);
     finder.redirected(OTHER, ONE, 0);
     assertThat(finder.next(0)).isEqualTo(ONE.relay());
-    assertThat(finder.welcomeTimeoutNanos()).isEqualTo(2 * Tuning.DEFAULT.silenceNanos());
+    assertThat(finder.timeouts()).isOne();
 
     finder.found();
-    assertThat(finder.welcomeTimeoutNanos()).isEqualTo(Tuning.DEFAULT.silenceNanos());
+    assertThat(finder.timeouts()).isZero();
     assertThat(finder.next(0)).as("not the address that cannot be reached").isEqualTo(ONE);
   }
 }

@@ -11,7 +11,6 @@ import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -34,41 +33,19 @@ class QueuedConnectionTest {
   }
 
   @Test
-  void onlyAHandshakeWithAnotherServerThanTheLastLeaderGetsMoreTime() {
-    List<Endpoint> members = List.of(new Endpoint("h1", 1), new Endpoint("h2", 2));
-    LeaderFinder finder = new LeaderFinder(members, Tuning.DEFAULT);
+  void aServerIsNotSilentUntilThisProcessHasReadItsConnection() {
     Queueing transport = new Queueing();
-    Connection connection = new Connection(members.get(0), transport, new Ignoring(), 0);
-    long usual = Tuning.DEFAULT.silenceNanos();
+    transport.isQueued = false;
+    Connection connection = new Connection(new Endpoint("h1", 1), transport, new Ignoring(), 0);
+    assertThat(connection.isSilentFor(HOUR, 2 * HOUR)).isFalse();
 
-    transport.isHandshaking = true;
-    assertThat(finder.welcomeTimeoutNanos(connection)).as("at the start").isEqualTo(usual);
-    finder.expectSuccessor(members.get(0), members, 0);
-    assertThat(finder.welcomeTimeoutNanos(connection)).as("at the last leader").isEqualTo(usual);
-    finder.expectSuccessor(members.get(1), members, 0);
-    assertThat(finder.welcomeTimeoutNanos(connection)).isEqualTo(3 * usual);
-    finder.silent(members.get(0), 0);
-    assertThat(finder.welcomeTimeoutNanos(connection)).as("at a hung server").isEqualTo(usual);
-    finder.reached(members.get(0));
-    transport.isHandshaking = false;
-    assertThat(finder.welcomeTimeoutNanos(connection)).as("at a silent host").isEqualTo(usual);
-  }
-
-  @Test
-  void aStandbyConnectionGetsMoreTimeThanASilentHostAndLessThanAHandshake() {
-    Endpoint server = new Endpoint("h1", 1);
-    Queueing transport = new Queueing();
-    transport.isOnStandby = true;
-    Connection connection = new Connection(server, transport, new Ignoring(), 0);
-
-    assertThat(new LeaderFinder(List.of(server), Tuning.DEFAULT).welcomeTimeoutNanos(connection))
-        .isEqualTo(2 * Tuning.DEFAULT.silenceNanos());
+    transport.polledNanos = HOUR;
+    assertThat(connection.isSilentFor(HOUR, 2 * HOUR)).isTrue();
   }
 
   private static final class Queueing implements Transport {
     boolean isQueued = true;
-    boolean isHandshaking;
-    boolean isOnStandby;
+    long polledNanos;
 
     @Override
     public Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener) {
@@ -82,13 +59,8 @@ class QueuedConnectionTest {
         }
 
         @Override
-        public boolean isHandshaking() {
-          return isHandshaking;
-        }
-
-        @Override
-        public boolean isOnStandby() {
-          return isOnStandby;
+        public boolean hasPolledSince(long nanos) {
+          return polledNanos >= nanos;
         }
 
         @Override

@@ -1,0 +1,91 @@
+package io.ratiskv.client.internal.leader;
+
+/**
+ * Pings the leader, and decides when to stop waiting for it. Silence alone does not distinguish a
+ * hung leader from a slow one, or from a firewall that has dropped all connections. So a late
+ * response makes the client ask the followers. Guarded by the engine's lock.
+ */
+final class FailureDetector {
+  enum Verdict {
+    ALIVE,
+    /** The leader responds, but not to one request. */
+    STALLED,
+    /** The leader is silent, but another server responds. */
+    LEADER_SILENT,
+    /** No server is known to respond. */
+    ALL_SILENT
+  }
+
+  private final MemberProbes probes;
+  private final LeaderFinder finder;
+  private final Tuning tuning;
+  private long recheckedNanos = System.nanoTime();
+
+  /** Whether a scan or watch has failed, so that a ping is due. Any thread may set it. */
+  volatile boolean needsPing;
+
+  FailureDetector(MemberProbes probes, LeaderFinder finder, Tuning tuning) {
+    this.probes = probes;
+    this.finder = finder;
+    this.tuning = tuning;
+  }
+
+  /**
+   * Pings an idle leader if that is due.
+   *
+   * @param isDirect false if the connection may lead through a server whose failure none announces
+   */
+  void pingIfDue(Connection leader, boolean isDirect, long now) {
+    long silence = tuning.silenceNanos();
+    long interval = isDirect && hasAnnouncer(leader) ? 2 * silence : silence / 2;
+    if (leader.isIdle() && (needsPing || leader.silentNanos(now) > interval)) {
+      needsPing = false;
+      leader.ping(now);
+    }
+  }
+
+  /**
+   * Returns whether a Welcome is overdue. A new leader is busy with all its clients, and each that
+   * gave up would add a handshake. So the timeout is longer if there is a sign of life.
+   */
+  boolean hasTimedOut(Connection attempt, boolean isAnnounced, long now) {
+    int extensions = finder.timeouts();
+    if (probes.isConnected(attempt.endpoint())) {
+      extensions += isAnnounced ? Tuning.MAX_EXTENSIONS : 1;
+    } else if (attempt.isHandshaking() && finder.maySucceedLeader(attempt.endpoint())) {
+      extensions += Tuning.MAX_EXTENSIONS;
+    }
+    return attempt.isSilentFor(tuning.timeoutNanos(extensions), now);
+  }
+
+  /** Judges the leader, given the earliest deadline of the pending calls. */
+  Verdict check(Connection leader, long deadlineNanos, long now) {
+    long silence = tuning.silenceNanos();
+    long silent = leader.isIdle() ? 0 : leader.silentNanos(now);
+    if (silent < silence / 2) {
+      boolean isStalled = silent > 0 && leader.stalledNanos(now) > tuning.stallNanos();
+      return isStalled ? Verdict.STALLED : Verdict.ALIVE;
+    }
+    if (now - recheckedNanos > silent) {
+      recheckedNanos = now;
+      probes.recheck(now);
+    }
+    // Waiting for an announcement costs no connection, but a call needs time for another attempt.
+    long allowed =
+        tuning.timeoutNanos(hasAnnouncer(leader) && deadlineNanos - now > silence ? 1 : 0);
+    if (probes.isRechecking()) {
+      // A late tick must not shorten the followers' time to respond.
+      allowed = Math.max(allowed, silent - (now - recheckedNanos) + silence / 2);
+    }
+    if (!leader.isSilentFor(allowed, now)) {
+      return Verdict.ALIVE;
+    }
+    return probes.hasResponse(any -> true) ? Verdict.LEADER_SILENT : Verdict.ALL_SILENT;
+  }
+
+  /** Returns whether another server would announce this leader's successor. */
+  boolean hasAnnouncer(Connection leader) {
+    return probes.hasResponse(
+        other -> other.getAnnouncesLeaders() && !other.getServer().equals(leader.server()));
+  }
+}
