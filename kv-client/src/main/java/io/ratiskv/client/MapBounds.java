@@ -36,20 +36,39 @@ final class MapBounds {
   }
 
   /** Returns where the keys with these first components start. */
-  @SuppressWarnings("unchecked") // The codec rejects a key of another type.
   static <K> ByteString start(MapStore<K, ?> store, List<Object> leading) {
     byte[] suffix;
     if (store.keyCodec() instanceof OrderedCodec<K> codec) {
       suffix = codec.encodeLeading(leading);
     } else if (leading.size() == 1) {
       warnIfMisordered(store);
-      suffix = store.keyCodec().encode((K) leading.get(0));
+      suffix = encodeWhole(store.keyCodec(), leading.get(0));
     } else {
       throw noComponents(store);
     }
     ByteString start = store.range().from().concat(ByteString.copyFrom(suffix));
     OperationFactory.checkKey(start.toByteArray(), "key");
     return start;
+  }
+
+  @SuppressWarnings("unchecked") // The codec rejects a key of another type.
+  private static <K> byte[] encodeWhole(Codec<K> codec, Object bound) {
+    Object key = bound;
+    if (bound instanceof Integer || bound instanceof Short || bound instanceof Byte) {
+      if (codec.typeName().equals(Long.class.getName())) {
+        key = ((Number) bound).longValue();
+      } else if (codec.typeName().equals(Double.class.getName())) {
+        key = ((Number) bound).doubleValue();
+      }
+    }
+    try {
+      return codec.encode((K) key);
+    } catch (ClassCastException e) {
+      throw new IllegalArgumentException(
+          "a bound must have the type of the map's keys, %s, got %s"
+              .formatted(codec.typeName(), bound.getClass().getName()),
+          e);
+    }
   }
 
   private static IllegalArgumentException noComponents(MapStore<?, ?> store) {

@@ -185,6 +185,15 @@ class MapScanTest {
   }
 
   @Test
+  void aBoundOfAnotherTypeIsWidenedOrRejected() {
+    var longs = map("widened/", Codec.longs(), List.of(1L, 2L, 3L));
+    assertThat(keys(longs.select().from(2).until(3))).containsExactly(2L);
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> longs.select().from("2"))
+        .withMessageContainingAll("java.lang.Long", "java.lang.String");
+  }
+
+  @Test
   void rangesOverNumbersAsTextKeepTheirResultsAndWarnOnce() {
     List<Long> numbers = List.of(1L, 2L, 10L, 99L, 100L);
     var text = map("text/", Codec.longs(), numbers);
