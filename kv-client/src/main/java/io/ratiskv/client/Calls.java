@@ -52,6 +52,7 @@ final class Calls {
   record Shared(
       Engine engine,
       Turns turns,
+      MapPuts puts,
       Map<Thread, TxRunner> running,
       Semaphore retrySnapshots,
       @Nullable CallListener listener,
@@ -59,12 +60,12 @@ final class Calls {
     Shared(Engine engine, @Nullable CallListener listener, @Nullable CallTracer tracer) {
       this(
           engine,
-          new Turns(engine::runAt),
+          new Turns(),
+          new MapPuts(),
           new ConcurrentHashMap<>(),
           new Semaphore(TxReader.MAX_SNAPSHOTS),
           listener,
           tracer);
-      engine.onClose(turns::endAll);
     }
   }
 
@@ -109,6 +110,10 @@ final class Calls {
 
   Turns turns() {
     return shared.turns();
+  }
+
+  MapPuts puts() {
+    return shared.puts();
   }
 
   Map<Thread, TxRunner> running() {
@@ -178,6 +183,21 @@ final class Calls {
     PendingRead call = new PendingRead(keys, timeoutNanos, direct);
     call.inTransaction(knownVersions, skipsQuorumCheck);
     return read(keys.size() == 1 ? Kind.GET : Kind.GET_ALL, call, Function.identity());
+  }
+
+  /** Starts a get without a quorum check, which no listener or tracer sees. */
+  KvFuture<Versioned> getUnconfirmed(ByteString key) {
+    PendingRead call = new PendingRead(List.of(key), timeoutNanos, direct);
+    call.inTransaction(List.of(), true);
+    return submit(
+        Kind.GET,
+        UNREPORTED,
+        call,
+        all ->
+            new Versioned(
+                List.of(new GetResult(all.get(0), call.droppedValues())),
+                call.epoch(),
+                call.storeVersion()));
   }
 
   private <R> KvFuture<R> read(Kind kind, PendingRead call, Function<Versioned, R> result) {

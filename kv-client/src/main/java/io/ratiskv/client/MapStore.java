@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes the operations of a {@link KvMap} as calls of the client. Thread-safe. */
@@ -145,24 +146,9 @@ final class MapStore<K, V> {
       Predicate<@Nullable V> condition,
       Function<@Nullable V, ? extends @Nullable V> function,
       Expiry expiry) {
-    return run(name, /* isPut= */ false, condition, function, expiry);
-  }
-
-  /** Sets a value, and returns the previous one; null if there was none. */
-  @Nullable V put(K key, V value, Expiry expiry) {
-    return run(encodeKey(key), /* isPut= */ true, old -> true, old -> value, expiry).before();
-  }
-
-  private Update<V> run(
-      byte[] name,
-      boolean isPut,
-      Predicate<@Nullable V> condition,
-      Function<@Nullable V, ? extends @Nullable V> function,
-      Expiry expiry) {
     return TxRunner.update(
         kv.async().calls().direct(),
-        name,
-        isPut,
+        ByteString.copyFrom(name),
         tx -> {
           V before = decodeValue(name, tx.get(name));
           if (!condition.test(before)) {
@@ -176,6 +162,19 @@ final class MapStore<K, V> {
           }
           return new Update<>(true, before, after);
         });
+  }
+
+  /** Sets a value, and returns the previous one; null if there was none. */
+  @Nullable V put(K key, V value, Expiry expiry) {
+    byte[] name = encodeKey(key);
+    Calls calls = kv.async().calls().direct();
+    if (calls.running().containsKey(Thread.currentThread())) {
+      // Inside a function, it must respect that call's turn and its check of plain writes.
+      return updateStored(name, old -> true, old -> value, expiry).before();
+    }
+    return calls
+        .puts()
+        .put(calls, name, () -> encodeValue(value), expiry, old -> decodeValue(name, old));
   }
 
   long count() {

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.client.internal.LimitMessages;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Operation;
+import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /** Validates arguments and builds operations from them. The arrays are wrapped, not copied. */
@@ -13,6 +14,15 @@ final class OperationFactory {
 
   static Operation put(byte[] key, byte[] value) {
     return withValue(Operation.Kind.PUT, key, value);
+  }
+
+  /** Returns the fewest operations that set a value and its expiry. */
+  static List<Operation> put(byte[] key, byte[] value, Expiry expiry) {
+    if (expiry.equals(Expiry.keep())) {
+      return List.of(putKeepingExpiry(key, value));
+    }
+    Operation put = put(key, value);
+    return expiry.equals(Expiry.never()) ? List.of(put) : List.of(put, expire(key, expiry));
   }
 
   static Operation putKeepingExpiry(byte[] key, byte[] value) {

@@ -58,21 +58,8 @@ final class ReadSet {
   /** 0 also if the server is too old to report it. */
   private long version;
 
-  private final Turns.@Nullable Expected expected;
-
-  /**
-   * Starts an attempt.
-   *
-   * @param expected replaces the read of its key, and is validated only by the commit. So it must
-   *     be null unless the attempt reads nothing else, and always writes
-   */
-  ReadSet(TxReader reader, Turns.@Nullable Expected expected) {
+  ReadSet(TxReader reader) {
     this.reader = reader;
-    this.expected = expected;
-    if (expected != null) {
-      keys.put(expected.key(), GetResult.of(new Entry(expected.key(), expected.value(), 0)));
-      epoch = expected.epoch();
-    }
   }
 
   /** Reads those of the keys that were not read before. */
@@ -135,9 +122,7 @@ final class ReadSet {
 
   /** Reads the keys' versions, and returns the conflict that awaits the commit; null if none. */
   @Nullable TxConflict findChangedKey() {
-    return keys.isEmpty() || isExpected()
-        ? null
-        : firstChange(reader.refresh(keys.keySet(), known()));
+    return keys.isEmpty() ? null : firstChange(reader.refresh(keys.keySet(), known()));
   }
 
   private @Nullable TxConflict firstChange(Fetched read) {
@@ -263,9 +248,6 @@ final class ReadSet {
   /** Returns a transaction that applies only if all reads are still current. */
   Transaction.Builder conditions() {
     Transaction.Builder all = rangeConditions();
-    if (expected != null) {
-      return all.addWhen(If.value(expected.value().toByteArray()).of(expected.key()));
-    }
     keys.forEach((key, result) -> all.addWhen(If.version(result.version()).of(key)));
     return all;
   }
@@ -314,10 +296,6 @@ final class ReadSet {
   /** Returns the number of {@link #conditions}. */
   int size() {
     return keys.size() + ranges.size();
-  }
-
-  boolean isExpected() {
-    return expected != null;
   }
 
   long epoch() {

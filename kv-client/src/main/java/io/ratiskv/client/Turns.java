@@ -3,242 +3,186 @@ package io.ratiskv.client;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the transactions of one client take turns at contended keys, instead of aborting each other.
- * Turns only save work: correctness never depends on them. Thread-safe.
- *
- * <p>A transaction gets its turn when no holder and no older member of its queues writes what it
- * reads, or reads what it writes. That order is the same for all keys, so turns cannot deadlock. A
- * function may block on anything, so a turn is granted for a limited time.
+ * The queues of one client at its contended keys. A call gets its turn when no call ahead of it
+ * writes what it reads, or reads what it writes. All queues have the same order, holders first and
+ * then the oldest call, so turns cannot deadlock. Thread-safe: this object guards all changes.
  */
 final class Turns {
-  private static final long EXPIRY_CHECK_NANOS = Duration.ofMillis(100).toNanos();
+  private static final long GRACE_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final Comparator<Turn> BY_RANK =
+      Comparator.comparingLong(turn -> turn.ticket + (turn.isHeld ? Long.MIN_VALUE : 0));
+  private static final Comparator<Place> BY_KEY =
+      Comparator.comparing(Place::key, KeyRange.ORDER).thenComparing(Place::turn, BY_RANK);
 
-  /**
-   * A waiter that writes several keys joins their queues only after this many turns of others, or
-   * this time. Until then it can be overtaken, so that it does not keep its free keys idle.
-   */
-  static final int MAX_PASSES = 64;
+  /** A place in the queue of a key. A range is queued at the common prefix of its bounds. */
+  private record Place(ByteString key, Turn turn) {}
 
-  private static final long MAX_PASS_NANOS = Duration.ofSeconds(1).toNanos();
-
-  /** Runs a short task at a {@link System#nanoTime}. */
-  @FunctionalInterface
-  interface Timer {
-    Future<?> runAt(long nanos, Runnable task);
-  }
-
-  /** The value that a key will have if a write in flight succeeds. */
-  record Expected(ByteString key, ByteString value, long epoch) {}
-
-  private enum State {
-    IDLE,
-    WAITING,
-    HOLDING
-  }
-
-  private final Timer timer;
+  private final NavigableSet<Place> readers = new TreeSet<>(BY_KEY);
+  private final NavigableSet<Place> scanners = new TreeSet<>(BY_KEY);
+  private final NavigableSet<Place> writers = new TreeSet<>(BY_KEY);
   private final AtomicLong tickets = new AtomicLong();
 
-  /** Guards the fields below, and those of all queued turns. */
-  private final ReentrantLock lock = new ReentrantLock();
+  /** Older than every call, so that only the holders are ahead of it. */
+  private final Turn oldest = new Turn();
 
-  private final KeyQueues<Turn> queues =
-      new KeyQueues<>(Comparator.comparingLong(Turn::rank), turn -> turn.footprint);
-  private final Set<Turn> holders = new HashSet<>();
-  private boolean checksExpiry;
-
-  /** Whether there is any holder. Without one, there is no waiter either. */
-  private volatile boolean isBusy;
-
-  Turns(Timer timer) {
-    this.timer = timer;
-  }
-
-  /** Changes the queues, and then wakes the turns that the change has added to the list. */
-  private void change(Consumer<List<Turn>> change) {
-    List<Turn> granted = new ArrayList<>();
-    lock.lock();
-    try {
-      change.accept(granted);
-      isBusy = !holders.isEmpty();
-      if (isBusy && !checksExpiry) {
-        checksExpiry = true;
-        var unused =
-            timer.runAt(System.nanoTime() + EXPIRY_CHECK_NANOS, () -> change(this::expire));
-      }
-    } finally {
-      lock.unlock();
-    }
-    granted.forEach(turn -> LockSupport.unpark(turn.thread));
-  }
-
-  /** Ends all turns and waits, because the timer of a closed client no longer does. */
-  void endAll() {
-    change(
-        granted -> {
-          while (!holders.isEmpty()) {
-            List.copyOf(holders).forEach(holder -> holder.leave(null, granted));
-          }
-        });
-  }
-
-  private void expire(List<Turn> granted) {
-    checksExpiry = false;
-    long now = System.nanoTime();
-    for (Turn holder : List.copyOf(holders)) {
-      if (now - holder.grantedNanos >= holder.holdNanos) {
-        holder.leave(null, granted);
-      }
-    }
-  }
-
-  /** The place of one transaction, which keeps its age across its attempts. */
+  /** The turn of one call, which keeps its age across its attempts. */
   final class Turn {
     private final long ticket = tickets.incrementAndGet();
     private final Thread thread = Thread.currentThread();
-
-    /** The waiters to reconsider when this turn leaves. Each waiter follows exactly one turn. */
-    private final Set<Turn> followers =
-        new TreeSet<>(Comparator.comparingLong(turn -> turn.ticket));
-
-    private @Nullable Turn followed;
-    private volatile State state = State.IDLE;
-    private volatile @Nullable Expected expected;
-    private Footprint footprint = Footprint.NONE;
-    private long holdNanos;
-    private long grantedNanos;
-    private long requestedNanos;
-    private int passesLeft;
-
-    private long rank() {
-      return state == State.HOLDING ? Long.MIN_VALUE + ticket : ticket;
-    }
+    private final Set<Turn> blocked = new TreeSet<>(BY_RANK);
+    private volatile Footprint footprint = Footprint.NONE;
+    private volatile @Nullable Turn blocker;
+    private volatile boolean isHeld;
+    private volatile long overdueAtNanos;
+    private volatile boolean blocksScan;
+    private long neededNanos;
 
     boolean isHeld() {
-      return state == State.HOLDING;
+      return isHeld;
     }
 
-    /** Returns whether a commit out of turn would abort a holder or an older waiter. */
+    /** Returns whether a commit out of turn would abort a call that has its turn. */
     boolean mustGiveWay(Footprint used) {
-      if (!isBusy || state != State.IDLE) {
-        return false;
+      synchronized (Turns.this) {
+        return !isHeld && oldest.readerAhead(used) != null;
       }
-      lock.lock();
-      try {
-        footprint = used;
-        return queues.readerAhead(this) != null;
-      } finally {
-        lock.unlock();
+    }
+
+    /** Releases the turn and queues for a new one, which is overdue a second after its time. */
+    void request(Footprint wanted, long nanos) {
+      release();
+      synchronized (Turns.this) {
+        footprint = wanted;
+        neededNanos = nanos;
+        advance();
+      }
+    }
+
+    /** Waits for the turn, and ends overdue turns ahead. A timeout withdraws the request. */
+    void await(long timeoutNanos) throws InterruptedException {
+      long end = System.nanoTime() + timeoutNanos;
+      for (Turn ahead = blocker; ahead != null; ahead = blocker) {
+        long now = System.nanoTime();
+        long patience = ahead.isHeld ? ahead.overdueAtNanos - now : GRACE_NANOS;
+        if (Thread.interrupted()) {
+          throw new InterruptedException();
+        } else if (end - now <= 0) {
+          release();
+        } else if (patience <= 0) {
+          ahead.release();
+        } else {
+          LockSupport.parkNanos(this, Math.min(GRACE_NANOS, Math.min(patience, end - now)));
+        }
       }
     }
 
     /**
-     * Releases the turn, and queues for a new one. The caller must {@link #release} it later.
-     *
-     * @param maxHoldNanos how long the turn lasts at most, once it is granted
+     * Releases the turn while its commit is in flight. A get waits for that, but a scan does not.
      */
-    void request(Footprint wanted, long maxHoldNanos) {
-      change(
-          granted -> {
-            leave(null, granted);
-            footprint = wanted;
-            holdNanos = maxHoldNanos;
-            expected = null;
-            requestedNanos = System.nanoTime();
-            passesLeft = wanted.written().size() > 1 ? MAX_PASSES : 0;
-            state = State.WAITING;
-            if (!followsAnother()) {
-              hold();
-            }
-          });
-    }
-
-    /** Waits for the requested turn. If the time runs out, it withdraws the request. */
-    void await(long timeoutNanos) throws InterruptedException {
-      long start = System.nanoTime();
-      while (state == State.WAITING) {
-        long left = timeoutNanos - (System.nanoTime() - start);
-        if (Thread.interrupted()) {
-          throw new InterruptedException();
-        } else if (left <= 0) {
-          release();
-        } else {
-          LockSupport.parkNanos(this, left);
-        }
+    void passOn() {
+      if (isHeld && !blocksScan) {
+        release();
       }
-    }
-
-    /** Returns and forgets what the preceding holder has handed over; null if nothing. */
-    @Nullable Expected takeExpected() {
-      Expected taken = expected;
-      expected = null;
-      return taken;
     }
 
     void release() {
-      handOver(null);
-    }
-
-    /** Releases the turn, and tells the next holders what to expect, if that is not null. */
-    void handOver(@Nullable Expected written) {
-      if (state != State.IDLE) {
-        change(granted -> leave(written, granted));
-      }
-    }
-
-    private void leave(@Nullable Expected written, List<Turn> granted) {
-      if (state == State.IDLE) {
+      if (footprint.equals(Footprint.NONE)) {
         return;
       }
-      queues.remove(this);
-      holders.remove(this);
-      state = State.IDLE;
-      if (followed != null) {
-        followed.followers.remove(this);
-        followed = null;
-      }
-      for (Turn next : followers) {
-        if (!next.followsAnother()) {
-          queues.remove(next);
-          next.expected = written;
-          next.hold();
-          granted.add(next);
+      List<Turn> next;
+      synchronized (Turns.this) {
+        forEachPlace(Set::remove);
+        isHeld = false;
+        if (blocker != null) {
+          blocker.blocked.remove(this);
+          blocker = null;
         }
+        footprint = Footprint.NONE;
+        next = new ArrayList<>(blocked);
+        blocked.clear();
+        next.forEach(Turn::advance);
       }
-      followers.clear();
+      next.stream().filter(Turn::isHeld).forEach(turn -> LockSupport.unpark(turn.thread));
     }
 
-    /** Looks for a turn that must end first, and follows it. */
-    private boolean followsAnother() {
-      Turn reader = queues.readerAhead(this);
-      followed = reader == null ? queues.writerAhead(this) : reader;
-      if (followed != null) {
-        followed.followers.add(this);
-        if (passesLeft-- <= 0 || System.nanoTime() - requestedNanos > MAX_PASS_NANOS) {
-          queues.add(this);
-        }
+    /** Takes the turn, or finds one that must end first. */
+    private void advance() {
+      Turn reader = readerAhead(footprint);
+      Turn ahead = reader == null ? writerAhead() : reader;
+      if (ahead == null) {
+        forEachPlace(Set::remove);
+        overdueAtNanos = System.nanoTime() + neededNanos + GRACE_NANOS;
+        isHeld = !footprint.equals(Footprint.NONE);
+      } else {
+        ahead.blocked.add(this);
+        ahead.blocksScan = !footprint.ranges().isEmpty() || ahead.blocksScan;
       }
-      return followed != null;
+      forEachPlace(Set::add);
+      blocker = ahead;
     }
 
-    private void hold() {
-      state = State.HOLDING;
-      grantedNanos = System.nanoTime();
-      queues.add(this);
-      holders.add(this);
+    private void forEachPlace(BiConsumer<Set<Place>, Place> action) {
+      footprint.keys().forEach(key -> action.accept(readers, new Place(key, this)));
+      footprint.written().forEach(key -> action.accept(writers, new Place(key, this)));
+      for (KeyRange range : footprint.ranges()) {
+        action.accept(scanners, atCommonPrefix(range.from(), range.end()));
+      }
+    }
+
+    private @Nullable Turn readerAhead(Footprint used) {
+      for (ByteString key : used.written()) {
+        // Visits the queues of the key's prefixes, from the longest to the shortest.
+        Place at = new Place(key, this);
+        for (Place next = scanners.lower(at); next != null; next = scanners.lower(at)) {
+          boolean isSameQueue = next.key.equals(at.key);
+          if (isSameQueue && next.turn.footprint.scans(key)) {
+            return next.turn;
+          }
+          at = isSameQueue ? next : atCommonPrefix(at.key, next.key);
+        }
+      }
+      return ahead(readers, used.written());
+    }
+
+    private @Nullable Turn writerAhead() {
+      for (KeyRange range : footprint.ranges()) {
+        var below =
+            range.end().isEmpty() ? writers : writers.headSet(new Place(range.end(), this), false);
+        for (Place at : below.descendingSet()) {
+          if (KeyRange.ORDER.compare(at.key, range.from()) < 0) {
+            break;
+          } else if (range.contains(at.key) && BY_RANK.compare(at.turn, this) < 0) {
+            return at.turn;
+          }
+        }
+      }
+      return ahead(writers, footprint.keys());
+    }
+
+    private @Nullable Turn ahead(NavigableSet<Place> queues, Set<ByteString> keys) {
+      for (ByteString key : keys) {
+        Place next = queues.lower(new Place(key, this));
+        if (next != null && next.key.equals(key)) {
+          return next.turn;
+        }
+      }
+      return null;
+    }
+
+    private Place atCommonPrefix(ByteString one, ByteString other) {
+      int length = one.asReadOnlyByteBuffer().mismatch(other.asReadOnlyByteBuffer());
+      return new Place(length < 0 ? one : one.substring(0, length), this);
     }
   }
 }

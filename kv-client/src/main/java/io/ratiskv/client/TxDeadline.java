@@ -3,23 +3,25 @@ package io.ratiskv.client;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.client.internal.Failure;
+import io.ratiskv.protocol.v1.Transaction;
 import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The one deadline of all attempts of a transaction. Not thread-safe.
  *
  * <p>A write that is in flight at the deadline has an unknown outcome, whereas a call that gives up
- * earlier is known not to be applied. So the end of the timeout is a reserve: no retry starts in
- * it, and no retry commits in its second half.
+ * earlier is known not to be applied. So no retry starts in the last tenth of the timeout, and none
+ * commits unless the reply is likely to arrive in time.
  */
 final class TxDeadline {
-  /** The reserve is a tenth of the timeout, or up to a half if a commit may need that. */
   private static final int RESERVE_DIVISOR = 10;
 
-  private static final long MIN_RESERVE_NANOS = MILLISECONDS.toNanos(200);
-  private static final int MIN_RESERVE_COMMITS = 4;
+  /** A retry's commit gets half of the reserve, or more of it to reach this time. */
+  private static final long MIN_COMMIT_NANOS = MILLISECONDS.toNanos(100);
 
   private final long startNanos = System.nanoTime();
   private final Calls calls;
@@ -29,6 +31,7 @@ final class TxDeadline {
   private String lastConflict = "";
   private long commitNanos;
   private long lastCommitNanos;
+  private boolean isOutcomeUnknown;
 
   /**
    * Starts the timeout.
@@ -40,6 +43,10 @@ final class TxDeadline {
     this.calls = calls;
     this.call = call;
     this.problem = problem;
+  }
+
+  static TxDeadline ofUpdate(Calls calls, ByteString key) {
+    return new TxDeadline(calls, "update", () -> TxConflict.describe(key) + " was not updated");
   }
 
   long startNanos() {
@@ -55,14 +62,35 @@ final class TxDeadline {
   }
 
   private long reserveNanos() {
-    long timeout = calls.timeoutNanos();
-    long needed = Math.max(MIN_RESERVE_NANOS, MIN_RESERVE_COMMITS * commitNanos);
-    return Math.max(timeout / RESERVE_DIVISOR, Math.min(needed, timeout / 2));
+    return calls.timeoutNanos() / RESERVE_DIVISOR;
   }
 
   void recordConflict(TxConflict conflict) {
     conflicts++;
     lastConflict = conflict.subject();
+    calls.reportConflict();
+  }
+
+  /** Calls {@link Calls#commitInEpoch} in the remaining time. Returns false after a conflict. */
+  boolean commit(Kind kind, Transaction parts, long epoch, Runnable onQueued) {
+    checkCommit();
+    long start = System.nanoTime();
+    TxConflict conflict;
+    try {
+      conflict = calls().commitInEpoch(kind, parts, epoch, onQueued);
+    } catch (KvException e) {
+      isOutcomeUnknown = e.outcome() == Outcome.UNKNOWN;
+      throw e;
+    }
+    if (conflict != null) {
+      recordCommit(System.nanoTime() - start);
+      recordConflict(conflict);
+    }
+    return conflict == null;
+  }
+
+  boolean isOutcomeUnknown() {
+    return isOutcomeUnknown;
   }
 
   /** Records the duration of a commit. The faster of two counts: a failover is no measure. */
@@ -82,7 +110,8 @@ final class TxDeadline {
   /** Throws if the outcome of a commit would probably remain unknown. */
   void checkCommit() {
     checkInterrupt();
-    if (conflicts > 0 && leftNanos() < reserveNanos() / 2) {
+    long least = Math.max(reserveNanos() / 2, Math.min(reserveNanos(), MIN_COMMIT_NANOS));
+    if (conflicts > 0 && leftNanos() < Math.max(least, 2 * commitNanos)) {
       throw timedOut("other writers kept changing the data");
     }
   }

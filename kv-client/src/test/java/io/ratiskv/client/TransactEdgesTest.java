@@ -43,7 +43,7 @@ class TransactEdgesTest {
 
   private Turns.Turn request(String key) {
     Turns.Turn turn = kv.async().calls().turns().new Turn();
-    turn.request(updateOf(key), Long.MAX_VALUE);
+    turn.request(updateOf(key), TurnsTest.HOUR_NANOS);
     return turn;
   }
 
@@ -126,18 +126,30 @@ class TransactEdgesTest {
   void oneSlowCommitDoesNotShortenTheTimeForRetries() {
     var deadline = new TxDeadline(kv.async().calls(), "", () -> "");
     long half = Duration.ofSeconds(30).toNanos();
+    deadline.recordConflict(new TxConflict("a key"));
     deadline.recordCommit(half);
-    assertThat(deadline.leftForRetriesNanos()).isGreaterThan(half);
+    deadline.checkCommit();
     deadline.recordCommit(half);
-    assertThat(deadline.leftForRetriesNanos()).isLessThanOrEqualTo(half);
+    assertThatThrownBy(deadline::checkCommit).hasMessageContaining("NOT_APPLIED");
   }
 
   @Test
-  void closingTheClientEndsAllTurns() {
-    request("a");
-    request("a");
-    kv.close();
-    assertThat(request("a").isHeld()).isTrue();
+  void aShortTimeoutReservesOnlyItsLastTenth() {
+    long timeout = Duration.ofMillis(200).toNanos();
+    var deadline = new TxDeadline(kv.async().calls().withTimeout(timeout), "", () -> "");
+    long forRetries = deadline.leftForRetriesNanos();
+    assertThat(deadline.leftNanos() - forRetries).isLessThanOrEqualTo(timeout / 10);
+  }
+
+  @Test
+  void aWaiterEndsAfterItsClientIsClosed() {
+    kv.async().calls().turns().new Turn().request(updateOf("a"), 0);
+    Consumer<Tx> closing =
+        tx -> {
+          tx.put("a", "");
+          kv.close();
+        };
+    assertThatThrownBy(() -> run(closing)).isInstanceOf(ClientClosedException.class);
   }
 
   @Test

@@ -320,7 +320,7 @@ class TransactTest {
   void anUpdateWithoutAConflictDoesNotSpendItsTimeoutOnWaitingForATurn() {
     Set<ByteString> key = Set.of(ByteString.copyFromUtf8("n/a"));
     Turns.Turn endless = kv.async().calls().turns().new Turn();
-    endless.request(new Footprint(key, List.of(), key), Long.MAX_VALUE);
+    endless.request(new Footprint(key, List.of(), key), TurnsTest.HOUR_NANOS);
     long start = System.nanoTime();
     // With a round trip of this length, the reserve alone would not be enough to commit.
     cluster.rule(

@@ -1,0 +1,92 @@
+package io.ratiskv.client;
+
+import io.ratiskv.client.CallListener.Kind;
+import io.ratiskv.protocol.v1.Transaction;
+import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Decides when one call waits for others. Correctness never depends on it. Not thread-safe.
+ *
+ * <p>A call that writes takes a {@linkplain Turns turn} after a conflict, or if its commit would
+ * abort a call in its turn. Other clients cannot queue, so some turns stay idle for them.
+ */
+final class Contention implements AutoCloseable {
+  /** A client that always wins cannot see its rivals, so it pauses at random. */
+  private static final int COMMITS_PER_PAUSE = 64;
+
+  private static final int COMMITS_PER_PAUSE_AFTER_LOSS = 3;
+
+  /** A pause is measured in the duration of an attempt, which suits any network and disk. */
+  private static final int PAUSE_ATTEMPTS = 4;
+
+  private static final long MAX_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
+
+  private final Calls calls;
+  private final TxDeadline deadline;
+  private final Turns.Turn turn;
+  private long attemptStartNanos = System.nanoTime();
+  private int commitsPerPause = COMMITS_PER_PAUSE;
+  private boolean endsWithPause;
+
+  Contention(Calls calls, TxDeadline deadline, Turns turns) {
+    this.calls = calls;
+    this.deadline = deadline;
+    this.turn = turns.new Turn();
+  }
+
+  boolean hasTurn() {
+    return turn.isHeld();
+  }
+
+  /** Returns whether a commit had to wait. It may well succeed, so it keeps half of the time. */
+  boolean giveWay(Footprint used) {
+    boolean waits = turn.mustGiveWay(used);
+    if (waits) {
+      awaitTurn(used, deadline.leftForRetriesNanos() / 2);
+    }
+    return waits;
+  }
+
+  /** Waits until the next attempt may start, or throws if it is too late for one. */
+  void awaitRetry(Footprint used, boolean hasLostInTurn) {
+    commitsPerPause = hasLostInTurn ? COMMITS_PER_PAUSE_AFTER_LOSS : commitsPerPause;
+    awaitTurn(used, deadline.leftForRetriesNanos());
+    deadline.checkRetry();
+    attemptStartNanos = System.nanoTime();
+  }
+
+  private void awaitTurn(Footprint used, long timeoutNanos) {
+    long start = System.nanoTime();
+    turn.request(used, 2 * (start - attemptStartNanos));
+    try {
+      turn.await(timeoutNanos);
+    } catch (InterruptedException e) {
+      throw deadline.interrupted(e);
+    }
+    attemptStartNanos += System.nanoTime() - start;
+  }
+
+  /** Commits as {@link TxDeadline#commit} does, and passes the turn on. */
+  boolean commit(Footprint used, Kind kind, Transaction parts, long epoch) {
+    boolean pauses =
+        parts.getWhenCount() > 0 && ThreadLocalRandom.current().nextInt(commitsPerPause) == 0;
+    if (pauses && !turn.isHeld()) {
+      turn.request(used, 0);
+    }
+    boolean isApplied = deadline.commit(kind, parts, epoch, pauses ? () -> {} : turn::passOn);
+    endsWithPause = pauses && isApplied;
+    return isApplied;
+  }
+
+  @Override
+  public void close() {
+    if (endsWithPause) {
+      long now = System.nanoTime();
+      long pause = Math.min(MAX_PAUSE_NANOS, PAUSE_ATTEMPTS * (now - attemptStartNanos));
+      var unused = calls.engine().runAt(now + pause, turn::release);
+    } else {
+      turn.release();
+    }
+  }
+}
