@@ -74,6 +74,7 @@ class ReadViewIT {
     List<String> keys = fill(leader + "/");
     KvMap<String, Long> typed = KvMap.of(kv, leader + "-typed/", Codec.strings(), Codec.longs());
     typed.put("a", 1L);
+    typed.put("unchanged", 7L);
     AtomicInteger runs = new AtomicInteger();
 
     kv.read(
@@ -87,6 +88,7 @@ class ReadViewIT {
 
           assertThat(view.map(typed).get("a")).isOne();
           assertThat(view.get(leader + "/new").found()).isFalse();
+          assertThat(view.map(typed).get("unchanged")).isEqualTo(7);
           assertThat(view.count(range)).isEqualTo(9);
           assertThat(view.getAll(keys)).hasSize(9).allMatch(r -> r.valueAsString().equals(LARGE));
           for (int limit = 1; limit <= 9; limit++) {
@@ -181,6 +183,12 @@ class ReadViewIT {
 
       assertThat(kv.put("busy/0", LARGE).applied()).isTrue();
       assertThat(kv.scan(range)).hasSize(9);
+      try (KvClient late = cluster.client()) {
+        KvClient hurried = late.withTimeout(Duration.ofSeconds(3));
+        assertThatThrownBy(() -> hurried.read(view -> view.count(range)))
+            .hasMessageContaining("limit on open snapshots")
+            .hasMessageNotContaining("stopped sending");
+      }
 
       proceed.complete(null);
       for (Future<Long> count : counts) {

@@ -5,6 +5,8 @@ import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
 
 /** Makes the requests of one {@link KvClient#read}, which share one deadline. Immutable. */
 final class SnapshotCalls {
@@ -59,6 +61,25 @@ final class SnapshotCalls {
       failure = new Failure(last.kind(), text, last.cause());
     }
     throw failed(failure);
+  }
+
+  /** Waits for the next reply to a call that the leader has queued, and so leaves silent. */
+  ScanReply nextInQueue(ScanCall call) {
+    String step = "it waited for a turn at the leader's limit on open snapshots";
+    try {
+      return next(call, step);
+    } catch (DeadlineExceededException e) {
+      throw timedOut(step);
+    }
+  }
+
+  /** Reads a key outside the view. Returns null if that fails, so that the view gives the error. */
+  Calls.@Nullable Versioned tryGetCurrent(ByteString key) {
+    try {
+      return calls.direct().withTimeout(leftNanos() / 2).getUnconfirmed(key).await();
+    } catch (KvException e) {
+      return null;
+    }
   }
 
   KvException timedOut(String reason) {

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Spliterator;
 import java.util.Spliterators;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -42,6 +43,10 @@ final class SnapshotView implements ReadView, AutoCloseable {
   private static final ScanRequest NO_KEYS =
       ScanRequest.newBuilder().setFrom(FIRST_KEY).setEnd(FIRST_KEY).build();
 
+  /** Gets stop trying the current state once it has failed this much more often than it served. */
+  private static final int MAX_MISSES = 8;
+
+  private final AtomicInteger missesLeft = new AtomicInteger(MAX_MISSES);
   private final SnapshotCalls calls;
   private final ScanCall holder;
   private final ScanReply opened;
@@ -66,7 +71,7 @@ final class SnapshotView implements ReadView, AutoCloseable {
     try {
       ScanReply reply = calls.next(holder, "the snapshot was being opened");
       while (reply.getView() == 0 && !reply.getDone()) {
-        reply = calls.next(holder, "it waited for a turn at the leader's limit on open snapshots");
+        reply = calls.nextInQueue(holder);
       }
       view = reply.getDone() ? null : new SnapshotView(calls, holder, reply);
       return view;
@@ -98,6 +103,10 @@ final class SnapshotView implements ReadView, AutoCloseable {
     checkOpen();
     keys.forEach(key -> OperationFactory.checkKey(key, "key"));
     List<ByteString> names = keys.stream().map(ByteString::copyFrom).toList();
+    GetResult unchanged = names.size() == 1 ? getIfUnchanged(names.get(0)) : null;
+    if (unchanged != null) {
+      return List.of(unchanged);
+    }
     List<GetResult> results = new ArrayList<>(names.size());
     while (results.size() < names.size()) {
       InView.Builder part = inView.toBuilder();
@@ -112,6 +121,26 @@ final class SnapshotView implements ReadView, AutoCloseable {
           .forEach(each -> results.add(new GetResult(each)));
     }
     return Collections.unmodifiableList(results);
+  }
+
+  /**
+   * Reads a key from the current state, which is cheaper because such gets are batched. Returns
+   * null unless the key was last written before the view was opened.
+   */
+  private @Nullable GetResult getIfUnchanged(ByteString key) {
+    if (missesLeft.get() <= 0) {
+      return null;
+    }
+    Calls.Versioned current = calls.tryGetCurrent(key);
+    if (current != null && current.epoch() == epoch() && current.version() >= version()) {
+      GetResult result = current.results().get(0);
+      if (result.found() && !result.isDropped() && result.version() <= version()) {
+        missesLeft.updateAndGet(left -> Math.min(MAX_MISSES, left + 1));
+        return GetResult.of(new Entry(key, result.bytes(), result.version()));
+      }
+    }
+    missesLeft.decrementAndGet();
+    return null;
   }
 
   @Override
