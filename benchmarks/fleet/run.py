@@ -47,11 +47,12 @@ def issue(name, *extensions):
 
 def our_server(store, i, data):
     # Behind a load balancer, the servers advertise a name that the clients cannot resolve.
-    host = "localhost" if args.balancer else "127.0.0.1"
+    host = "kv.test" if args.balancer else "127.0.0.1"
     servers = ",".join(f"n{n}={host}:{args.port + n}/{PEERS[n]}" for n in range(3))
     tls = [f"--{port}tls-{kind}={PKI / file}" for port in ("", "peer-")
            for kind, file in (("ca", "ca.crt"), ("cert", "server.crt"), ("key", "server.key"))]
-    tls.append(f"--max-clients-per-principal={3 * args.clients}")
+    tls.append(f"--max-clients-per-principal={max(1000, 4 * args.clients)}")
+    tls.append(f"--max-connections={max(10_000, 2 * args.clients)}")
     return [store / "bin/kv", "server", f"--id=n{i}", f"--servers={servers}", f"--data={data}",
             *(tls if args.certificates else [])]
 
@@ -152,11 +153,15 @@ def measure(store, work, stack):
 
 
 PKI.mkdir(parents=True, exist_ok=True)
+(PKI / "server.crt").unlink(missing_ok=True)  # That of an earlier run may lack a name.
 issue("ca")
-issue("server", "subjectAltName=DNS:localhost,IP:127.0.0.1,URI:ratiskv:peer/server")
+issue("server", "subjectAltName=DNS:localhost,DNS:kv.test,IP:127.0.0.1,URI:ratiskv:peer/server")
 for number in range(args.certificates):
     issue(f"client-{number}", f"subjectAltName=URI:ratiskv:client/app-{number}")
 os.environ.setdefault("KV_JAVA_OPTS", "-Xmx512m")
+if args.balancer:
+    (args.work / "hosts").write_text("127.0.0.1 kv.test\n")
+    os.environ["KV_JAVA_OPTS"] += f" -Djdk.net.hosts.file={args.work.resolve() / 'hosts'}"
 print("| Store | Leases lost | First put, s | All watches, s | Connections per client | Servers' CPU, s | Clients' CPU, s "
       "| Idle leader, cores | Idle follower | Idle clients | Leader, MiB | Follower, MiB | Clients, MiB |\n"
       + "|---" * 13 + "|")
