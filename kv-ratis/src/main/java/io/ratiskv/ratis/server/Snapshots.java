@@ -1,10 +1,12 @@
 package io.ratiskv.ratis.server;
 
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.TaskMonitor;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
@@ -107,7 +109,10 @@ public final class Snapshots {
             1);
     // Use another thread: the call waits for Ratis's lock, whose holder may be writing.
     var unused =
-        CompletableFuture.completedFuture(request)
-            .thenComposeAsync(division.getRaftServer()::snapshotManagementAsync);
+        TaskMonitor.runAsync(
+            () -> {
+              var unusedReply = division.getRaftServer().snapshotManagementAsync(request);
+            },
+            ForkJoinPool.commonPool());
   }
 }
