@@ -72,7 +72,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     } catch (MalformedException e) {
       refusal = Refusals.of(e);
     }
-    Scan scan = new Scan(request, conditions, out);
+    Scan scan = new Scan(request, conditions, access, out);
     scan.listen();
     if (refusal == null) {
       begin(scan, access);
@@ -94,6 +94,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
   /** One scan. It yields the shared thread after each page, so that other scans make progress. */
   final class Scan extends RangeCalls.Call<ScanReply> {
     private final List<Condition> conditions;
+    private final Authorizer access;
 
     /** Null until the committer has provided the state, and after the scan is closed. */
     private @Nullable ScanPages pages;
@@ -102,9 +103,13 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     private boolean isThrottled;
 
     private Scan(
-        ScanRequest request, List<Condition> conditions, ServerCallStreamObserver<ScanReply> out) {
+        ScanRequest request,
+        List<Condition> conditions,
+        Authorizer access,
+        ServerCallStreamObserver<ScanReply> out) {
       super(Scans.this, RequestMetrics.Kind.SCAN, request, out);
       this.conditions = conditions;
+      this.access = access;
       // Lets the next page be built while the previous one is still being sent.
       out.setOnReadyThreshold(Limits.READ_PAGE_BYTES);
     }
@@ -147,8 +152,12 @@ public final class Scans extends RangeCalls<Scans.Scan> {
       }
     }
 
+    /** Ends the scan if it has lost its permission or its view. Returns whether it has ended. */
     private boolean abortIfRevoked() {
-      if (pages != null && pages.isRevoked()) {
+      Refusal.Builder denied = access.checkRangeAccess(range);
+      if (denied != null) {
+        end(denied);
+      } else if (pages != null && pages.isRevoked()) {
         fail(
             Status.ABORTED.withDescription(
                 "the server has no disk space left for the old values that were overwritten during"

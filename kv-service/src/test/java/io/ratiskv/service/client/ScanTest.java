@@ -22,6 +22,7 @@ import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Role;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.AfterEach;
@@ -134,6 +135,25 @@ class ScanTest {
     assertThat(replies).extracting(ScanReply::getDone).containsExactly(false, false, false, true);
     assertThat(replies.get(3).getCount()).isEqualTo(3);
     assertThat(scans.entries()).isEqualTo(3);
+    assertThat(scans.open()).isZero();
+  }
+
+  @Test
+  void anOpenScanEndsOnceTheAccessRulesForbidItsRange() throws Exception {
+    var rules = new AtomicReference<>(AccessRules.parse(List.of("client/billing read *")));
+    Quotas quotas = new Quotas(ClientLimits.DEFAULT, () -> 0);
+    FakeCall<ScanReply> call = new FakeCall<>();
+    call.whenSent(
+        () -> {
+          String prefix = call.sent().size() == 1 ? "b/" : "c";
+          rules.set(AccessRules.parse(List.of("client/billing read " + prefix)));
+        });
+
+    scans.begin(range("b/", "b0").build(), new Authorizer(BILLING, rules::get, raft, quotas), call);
+    raft.nextLeadershipCheck().accept(0);
+
+    assertThat(keys(completed(call))).containsExactly("b/1", "b/2");
+    assertThat(call.sent().get(2).getRefusal().getCode()).isEqualTo(Code.DENIED);
     assertThat(scans.open()).isZero();
   }
 
