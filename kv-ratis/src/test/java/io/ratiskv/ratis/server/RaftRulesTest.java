@@ -32,10 +32,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the rules of Raft that Ratis breaks. A test with a parameter runs with our workarounds,
- * where the rule must hold, and on plain Ratis, where it must not. If Ratis alone keeps a rule, its
- * workaround can be removed.
+ * where the rule must hold, and with Ratis's own transport, where it must not. Both runs use our
+ * settings; the package {@code plain} has the tests without any of our code.
+ *
+ * <p>Closing a server takes a second, so the fast level has only one rule each for votes, appends,
+ * snapshots and membership changes.
  */
-@Slow
 class RaftRulesTest extends ScriptedLeader {
   private void appendAndAwait(AppendEntriesRequestProto.Builder request) throws Exception {
     send(request);
@@ -82,6 +84,7 @@ class RaftRulesTest extends ScriptedLeader {
     assertThat(usesJointConfiguration()).isEqualTo(checked);
   }
 
+  @Slow
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aConfigurationThatReplacesOtherEntriesIsAdopted(boolean checked) throws Exception {
@@ -95,6 +98,7 @@ class RaftRulesTest extends ScriptedLeader {
     assertThat(usesJointConfiguration()).isEqualTo(checked);
   }
 
+  @Slow
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aHeartbeatWithoutAPreviousEntryCommitsNothing(boolean checked) throws Exception {
@@ -124,6 +128,7 @@ class RaftRulesTest extends ScriptedLeader {
     }
   }
 
+  @Slow
   @Test
   void aServerWhoseLogHasTheLastEntryOfASnapshotCommitsItAndKeepsTheLog() throws Exception {
     start(true);
@@ -137,6 +142,7 @@ class RaftRulesTest extends ScriptedLeader {
   }
 
   /** Ratis drops the queued write, and then never replies on that stream again. */
+  @Slow
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aSnapshotWaitsForTheEntriesThatAreQueuedForTheDisk(boolean checked) throws Exception {
@@ -157,6 +163,7 @@ class RaftRulesTest extends ScriptedLeader {
     }
   }
 
+  @Slow
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aSnapshotOfAFormerLeaderDoesNotChangeTheConfiguration(boolean checked) throws Exception {
@@ -169,6 +176,7 @@ class RaftRulesTest extends ScriptedLeader {
     assertThat(usesJointConfiguration()).isEqualTo(!checked);
   }
 
+  @Slow
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void theEntriesAfterASnapshotDoNotRemoveItsConfiguration(boolean checked) throws Exception {
@@ -180,6 +188,7 @@ class RaftRulesTest extends ScriptedLeader {
     assertThat(usesJointConfiguration()).isEqualTo(checked);
   }
 
+  @Slow
   @Test
   void aJoiningServerLearnsTheMembersFromTheFirstChunk() throws Exception {
     startAsJoiner(true);
@@ -193,6 +202,7 @@ class RaftRulesTest extends ScriptedLeader {
   }
 
   /** With one check, the load ends between Ratis's decision and its reply. */
+  @Slow
   @ParameterizedTest
   @CsvSource({"true, 100", "true, 1", "false, 100", "false, 1"})
   void aServerThatLoadsASnapshotVotesOnlyForACandidateThatHasIt(boolean checked, int checks)
@@ -218,6 +228,7 @@ class RaftRulesTest extends ScriptedLeader {
     assertThat(log.get(2).getConfigurationEntry().getOldPeersCount()).isEqualTo(checked ? 3 : 0);
   }
 
+  @Slow
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aCandidateDoesNotLeadALaterTermWithTheVotesOfAnEarlierOne(boolean checked) throws Exception {
@@ -251,6 +262,7 @@ class RaftRulesTest extends ScriptedLeader {
     assertThat(n1.getInfo().isLeader()).isEqualTo(!checked);
   }
 
+  @Slow
   @Test
   void aMemberIsNotTreatedAsNewAfterItsAppenderHasFailed() throws Exception {
     start(true, 2);
@@ -281,6 +293,7 @@ class RaftRulesTest extends ScriptedLeader {
     assertThat(isTreatedAsNew).isFalse();
   }
 
+  @Slow
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aJoiningServerKeepsRunningIfTheEntryThatAddsItIsLate(boolean checked) throws Exception {
@@ -294,6 +307,7 @@ class RaftRulesTest extends ScriptedLeader {
     assertThat(info.isAlive()).isEqualTo(checked);
   }
 
+  @Slow
   @Test
   void aJoiningServerVotesOnceInATermAsSoonAsItHasALog() throws Exception {
     startAsJoiner(true);
@@ -309,6 +323,7 @@ class RaftRulesTest extends ScriptedLeader {
     assertThat(reply()).isEqualTo(AppendResult.NOT_LEADER);
   }
 
+  @Slow
   @Test
   void aLeaderThatHasCommittedItsRemovalStepsDownInsteadOfClosingUnderItsLock() throws Exception {
     start(true, 3);
@@ -331,6 +346,7 @@ class RaftRulesTest extends ScriptedLeader {
     assertThat(n1().getInfo().isAlive()).isTrue();
   }
 
+  @Slow
   @Test
   void aJoiningServerKeepsRunningIfASnapshotReplacesTheEntryThatAddsIt() throws Exception {
     startAsJoiner(true);
