@@ -14,7 +14,11 @@ import io.ratiskv.client.internal.leader.LeaderConnection;
 import io.ratiskv.client.internal.leader.Outage;
 import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Endpoint;
+import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.testing.Slow;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -116,6 +120,64 @@ class StandbyTest implements Connection.Owner {
 
     assertThat(session.isAbandoned()).isTrue();
     assertThat(unanswered.values()).hasSize(2).allMatch(Session::isAbandoned);
+  }
+
+  @Test
+  void deadStandbyConnectionsCostOneTimeoutAfterTheLeaderHasExited() {
+    start();
+    session.disconnect();
+    after(0.5);
+    standbys.putAll(after(1.1));
+
+    after(3);
+
+    assertThat(standbys.values()).hasSize(2).allMatch(Session::isAbandoned);
+  }
+
+  @Test
+  void theEndOfAStreamThatTheClientHasLeftDoesNotShortenItsBackoff() {
+    hasLease = false;
+    start();
+    var refusal = Refusal.newBuilder().setCode(Code.UNAVAILABLE);
+    session.reply(ServerMessage.newBuilder().setRefusal(refusal).build());
+
+    session.disconnect();
+
+    assertThat(after(0)).isEmpty();
+  }
+
+  @Test
+  void aClientPingsEverySecondWhileAScanMayTimeOut() {
+    start();
+    hasWatch = true;
+    deadline = now;
+
+    after(0.9);
+
+    assertThat(session.takeRead().getKeysCount()).isOne();
+  }
+
+  @Slow
+  @Test
+  void aCallDoesNotWaitForAnAnnouncementAfterItsConnectionWasReset() {
+    Duration brief = Duration.ofMillis(5);
+    Duration hour = Duration.ofHours(1);
+    Tuning tuning = Tuning.of(hour, hour, brief, brief, hour);
+    var builder = KvClient.builder().endpoints("h1:1", "h2:2", "h3:3").closeTimeout(brief);
+    try (KvClient kv =
+        builder.timeout(hour.multipliedBy(2)).tuning(tuning).transport(() -> transport).build()) {
+      var unusedMirror = kv.async().mirror(KeyRange.all());
+      session = transport.accept();
+      session.reply(welcome(N1, N1, 1));
+      for (Session standby : List.of(transport.accept(), transport.accept())) {
+        standby.reply(welcome(standby.endpoint(), N1, 1));
+      }
+      session.disconnect();
+
+      var unusedGet = kv.async().get("k");
+
+      assertThat(transport.accept().endpoint()).isEqualTo(N2);
+    }
   }
 
   @Test

@@ -83,6 +83,40 @@ class NetworkFaultsIT {
     }
   }
 
+  /** gRPC's own pings would take 15 s to notice. */
+  @Test
+  void aMirrorLeavesADroppedConnectionThatAStaleGetNoticesFirst() {
+    TcpProxy link = servers.clientProxy(servers.leader());
+    try (KvClient kv = client().endpoints(link.endpoint().toString()).build();
+        Mirror mirror = kv.mirror(KeyRange.prefix("noticed/"))) {
+      kv.stale().get("k");
+      kv.put("noticed/1", "before");
+      link.forget();
+
+      kv.stale().get("k");
+      kv.put("noticed/2", "after");
+
+      await().atMost(Duration.ofSeconds(10)).until(() -> mirror.get("noticed/2").found());
+    }
+  }
+
+  @Test
+  void aStaleGetThatTimesOutBehindAnUploadDoesNotRestartIt() {
+    TcpProxy link = servers.clientProxy(servers.leader());
+    try (KvClient kv = client().endpoints(link.endpoint().toString()).build()) {
+      kv.stale().get("k");
+      link.throttle(250_000);
+      long before = link.carried();
+      var upload = kv.async().put("slow", MEGABYTE);
+      Eventually.until("the upload has started", () -> link.carried() - before > 100_000);
+
+      kv.stale().get("k");
+
+      upload.join();
+      assertThat(link.carried() - before).isLessThan(1_300_000);
+    }
+  }
+
   @Test
   void aLeaseOutlastsItsTtlAfterAFirewallDropsAllConnections() {
     try (KvClient kv = client().build();

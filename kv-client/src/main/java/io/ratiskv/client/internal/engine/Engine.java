@@ -74,6 +74,9 @@ public final class Engine implements Connection.Owner {
   /** Whether even the calls of leases are rejected, because they would follow the session's end. */
   private boolean drained;
 
+  /** Whether a scan or a starting watch could time out, as of the last tick. */
+  private boolean hasTimedStreams;
+
   public Engine(ClientSettings settings, Transport transport, long closeTimeoutNanos) {
     this.transport = transport;
     this.tuning = settings.tuning();
@@ -289,17 +292,23 @@ public final class Engine implements Connection.Owner {
               call -> call.isStale() ? stale.overdue(call, now) : overdue(call, now),
               leader.connection());
           calls.removeStartedWatches();
+          hasTimedStreams = hasTimeouts;
           if (hasTimeouts || !calls.areOnlyForLeases()) {
             ticks.active(now);
           }
           stale.check(now);
           if (!closed) {
-            leader.check(!streams.isEmpty(), hasLeaseOrWatch, calls.deadlineNanos(), now);
+            leader.check(!streams.isEmpty(), hasLeaseOrWatch, deadlineNanos(now), now);
           }
           if (completions.hasUndelivered() && !closed) {
             ticker.scheduleBy(now + tuning.sweepNanos());
           }
         });
+  }
+
+  /** Returns a time up to which no call, scan or watch times out. */
+  private long deadlineNanos(long now) {
+    return hasTimedStreams ? now : calls.deadlineNanos();
   }
 
   /** Fails the overdue calls, except stale gets: another server may be about to serve those. */
@@ -355,6 +364,9 @@ public final class Engine implements Connection.Owner {
     stale.pump(now);
     Connection connection = leader.connection();
     if (connection == null) {
+      if (!calls.areOnlyForLeases() || deadlineNanos(now) - now < tuning.silenceNanos()) {
+        leader.hurry();
+      }
       if (needsConnection()) {
         leader.connectIfDue(now);
       }

@@ -54,6 +54,9 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   /** When bytes of a large message last moved, in either direction. */
   private volatile long transferNanos;
 
+  /** Whether such bytes have moved since the last response. */
+  private volatile boolean isTransferring;
+
   /** Whether a ping was sent since the last message arrived. */
   private volatile boolean pinged;
 
@@ -109,8 +112,13 @@ public final class Connection implements Transport.Listener<ServerMessage> {
         });
   }
 
+  /** Returns whether the session should move now. That would restart a large message. */
   boolean isDisplaced() {
-    return isDisplaced;
+    return isDisplaced && !isTransferring;
+  }
+
+  boolean isRetired() {
+    return stream.isOnRetiredConnection();
   }
 
   /** Returns the server's id; empty unless the connection is ready. */
@@ -233,6 +241,8 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     pinged = false;
     if (message.getProgress().getReceiving()) {
       onProgress();
+    } else if (!message.hasProgress()) {
+      isTransferring = false;
     }
     unconsumed.incrementAndGet();
     owner.received(
@@ -249,6 +259,7 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   public void onProgress() {
     receivedNanos = System.nanoTime();
     transferNanos = receivedNanos;
+    isTransferring = true;
   }
 
   @Override

@@ -35,9 +35,10 @@ final class FailureDetector {
    *
    * @param isDirect false if the connection may lead through a server whose failure none announces
    */
-  void pingIfDue(Connection leader, boolean isDirect, long now) {
+  void pingIfDue(Connection leader, boolean isDirect, long deadlineNanos, long now) {
     long silence = tuning.silenceNanos();
-    long interval = isDirect && hasAnnouncer(leader) ? 2 * silence : silence / 2;
+    long interval =
+        isDirect && mayAwaitAnnouncement(leader, deadlineNanos, now) ? 2 * silence : silence / 2;
     if (leader.isIdle() && (needsPing || leader.silentNanos(now) > interval)) {
       needsPing = false;
       leader.ping(now);
@@ -52,6 +53,9 @@ final class FailureDetector {
     int extensions = finder.timeouts();
     if (probes.isConnected(attempt.endpoint())) {
       extensions += isAnnounced ? Tuning.MAX_EXTENSIONS : 1;
+      if (!isAnnounced) {
+        recheckOnce(attempt.silentNanos(now), now);
+      }
     } else if (attempt.isHandshaking() && finder.maySucceedLeader(attempt.endpoint())) {
       extensions += Tuning.MAX_EXTENSIONS;
     }
@@ -66,13 +70,8 @@ final class FailureDetector {
       boolean isStalled = silent > 0 && leader.stalledNanos(now) > tuning.stallNanos();
       return isStalled ? Verdict.STALLED : Verdict.ALIVE;
     }
-    if (now - recheckedNanos > silent) {
-      recheckedNanos = now;
-      probes.recheck(now);
-    }
-    // Waiting for an announcement costs no connection, but a call needs time for another attempt.
-    long allowed =
-        tuning.timeoutNanos(hasAnnouncer(leader) && deadlineNanos - now > silence ? 1 : 0);
+    recheckOnce(silent, now);
+    long allowed = tuning.timeoutNanos(mayAwaitAnnouncement(leader, deadlineNanos, now) ? 1 : 0);
     if (probes.isRechecking()) {
       // A late tick must not shorten the followers' time to respond.
       allowed = Math.max(allowed, silent - (now - recheckedNanos) + silence / 2);
@@ -81,6 +80,19 @@ final class FailureDetector {
       return Verdict.ALIVE;
     }
     return probes.hasResponse(any -> true) ? Verdict.LEADER_SILENT : Verdict.ALL_SILENT;
+  }
+
+  /** Asks the followers once for each late response. */
+  private void recheckOnce(long silent, long now) {
+    if (silent >= tuning.silenceNanos() / 2 && now - recheckedNanos > silent) {
+      recheckedNanos = now;
+      probes.recheck(now);
+    }
+  }
+
+  /** Waiting for an announcement costs no connection, but a call needs time for another attempt. */
+  private boolean mayAwaitAnnouncement(Connection leader, long deadlineNanos, long now) {
+    return hasAnnouncer(leader) && deadlineNanos - now > tuning.silenceNanos();
   }
 
   /** Returns whether another server would announce this leader's successor. */

@@ -46,6 +46,9 @@ public final class LeaderConnection {
   private @Nullable Connection connection;
   private long connectAtNanos = System.nanoTime();
 
+  /** The end of the backoff. The next attempt is later while it waits for an announcement. */
+  private long backoffEndNanos = connectAtNanos;
+
   /** Whether the current or next attempt follows a probe's report of a leader. */
   private boolean isAnnounced;
 
@@ -129,6 +132,11 @@ public final class LeaderConnection {
         connection == null && connectAtNanos - moment < 0 ? connectAtNanos : moment);
   }
 
+  /** Stops waiting for an announcement, which never comes if only a connection has failed. */
+  public void hurry() {
+    connectAtNanos = backoffEndNanos;
+  }
+
   public void connectIfDue(long now) {
     if (connectAtNanos - now > 0) {
       return;
@@ -176,8 +184,9 @@ public final class LeaderConnection {
   public void closed(Connection by, Failure why, long now) {
     if (by != connection) {
       probes.received(by, null, now);
-      // The announcement that the client waits for may never come now.
-      connectAtNanos = by.isReady() ? now : connectAtNanos;
+      if (!probes.hasResponse(Welcome::getAnnouncesLeaders)) {
+        hurry();
+      }
       return;
     }
     Failure failure = why.withPrefix(by.endpoint() + ": ");
@@ -262,6 +271,10 @@ public final class LeaderConnection {
             && !connection.isDisplaced()
             && !(isNew && target.isRelay());
     if (!isThere) {
+      if (connection != null && connection.isRetired()) {
+        // Another stream has found the connection unusable, so the watches must leave it too.
+        lastRoute = null;
+      }
       var unusedPause = finder.redirected(target, server, now);
       leave(unavailable("connecting to the leader at " + target), true, 0, now);
     }
@@ -322,15 +335,18 @@ public final class LeaderConnection {
         guard.isMember(at.endpoint())
             ? outage.nanos(now) < tuning.stallNanos()
             : outage.nanos(now) < tuning.silenceNanos() && probes.isConnected(at.endpoint());
-    // An announcement ends the pause, and a fleet that polls would slow the election down.
-    long pause = detector.hasAnnouncer(at) ? tuning.maxBackoffNanos() : finder.failed();
-    leave(why, keepsConnection, pause, now);
+    leave(why, keepsConnection, finder.failed(), now);
+    if (detector.hasAnnouncer(at)) {
+      // An announcement ends the pause, and a fleet that polls would slow the election down.
+      connectAtNanos = now + tuning.maxBackoffNanos();
+    }
   }
 
   private void leave(Failure why, boolean keepsConnection, long pauseNanos, long now) {
     LOG.debug("Stream closed: {}", why.text());
     outage.lastFailure = why;
     connectAtNanos = now + pauseNanos;
+    backoffEndNanos = connectAtNanos;
     isAnnounced = false;
     route = null;
     if (connection != null) {
@@ -361,11 +377,14 @@ public final class LeaderConnection {
       leave(unavailable("the cluster was reinitialized or restored"), false, 0, now);
     } else if (connection != null && present != null) {
       if (hasStreams) {
-        detector.pingIfDue(connection, !present.endpoint().isRelay(), now);
+        detector.pingIfDue(connection, !present.endpoint().isRelay(), deadlineNanos, now);
       }
       checkLeader(connection, deadlineNanos, now);
     } else if (connection != null && detector.hasTimedOut(connection, isAnnounced, now)) {
       finder.timedOut(connection.endpoint(), now);
+      if (probes.isRechecking() && !probes.hasResponse(any -> true)) {
+        probes.abandon(any -> true, now);
+      }
       leave(unavailable(connection.endpoint() + " is not responding"), false, finder.failed(), now);
     }
     outage.warnAfter(tuning.stallNanos(), now);

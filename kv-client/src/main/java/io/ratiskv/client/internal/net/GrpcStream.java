@@ -145,6 +145,11 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   }
 
   @Override
+  public boolean isOnRetiredConnection() {
+    return link.use == Link.Use.RETIRED;
+  }
+
+  @Override
   public boolean hasPolledSince(long nanos) {
     return link.hasPolledSince(nanos);
   }

@@ -90,6 +90,11 @@ public interface Transport extends AutoCloseable {
       return false;
     }
 
+    /** Returns whether this connection was given up, and gets no new streams. Thread-safe. */
+    default boolean isOnRetiredConnection() {
+      return false;
+    }
+
     /**
      * Returns whether the server receives messages after the first. For a watch, this turns false
      * before the first reply if the server or its relay is older than 0.6.0. Thread-safe.

@@ -387,15 +387,16 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
       }
       Tuning tuning = leader.tuning();
       Route present = leader.route();
+      // A load balancer may choose another server than the session's, even for each stream.
+      boolean isDirect = isToLeader && !route.endpoint().isRelay();
       long allowed;
       if (isToLeader && present != null && present != route) {
         // The former route may still deliver what it has.
         allowed = isBound() ? tuning.timeoutNanos(0) : tuning.timeoutNanos(0) / 4;
-      } else if (isAnswered || (isToLeader && stream.isOnLastingConnection())) {
+      } else if (isAnswered || (isDirect && stream.isOnLastingConnection())) {
         allowed = quietNanos;
       } else {
-        // Behind a load balancer, this handshake may be with another server than the session's.
-        boolean isBusy = isToLeader && !route.endpoint().isRelay() && stream.isHandshaking();
+        boolean isBusy = isDirect && stream.isHandshaking();
         allowed = tuning.timeoutNanos(isBusy ? Tuning.MAX_EXTENSIONS : tries - 1);
       }
       return Math.min(waited, now - activeNanos) > allowed;
