@@ -132,7 +132,10 @@ final class SnapshotView implements ReadView, AutoCloseable {
       return null;
     }
     Calls.Versioned current = calls.tryGetCurrent(key);
-    if (current != null && current.epoch() == epoch() && current.version() >= version()) {
+    if (current == null) {
+      // Each failure can take half of the remaining time.
+      missesLeft.set(0);
+    } else if (current.epoch() == epoch() && current.version() >= version()) {
       GetResult result = current.results().get(0);
       if (result.found() && !result.isDropped() && result.version() <= version()) {
         missesLeft.updateAndGet(left -> Math.min(MAX_MISSES, left + 1));
