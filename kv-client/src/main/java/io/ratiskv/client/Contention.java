@@ -4,6 +4,7 @@ import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.protocol.v1.Transaction;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Decides when one call waits for others. Correctness never depends on it. Not thread-safe.
@@ -52,6 +53,11 @@ final class Contention implements AutoCloseable {
   void awaitRetry(Footprint used, boolean hasLostInTurn) {
     commitsPerPause = hasLostInTurn ? COMMITS_PER_PAUSE_AFTER_LOSS : commitsPerPause;
     awaitTurn(used, deadline.leftForRetriesNanos());
+    if (hasLostInTurn) {
+      // Without this, all the clients that have lost would collide again.
+      long pause = ThreadLocalRandom.current().nextLong(pauseNanos() + 1);
+      LockSupport.parkNanos(Math.min(pause, deadline.leftForRetriesNanos()));
+    }
     deadline.checkRetry();
     attemptStartNanos = System.nanoTime();
   }
@@ -79,12 +85,14 @@ final class Contention implements AutoCloseable {
     return isApplied;
   }
 
+  private long pauseNanos() {
+    return Math.min(MAX_PAUSE_NANOS, PAUSE_ATTEMPTS * (System.nanoTime() - attemptStartNanos));
+  }
+
   @Override
   public void close() {
     if (endsWithPause) {
-      long now = System.nanoTime();
-      long pause = Math.min(MAX_PAUSE_NANOS, PAUSE_ATTEMPTS * (now - attemptStartNanos));
-      var unused = calls.engine().runAt(now + pause, turn::release);
+      var unused = calls.engine().runAt(System.nanoTime() + pauseNanos(), turn::release);
     } else {
       turn.release();
     }

@@ -20,6 +20,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Turns {
   private static final long GRACE_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /**
+   * A waiter that writes several keys joins their queues only after this many turns of others, or a
+   * second. Otherwise it would keep its free keys idle, and their waiters would keep theirs.
+   */
+  static final int MAX_PASSES = 64;
+
   private static final Comparator<Turn> BY_RANK =
       Comparator.comparingLong(turn -> turn.ticket + (turn.isHeld ? Long.MIN_VALUE : 0));
   private static final Comparator<Place> BY_KEY =
@@ -47,6 +54,8 @@ final class Turns {
     private volatile long overdueAtNanos;
     private volatile boolean blocksScan;
     private long neededNanos;
+    private long requestedNanos;
+    private int passesLeft;
 
     boolean isHeld() {
       return isHeld;
@@ -65,6 +74,8 @@ final class Turns {
       synchronized (Turns.this) {
         footprint = wanted;
         neededNanos = nanos;
+        requestedNanos = System.nanoTime();
+        passesLeft = wanted.written().size() > 1 ? MAX_PASSES : 0;
         advance();
       }
     }
@@ -128,7 +139,9 @@ final class Turns {
         ahead.blocked.add(this);
         ahead.blocksScan = !footprint.ranges().isEmpty() || ahead.blocksScan;
       }
-      forEachPlace(Set::add);
+      if (isHeld || passesLeft-- <= 0 || System.nanoTime() - requestedNanos > GRACE_NANOS) {
+        forEachPlace(Set::add);
+      }
       blocker = ahead;
     }
 

@@ -86,11 +86,24 @@ class TurnsTest {
   }
 
   @Test
-  void aWriterOfSeveralKeysIsNotOvertaken() {
+  void aBusyKeyDoesNotStallOtherKeysThroughItsWaiters() {
+    request("a", "a");
+    request("ab", "ab");
+    assertThat(request("b", "b").isHeld()).isTrue();
+    request("bc", "bc");
+    assertThat(request("c", "c").isHeld()).isTrue();
+  }
+
+  @Test
+  void aWriterOfSeveralKeysIsOvertakenOnlyForAWhile() {
     Turns.Turn holder = request("a", "a");
     Turns.Turn both = request("ab", "ab");
-    assertThat(request("b", "b").isHeld()).isFalse();
-    holder.release();
+    for (int i = 0; i <= Turns.MAX_PASSES && !both.isHeld(); i++) {
+      String free = i % 2 == 0 ? "b" : "a";
+      Turns.Turn next = request(free, free);
+      holder.release();
+      holder = next;
+    }
     assertThat(both.isHeld()).isTrue();
   }
 
