@@ -26,7 +26,7 @@ parser.add_argument("--hang", action="store_true", help="stop the leader with SI
 parser.add_argument("--balancer", action="store_true", help="let the clients reach the servers only through HAProxy")
 parser.add_argument("--warm", type=int, default=60, help="seconds for which the fleet idles before it is measured")
 parser.add_argument("--rounds", type=int, default=3)
-parser.add_argument("--port", type=int, default=25000, help="the first of seven ports")
+parser.add_argument("--port", type=int, default=25000, help="the first of ten ports")
 parser.add_argument("--work", type=Path, default=HERE / "target", help="for certificates, data and logs")
 args = parser.parse_args()
 PKI = args.work.resolve() / "certificates"
@@ -54,6 +54,7 @@ def our_server(store, i, data):
     tls.append(f"--max-clients-per-principal={max(1000, 4 * args.clients)}")
     tls.append(f"--max-connections={max(10_000, 2 * args.clients)}")
     return [store / "bin/kv", "server", f"--id=n{i}", f"--servers={servers}", f"--data={data}",
+            *([f"--http=127.0.0.1:{args.port + 7 + i}"] if args.balancer else []),
             *(tls if args.certificates else [])]
 
 
@@ -70,10 +71,12 @@ def etcd_server(_, i, data):
 
 
 def load_balancer(work):
+    tls = f"check-ssl ca-file {PKI}/ca.crt" if args.certificates else ""
     (work / "haproxy.cfg").write_text(
         f"global\n maxconn {4 * args.clients}\nlisten kv\n mode tcp\n bind {BALANCER}\n balance roundrobin\n"
         " timeout connect 5s\n timeout client 1m\n timeout server 1m\n option redispatch 1\n"
-        + "".join(f" server n{n} {CLIENTS[n]} check\n" for n in range(3)))
+        f" option httpchk GET /livez\n default-server check inter 1s fastinter 100ms fall 2 {tls}\n"
+        + "".join(f" server n{n} {CLIENTS[n]} port {args.port + 7 + n}\n" for n in range(3)))
     return ["haproxy", "-db", "-f", work / "haproxy.cfg"]
 
 
