@@ -111,7 +111,7 @@ final class TxDeadline {
   void checkCommit() {
     checkInterrupt();
     long least = Math.max(reserveNanos() / 2, Math.min(reserveNanos(), MIN_COMMIT_NANOS));
-    if (conflicts > 0 && leftNanos() < Math.max(least, 2 * commitNanos)) {
+    if (conflicts > 0 && leftNanos() < Math.max(least, commitNanos + commitNanos / 4)) {
       throw timedOut("other writers kept changing the data");
     }
   }

@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.v1.ClientMessage;
@@ -125,12 +126,22 @@ class TransactEdgesTest {
   @Test
   void oneSlowCommitDoesNotShortenTheTimeForRetries() {
     var deadline = new TxDeadline(kv.async().calls(), "", () -> "");
-    long half = Duration.ofSeconds(30).toNanos();
+    long all = deadline.leftNanos();
+    deadline.recordConflict(new TxConflict("a key"));
+    deadline.recordCommit(all);
+    deadline.checkCommit();
+    deadline.recordCommit(all);
+    assertThatThrownBy(deadline::checkCommit).hasMessageContaining("NOT_APPLIED");
+  }
+
+  @Test
+  void aRetryOnASlowLinkCommitsIfThereIsTimeForOneReply() {
+    var deadline = new TxDeadline(kv.async().calls(), "", () -> "");
+    long half = deadline.leftNanos() / 2;
     deadline.recordConflict(new TxConflict("a key"));
     deadline.recordCommit(half);
-    deadline.checkCommit();
     deadline.recordCommit(half);
-    assertThatThrownBy(deadline::checkCommit).hasMessageContaining("NOT_APPLIED");
+    assertThatCode(deadline::checkCommit).doesNotThrowAnyException();
   }
 
   @Test
