@@ -267,7 +267,9 @@ class TornEntryTest {
       }
       if (!Arrays.equals(corrupt, original)) {
         String what = "garbage from " + at + " to " + (at + length) + ", seed " + seed;
-        assertRejected(corrupt, what, at < 8 ? 0 : segment.offset(whole(corrupt)));
+        // A random byte may equal the byte that it replaces.
+        boolean isInHeader = Arrays.mismatch(corrupt, original) < 8;
+        assertRejected(corrupt, what, isInHeader ? 0 : segment.offset(whole(corrupt)));
       }
     }
   }
