@@ -144,7 +144,7 @@ public final class KvClientBuilder {
 
   /**
    * Sets the executor that completes futures and runs listeners. Default: daemon threads of the
-   * client, which also run the tasks that this executor rejects. Do not use an executor that runs
+   * library, which also run the tasks that this executor rejects. Do not use an executor that runs
    * tasks on the calling thread: a slow callback would delay all calls of the client.
    *
    * <p>By default, all clients of a JVM complete their futures on one small pool. If callbacks
@@ -200,6 +200,8 @@ public final class KvClientBuilder {
       throw new IllegalStateException(
           "no endpoints are set; call endpoints() with at least one host:port");
     }
+    // This may fail, so it comes before the client joins the shared threads.
+    Transport network = transport.get();
     Executor callbacks = callbackExecutor == null ? new ClientThreads() : callbackExecutor;
     ClientSettings settings =
         new ClientSettings(
@@ -211,7 +213,7 @@ public final class KvClientBuilder {
             maxBufferedReadBytes,
             callbacks,
             tuning);
-    Engine engine = new Engine(settings, transport.get(), closeTimeoutNanos);
+    Engine engine = new Engine(settings, network, closeTimeoutNanos);
     Calls.Shared shared = new Calls.Shared(engine, callListener, callTracer);
     Calls calls = new Calls(shared, timeoutNanos, false);
     return new AsyncKvClient(calls, closeTimeoutNanos);

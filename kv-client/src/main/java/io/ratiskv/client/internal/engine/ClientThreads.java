@@ -1,19 +1,18 @@
 package io.ratiskv.client.internal.engine;
 
-import io.ratiskv.client.internal.net.NetworkThreads;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 
 /**
- * The daemon threads of one client: they run its background work and, unless the application
- * supplies an executor, its listeners and the callbacks that {@link SharedWorkers} cannot run.
+ * Runs the background work of one client on {@link SharedWorkers}. Unless the application supplies
+ * an executor, it also runs the client's listeners, and the callbacks that the small pool cannot.
  *
  * <p>A task never waits for another one, so a blocked callback cannot delay a lock or a lease. The
- * number of threads is bounded by the client's pending calls, open streams and leases, each of
+ * number of threads is bounded by the clients' pending calls, open streams and leases, each of
  * which has at most one task at a time.
  */
 public final class ClientThreads implements Executor {
@@ -21,37 +20,46 @@ public final class ClientThreads implements Executor {
   @FunctionalInterface
   public interface Task extends Runnable {}
 
-  private static final long IDLE_SECONDS = 10;
+  private static final long POLL_NANOS = 200_000;
 
-  private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
-  private final ThreadPoolExecutor pool =
-      new ThreadPoolExecutor(
-          0,
-          Integer.MAX_VALUE,
-          IDLE_SECONDS,
-          TimeUnit.SECONDS,
-          new SynchronousQueue<>(),
-          this::newThread,
-          // Futures and listeners must still complete after the client is closed.
-          (task, closed) -> newThread(task).start());
+  final SharedWorkers workers;
+  private final AtomicInteger unfinished = new AtomicInteger();
+  private final Set<Thread> running = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean isClosed = new AtomicBoolean();
+
+  /** Joins the shared threads. The client that gets this object leaves them when it closes. */
+  public ClientThreads() {
+    this(SharedWorkers.join());
+  }
+
+  ClientThreads(SharedWorkers workers) {
+    this.workers = workers;
+  }
 
   @Override
   public void execute(Runnable task) {
-    pool.execute(task);
+    unfinished.incrementAndGet();
+    workers.executeNow(
+        () -> {
+          running.add(Thread.currentThread());
+          try {
+            task.run();
+          } finally {
+            running.remove(Thread.currentThread());
+            unfinished.decrementAndGet();
+          }
+        });
   }
 
-  private Thread newThread(Runnable work) {
-    threads.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
-    Thread thread = new Thread(null, work, "ratiskv-callback", 0, false);
-    thread.setDaemon(true);
-    threads.add(thread);
-    return thread;
-  }
-
-  /** Stops the idle threads, and waits for the others until {@code endNanos} at the latest. */
+  /** Waits for the client's other tasks, until {@code endNanos} or an interrupt. */
   void close(long endNanos) {
-    pool.shutdown();
-    NetworkThreads.awaitExit(
-        threads.stream().filter(thread -> thread != Thread.currentThread()).toList(), endNanos);
+    Thread caller = Thread.currentThread();
+    int own = running.contains(caller) ? 1 : 0;
+    while (unfinished.get() > own && endNanos - System.nanoTime() > 0 && !caller.isInterrupted()) {
+      LockSupport.parkNanos(this, POLL_NANOS);
+    }
+    if (!isClosed.getAndSet(true)) {
+      workers.leave(endNanos);
+    }
   }
 }

@@ -8,7 +8,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -50,7 +49,7 @@ public final class Completions {
   /** Whether a delivery is stuck in the queue of {@link #shared}, so that later ones bypass it. */
   private volatile boolean isSharedBlocked;
 
-  private final AtomicBoolean isFinished = new AtomicBoolean();
+  private volatile boolean isFinished;
 
   /** Bytes of values that were read and wait for the callback executor. */
   private final AtomicLong undeliveredBytes = new AtomicLong();
@@ -83,9 +82,15 @@ public final class Completions {
     this.maxOperations = maxOperations;
     this.maxBytes = maxBytes;
     this.executor = executor;
-    this.threads = executor instanceof ClientThreads own ? own : new ClientThreads();
-    this.shared = executor instanceof ClientThreads ? SharedWorkers.join() : null;
+    // The application's executor may block the timer, which must then serve no other client.
+    this.threads =
+        executor instanceof ClientThreads own ? own : new ClientThreads(new SharedWorkers());
+    this.shared = executor instanceof ClientThreads ? threads.workers : null;
     this.delivered = delivered;
+  }
+
+  SharedWorkers workers() {
+    return threads.workers;
   }
 
   /**
@@ -254,7 +259,7 @@ public final class Completions {
   }
 
   private boolean offerToShared(Delivery delivery) {
-    if (shared == null || isSharedBlocked || isFinished.get()) {
+    if (shared == null || isSharedBlocked || isFinished) {
       return false;
     }
     delivery.isQueued = true;
@@ -326,11 +331,8 @@ public final class Completions {
   /** Completes the futures of all settled calls, and stops the threads. */
   void finish() {
     long end = System.nanoTime() + FINISH_NANOS;
-    boolean wasFinished = isFinished.getAndSet(true);
+    isFinished = true;
     deliveries.forEach(delivery -> delivery.finish(end));
-    if (shared != null && !wasFinished) {
-      shared.leave(end);
-    }
     threads.close(end);
   }
 

@@ -46,7 +46,7 @@ public final class Engine implements Connection.Owner {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
-  private final Ticker ticker = new Ticker(this::tick);
+  private final Ticker ticker;
   private final Transport transport;
   private final Tuning tuning;
   private final Completions completions;
@@ -88,6 +88,7 @@ public final class Engine implements Connection.Owner {
             settings.callbackExecutor(),
             () -> step(now -> {}));
     completions.limitReads(settings.maxBufferedReadBytes());
+    this.ticker = new Ticker(this::tick, completions.workers().nextTimer());
     this.leader = new LeaderConnection(settings, transport, this, this::clusterReset);
     StaleScans scans =
         new StaleScans(

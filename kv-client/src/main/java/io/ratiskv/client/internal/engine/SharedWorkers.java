@@ -1,62 +1,127 @@
 package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.client.internal.net.NetworkThreads;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The callback pool that all clients of the JVM share. It has fewer threads than cores, so under
- * load a response rarely has to wake one. Callbacks may block it; see {@link Completions#rescue}.
- * Thread-safe.
+ * The timer and callback threads that the clients of a JVM share. A failover wakes all clients at
+ * once, and a thread for each would starve the network threads that move them. Thread-safe.
  */
 final class SharedWorkers implements Executor {
-  /** The pool of the open clients; null if there is none. Guarded by this class. */
+  private static final int CORES = Runtime.getRuntime().availableProcessors();
+  private static final long IDLE_SECONDS = 10;
+  private static final String CALLBACK_THREAD = "ratiskv-callback";
+
+  /** The threads of the open clients; null if there is none. Guarded by this class. */
   private static @Nullable SharedWorkers current;
 
   private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
+
+  /** Has fewer threads than cores, so under load a response rarely has to wake one. */
   private final ForkJoinPool workers =
       new ForkJoinPool(
-          Math.max(1, Runtime.getRuntime().availableProcessors() - 1), this::newThread, null, true);
+          Math.max(1, CORES - 1),
+          pool -> register(new ForkJoinWorkerThread(pool) {}, CALLBACK_THREAD),
+          null,
+          true);
+
+  private final ThreadPoolExecutor unqueued =
+      new ThreadPoolExecutor(
+          0,
+          Integer.MAX_VALUE,
+          IDLE_SECONDS,
+          TimeUnit.SECONDS,
+          new SynchronousQueue<>(),
+          task -> newThread(task, CALLBACK_THREAD),
+          // Futures and listeners must still complete after the last client has closed.
+          (task, closed) -> newThread(task, CALLBACK_THREAD).start());
+
+  /** At most one per core, from least to most recently assigned. Guarded by this class. */
+  private final List<ScheduledExecutorService> timers = new ArrayList<>();
 
   /** Guarded by this class. */
   private int clients;
 
-  private SharedWorkers() {}
+  /** Creates threads that no other client can join. Their client must call {@link #leave} once. */
+  SharedWorkers() {}
 
-  /** Returns the pool for a new client, which must call {@link #leave} exactly once. */
+  /** Returns the threads for a new client, which must call {@link #leave} exactly once. */
   static synchronized SharedWorkers join() {
     current = current == null ? new SharedWorkers() : current;
     current.clients++;
     return current;
   }
 
-  private ForkJoinWorkerThread newThread(ForkJoinPool owner) {
-    threads.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
-    ForkJoinWorkerThread thread = new ForkJoinWorkerThread(owner) {};
-    thread.setName("ratiskv-callback");
+  /** Returns the timer for a new client. It has one thread, which its tasks must not block. */
+  ScheduledExecutorService nextTimer() {
+    synchronized (SharedWorkers.class) {
+      ScheduledExecutorService timer = timers.size() < CORES ? newTimer() : timers.remove(0);
+      timers.add(timer);
+      return timer;
+    }
+  }
+
+  private ScheduledExecutorService newTimer() {
+    String name = "ratiskv-client-" + (timers.size() + 1);
+    ScheduledThreadPoolExecutor timer =
+        new ScheduledThreadPoolExecutor(
+            1, task -> newThread(task, name), new ThreadPoolExecutor.DiscardPolicy());
+    timer.setRemoveOnCancelPolicy(true);
+    timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    return timer;
+  }
+
+  private Thread newThread(Runnable task, String name) {
+    return register(new Thread(null, task, name, 0, false), name);
+  }
+
+  private <T extends Thread> T register(T thread, String name) {
+    threads.removeIf(each -> each.getState() == Thread.State.TERMINATED);
+    thread.setName(name);
+    thread.setDaemon(true);
     threads.add(thread);
     return thread;
   }
 
-  /** Queues a task, or throws {@code RejectedExecutionException} once the last client has left. */
+  /**
+   * Queues a task for a small pool, which callbacks may block; see {@link Completions#rescue}.
+   * Throws {@code RejectedExecutionException} once the last client has left.
+   */
   @Override
   public void execute(Runnable task) {
     workers.execute(task);
   }
 
+  /** Starts a task on an idle or new thread, even after the last client has left. */
+  void executeNow(Runnable task) {
+    unqueued.execute(task);
+  }
+
   /** Removes a client. The last one waits for the threads to exit, until {@code endNanos}. */
   void leave(long endNanos) {
     synchronized (SharedWorkers.class) {
-      if (--clients > 0) {
-        return;
+      if (this == current) {
+        if (--clients > 0) {
+          return;
+        }
+        current = null;
       }
-      current = null;
+      timers.forEach(ScheduledExecutorService::shutdown);
     }
     workers.shutdown();
+    unqueued.shutdown();
     NetworkThreads.awaitExit(
         threads.stream().filter(thread -> thread != Thread.currentThread()).toList(), endNanos);
   }

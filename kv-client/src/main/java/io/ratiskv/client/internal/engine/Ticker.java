@@ -1,50 +1,38 @@
 package io.ratiskv.client.internal.engine;
 
-import io.ratiskv.client.internal.net.NetworkThreads;
 import io.ratiskv.internal.ClientLog;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.locks.ReentrantLock;
 
-/** The client's timer thread. It handles deadlines, backoffs, unresponsive servers and leases. */
+/** The client's timer. It handles deadlines, backoffs, unresponsive servers and leases. */
 final class Ticker {
   private static final ClientLog LOG = ClientLog.of(Ticker.class);
   private static final long FOREVER_NANOS = Long.MAX_VALUE / 2;
   private static final long AFTER_FAILURE_NANOS = 100_000_000;
 
-  /** How long {@link #stop} waits for the thread. This is ample, because a tick never blocks. */
+  /** How long {@link #stop} waits for a task. This is ample, because a tick never blocks. */
   private static final long END_NANOS = 1_000_000_000;
 
-  private static final AtomicInteger COUNT = new AtomicInteger();
-
   private final Runnable tick;
-  private final ScheduledThreadPoolExecutor tasks =
-      new ScheduledThreadPoolExecutor(1, this::newThread, new ThreadPoolExecutor.DiscardPolicy());
+  private final ScheduledExecutorService timer;
 
-  private volatile @Nullable Thread thread;
+  /** Held while one of this client's tasks runs. */
+  private final ReentrantLock running = new ReentrantLock();
 
-  /** The next tick. Guarded by the engine's lock. */
-  private Future<?> next = CompletableFuture.completedFuture(null);
+  private volatile boolean isStopped;
+
+  /** The next tick. Written under the engine's lock. */
+  private volatile Future<?> next = CompletableFuture.completedFuture(null);
 
   /** When the next tick is due. Written under the engine's lock, and when a tick begins. */
   private volatile long nextNanos = System.nanoTime() + FOREVER_NANOS;
 
-  Ticker(Runnable tick) {
+  Ticker(Runnable tick, ScheduledExecutorService timer) {
     this.tick = tick;
-    tasks.setRemoveOnCancelPolicy(true);
-    tasks.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-  }
-
-  private Thread newThread(Runnable work) {
-    Thread created = new Thread(work, "ratiskv-client-" + COUNT.incrementAndGet());
-    created.setDaemon(true);
-    thread = created;
-    return created;
+    this.timer = timer;
   }
 
   /** Schedules the next tick for {@code nanos} at the latest. Called under the engine's lock. */
@@ -69,15 +57,33 @@ final class Ticker {
 
   /** Runs a short task at the given {@code nanoTime}, unless the client is closed by then. */
   Future<?> runAt(long nanos, Runnable task) {
-    return tasks.schedule(task, nanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    return isStopped
+        ? CompletableFuture.completedFuture(null)
+        : timer.schedule(() -> run(task), nanos - System.nanoTime(), TimeUnit.NANOSECONDS);
   }
 
-  /** Stops the thread and waits for it to exit, unless called from that thread. */
+  private void run(Runnable task) {
+    running.lock();
+    try {
+      if (!isStopped) {
+        task.run();
+      }
+    } finally {
+      running.unlock();
+    }
+  }
+
+  /** Prevents further tasks, and waits for a running one, unless that is the caller. */
   void stop() {
-    tasks.shutdown();
-    Thread last = thread;
-    if (last != null && last != Thread.currentThread()) {
-      NetworkThreads.awaitExit(List.of(last), System.nanoTime() + END_NANOS);
+    isStopped = true;
+    // A shared timer would retain the closed client.
+    next.cancel(false);
+    try {
+      if (running.tryLock(END_NANOS, TimeUnit.NANOSECONDS)) {
+        running.unlock();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 }
