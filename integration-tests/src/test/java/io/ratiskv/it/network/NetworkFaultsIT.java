@@ -18,11 +18,14 @@ import io.ratiskv.client.PutResult;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.StaleReads;
 import io.ratiskv.it.Eventually;
+import io.ratiskv.it.process.Tool;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -210,6 +213,54 @@ class NetworkFaultsIT {
 
       await().atMost(Duration.ofSeconds(13)).until(() -> mirror.get("balanced/1").found());
     }
+  }
+
+  /** Such a proxy sends the streams of one connection to different servers. */
+  @Test
+  void mirrorsBehindAGrpcProxyLeaveAFollowerThatHangs(@TempDir Path directory) throws IOException {
+    Tool.HAPROXY.require();
+    int port = FreePorts.next();
+    try (TcpProxy follower = new TcpProxy(List.of(servers.listener(servers.follower())))) {
+      Process proxy = startGrpcProxy(directory, port, follower);
+      try (KvClient kv = client().endpoints("127.0.0.1:" + port).build();
+          Mirror first = kv.mirror(KeyRange.prefix("proxied/"));
+          Mirror second = kv.mirror(KeyRange.prefix("proxied/"))) {
+        assertThat(follower.forget()).isPositive();
+
+        kv.put("proxied/1", "v");
+
+        // The watches' heartbeats alone would take 45 s to notice.
+        await()
+            .atMost(Duration.ofSeconds(35))
+            .until(() -> first.get("proxied/1").found() && second.get("proxied/1").found());
+      } finally {
+        proxy.destroyForcibly();
+      }
+    }
+  }
+
+  private static Process startGrpcProxy(Path directory, int port, TcpProxy follower)
+      throws IOException {
+    String config =
+        """
+        global
+          maxconn 200
+        listen kv
+          mode http
+          balance roundrobin
+          timeout connect 5s
+          timeout client 1m
+          timeout server 1m
+          bind 127.0.0.1:%d proto h2
+          server leader %s proto h2
+          server follower %s proto h2
+        """
+            .formatted(port, servers.listener(servers.leader()), follower.endpoint());
+    Path file = Files.writeString(directory.resolve("haproxy.cfg"), config);
+    return new ProcessBuilder(Tool.program("haproxy"), "-db", "-f", file.toString())
+        .redirectErrorStream(true)
+        .redirectOutput(directory.resolve("haproxy.out").toFile())
+        .start();
   }
 
   @Test

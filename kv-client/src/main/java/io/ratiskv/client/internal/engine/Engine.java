@@ -284,6 +284,7 @@ public final class Engine implements Connection.Owner {
     completions.rescue();
     long start = System.nanoTime();
     streams.removeIf(stream -> stream.tick(start));
+    StreamCall.pingQuietest(streams, start);
     boolean hasTimeouts = streams.stream().anyMatch(StreamCall::hasTimeout);
     boolean hasLeaseOrWatch =
         !resetTasks.isEmpty() || streams.stream().anyMatch(WatchCall.class::isInstance);

@@ -12,6 +12,8 @@ import io.ratiskv.client.internal.leader.Welcomes;
 import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.concurrent.Executor;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
@@ -111,6 +113,9 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
   boolean isPaced() {
     return false;
   }
+
+  /** Asks the server for a reply on a stream that {@link #isPaced}. */
+  void requestPosition() {}
 
   /** Returns false while the stream only has to stay open, so that silence is no failure. */
   boolean expectsReply() {
@@ -221,6 +226,29 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
     return false;
   }
 
+  /**
+   * Pings the relayed watch that has been quiet for longest. A gRPC proxy chooses a server for each
+   * stream, so the session's pings do not cover the watches on its connection. One ping per tick
+   * keeps the cost independent of their number.
+   */
+  public static void pingQuietest(Collection<StreamCall<?>> calls, long now) {
+    calls.stream()
+        .max(Comparator.comparingLong(call -> call.uncheckedNanos(now)))
+        .ifPresent(call -> call.pingIfDue(now));
+  }
+
+  private synchronized long uncheckedNanos(long now) {
+    boolean mayPing = attempt != null && attempt.pingNanos == null && attempt.needsPings();
+    return mayPing ? now - waitingSinceNanos : 0;
+  }
+
+  private synchronized void pingIfDue(long now) {
+    if (attempt != null && uncheckedNanos(now) > leader.tuning().silenceNanos()) {
+      attempt.pingNanos = now;
+      requestPosition();
+    }
+  }
+
   private boolean isInContact() {
     return attempt != null && attempt.isAnswered && attempt.route == leader.route();
   }
@@ -325,6 +353,7 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
         return;
       }
       from.isAnswered = true;
+      from.pingNanos = null;
       contactNanos = System.nanoTime();
       backoff.reset();
       tries = 0;
@@ -359,6 +388,9 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
     private boolean isAnswered;
     private Transport.@Nullable Stream<?> stream;
 
+    /** When a ping was sent; null if a reply has arrived since. */
+    private @Nullable Long pingNanos;
+
     Attempt(Route route, boolean isToLeader) {
       this.route = route;
       this.isToLeader = isToLeader;
@@ -373,6 +405,15 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
       if (stream != null) {
         stream.cancel();
       }
+    }
+
+    boolean needsPings() {
+      boolean isBesideSession = stream != null && stream.isOnLastingConnection();
+      return route.endpoint().isRelay()
+          && isBesideSession
+          && isPaced()
+          && isInContact()
+          && isEmpty();
     }
 
     /**
@@ -393,6 +434,11 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
       if (isToLeader && present != null && present != route) {
         // The former route may still deliver what it has.
         allowed = isBound() ? tuning.timeoutNanos(0) : tuning.timeoutNanos(0) / 4;
+      } else if (pingNanos != null
+          && needsPings()
+          && leader.contactOr(pingNanos) - pingNanos > tuning.timeoutNanos(0)) {
+        // The leader has kept responding to the session, so only this stream's path has failed.
+        allowed = tuning.timeoutNanos(0);
       } else if (isAnswered || (isDirect && stream.isOnLastingConnection())) {
         allowed = quietNanos;
       } else {
