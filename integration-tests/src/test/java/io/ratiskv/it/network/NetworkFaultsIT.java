@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.Entry;
+import io.ratiskv.client.Expiry;
 import io.ratiskv.client.Firewall;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvAdmin;
@@ -225,6 +226,9 @@ class NetworkFaultsIT {
       try (KvClient kv = client().endpoints("127.0.0.1:" + port).build();
           Mirror first = kv.mirror(KeyRange.prefix("proxied/"));
           Mirror second = kv.mirror(KeyRange.prefix("proxied/"))) {
+        // The client opens a stream for announcements meanwhile, which could reveal the hang.
+        kv.put("settling", "", Expiry.after(Duration.ofSeconds(4)));
+        Eventually.until("the client has settled", () -> !kv.get("settling").found());
         assertThat(follower.forget()).isPositive();
 
         kv.put("proxied/1", "v");
