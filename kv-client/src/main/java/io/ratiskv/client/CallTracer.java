@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  */
 @FunctionalInterface
 public interface CallTracer {
-  /** Called on the caller's thread when a call starts. Returns null to leave the call untraced. */
+  /**
+   * Called on the caller's thread when a call starts. For the renewal of a lease, that is a timer
+   * thread which other clients share. Returns null to leave the call untraced.
+   */
   @Nullable Span start(CallListener.Kind kind);
 
   /**

@@ -209,6 +209,7 @@ final class KeptLease implements Lease, Releasable<Transaction> {
         return;
       }
       state = State.LOST;
+      renewal.cancel(false);
     }
     calls.inBackground(() -> lost.complete(null));
   }

@@ -147,9 +147,9 @@ public final class KvClientBuilder {
    * library, which also run the tasks that this executor rejects. Do not use an executor that runs
    * tasks on the calling thread: a slow callback would delay all calls of the client.
    *
-   * <p>By default, all clients of a JVM complete their futures on one small pool. If callbacks
-   * block all its threads, other futures complete about 40 ms late, and additional threads then
-   * take over.
+   * <p>By default, all clients of an application complete their futures on one small pool. If
+   * callbacks block all its threads, other futures complete about 40 ms late, and additional
+   * threads then take over.
    *
    * <p>Synchronous calls, leases and recipes do not depend on this executor, unless more than
    * {@link #maxPendingBytes} of asynchronously read values are waiting for it. An asynchronous call

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -72,6 +73,23 @@ class SharedThreadsTest {
   }
 
   @Test
+  void anApplicationWithItsOwnClassLoaderHasItsOwnThreads() {
+    threadOf(open(builder()).calls()::inBackground);
+    ClassLoader first = Thread.currentThread().getContextClassLoader();
+    ClassLoader second = new ClassLoader(first) {};
+    Thread.currentThread().setContextClassLoader(second);
+    List<Thread> threads;
+    try (AsyncKvClient client = builder().buildAsync()) {
+      threads = List.of(timerOf(client), threadOf(client.calls()::inBackground));
+      assertThat(threads).extracting(Thread::getContextClassLoader).containsOnly(second);
+    } finally {
+      Thread.currentThread().setContextClassLoader(first);
+    }
+
+    await().until(() -> threads.stream().noneMatch(Thread::isAlive));
+  }
+
+  @Test
   void anExecutorThatBlocksItsClientsTimerDelaysNoOtherClient() {
     Executor full =
         task -> {
@@ -91,7 +109,7 @@ class SharedThreadsTest {
     for (int i = 0; i < CORES; i++) {
       open(builder());
     }
-    WeakReference<Engine> closed = closeAnIdleClient();
+    WeakReference<Engine> closed = closeAClientWithALostLease();
 
     await()
         .until(
@@ -102,12 +120,16 @@ class SharedThreadsTest {
     clients.forEach(each -> failure(each.get("k"), DeadlineExceededException.class));
   }
 
-  /** With these timeouts, the client's next tick is minutes away. */
-  private static WeakReference<Engine> closeAnIdleClient() {
+  /** With these timeouts, the client's next tick and the renewal are minutes away. */
+  private static WeakReference<Engine> closeAClientWithALostLease() {
     Duration hour = Duration.ofHours(1);
     Tuning slow = Tuning.of(hour, hour, Duration.ofMinutes(5), hour, hour);
     try (AsyncKvClient client = builder().tuning(slow).buildAsync()) {
       client.calls().engine().tick();
+      AtomicLong clock = new AtomicLong(System.nanoTime());
+      KeptLease lease = new KeptLease(client.calls(), hour, clock::get);
+      lease.opened(clock.getAndAdd(hour.toNanos()));
+      assertThat(lease.isHeld()).isFalse();
       return new WeakReference<>(client.calls().engine());
     }
   }

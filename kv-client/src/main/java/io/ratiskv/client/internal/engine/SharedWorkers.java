@@ -2,7 +2,9 @@ package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.client.internal.net.NetworkThreads;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -16,16 +18,20 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The timer and callback threads that the clients of a JVM share. A failover wakes all clients at
- * once, and a thread for each would starve the network threads that move them. Thread-safe.
+ * The timer and callback threads that the clients of an application share. A failover wakes all
+ * clients at once, and a thread for each would starve the network threads that move them.
+ * Thread-safe.
  */
 final class SharedWorkers implements Executor {
   private static final int CORES = Runtime.getRuntime().availableProcessors();
   private static final long IDLE_SECONDS = 10;
   private static final String CALLBACK_THREAD = "ratiskv-callback";
 
-  /** The threads of the open clients; null if there is none. Guarded by this class. */
-  private static @Nullable SharedWorkers current;
+  /**
+   * The threads of the open clients, by context class loader. A thread inherits that loader, and
+   * must not keep it after its application is undeployed. Guarded by this class.
+   */
+  private static final Map<@Nullable ClassLoader, SharedWorkers> OPEN = new HashMap<>();
 
   private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
 
@@ -59,9 +65,10 @@ final class SharedWorkers implements Executor {
 
   /** Returns the threads for a new client, which must call {@link #leave} exactly once. */
   static synchronized SharedWorkers join() {
-    current = current == null ? new SharedWorkers() : current;
-    current.clients++;
-    return current;
+    ClassLoader application = Thread.currentThread().getContextClassLoader();
+    SharedWorkers shared = OPEN.computeIfAbsent(application, key -> new SharedWorkers());
+    shared.clients++;
+    return shared;
   }
 
   /** Returns the timer for a new client. It has one thread, which its tasks must not block. */
@@ -112,12 +119,10 @@ final class SharedWorkers implements Executor {
   /** Removes a client. The last one waits for the threads to exit, until {@code endNanos}. */
   void leave(long endNanos) {
     synchronized (SharedWorkers.class) {
-      if (this == current) {
-        if (--clients > 0) {
-          return;
-        }
-        current = null;
+      if (--clients > 0) {
+        return;
       }
+      OPEN.values().remove(this);
       timers.forEach(ScheduledExecutorService::shutdown);
     }
     workers.shutdown();
