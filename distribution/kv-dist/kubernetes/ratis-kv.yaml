@@ -70,7 +70,7 @@ spec:
             matchLabels: {app: kv}
       containers:
         - name: kv
-          image: ratis-kv:0.7.0-SNAPSHOT
+          image: ratis-kv:0.7.0
           args: [server]
           securityContext:
             allowPrivilegeEscalation: false
