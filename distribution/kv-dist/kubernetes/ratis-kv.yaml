@@ -70,7 +70,7 @@ spec:
             matchLabels: {app: kv}
       containers:
         - name: kv
-          image: ratis-kv:0.7.0
+          image: ratis-kv:0.8.0-SNAPSHOT
           args: [server]
           securityContext:
             allowPrivilegeEscalation: false

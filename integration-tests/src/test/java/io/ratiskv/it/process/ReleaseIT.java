@@ -163,7 +163,9 @@ class ReleaseIT {
     "V0_5_0, true",
     "V0_5_0, false",
     "V0_6_0, true",
-    "V0_6_0, false"
+    "V0_6_0, false",
+    "V0_7_0, true",
+    "V0_7_0, false"
   })
   void clientsAndServersOfDifferentVersionsInteroperate(Release release, boolean areServersOld)
       throws IOException, InterruptedException {
@@ -191,7 +193,7 @@ class ReleaseIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"V0_1_0", "V0_5_0", "V0_6_0"})
+  @EnumSource(names = {"V0_1_0", "V0_5_0", "V0_6_0", "V0_7_0"})
   void noCallFailsDuringARollingUpgradeFromTheReleaseAndThenTheNewOperationsWork(Release release)
       throws Exception {
     servers.runFrom(release.classPath());
