@@ -31,20 +31,20 @@ import java.util.function.Supplier;
 public final class AsyncKvClient implements AutoCloseable {
   private final Calls calls;
   private final long closeTimeoutNanos;
-  private final SnapshotRunner snapshots;
+  private final ReadViewRunner readViews;
 
   AsyncKvClient(Calls calls, long closeTimeoutNanos) {
-    this(calls, closeTimeoutNanos, new SnapshotRunner());
+    this(calls, closeTimeoutNanos, new ReadViewRunner());
   }
 
-  private AsyncKvClient(Calls calls, long closeTimeoutNanos, SnapshotRunner snapshots) {
-    this.snapshots = snapshots;
+  private AsyncKvClient(Calls calls, long closeTimeoutNanos, ReadViewRunner readViews) {
+    this.readViews = readViews;
     this.calls = calls;
     this.closeTimeoutNanos = closeTimeoutNanos;
   }
 
-  SnapshotRunner snapshots() {
-    return snapshots;
+  ReadViewRunner readViews() {
+    return readViews;
   }
 
   /** Returns a builder for a new client. */
@@ -59,7 +59,7 @@ public final class AsyncKvClient implements AutoCloseable {
    */
   public AsyncKvClient withTimeout(Duration timeout) {
     long nanos = KvClientBuilder.positiveNanos(timeout, "timeout");
-    return new AsyncKvClient(calls.withTimeout(nanos), closeTimeoutNanos, snapshots);
+    return new AsyncKvClient(calls.withTimeout(nanos), closeTimeoutNanos, readViews);
   }
 
   /** Returns the executor that runs this client's callbacks. */

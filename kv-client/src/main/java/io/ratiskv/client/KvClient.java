@@ -249,7 +249,7 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Runs a read-only function on a snapshot of all keys, and returns its result.
+   * Runs a read-only function on a read view of all keys, and returns its result.
    *
    * <pre>{@code
    * long total = kv.read(view -> sum(view.map(checking)) + sum(view.map(savings)));
@@ -257,23 +257,23 @@ public final class KvClient implements AutoCloseable {
    *
    * <p>All reads show one state, which includes every write that was acknowledged to any client
    * before the call. They may have any size. Writes neither wait for the function nor make it run
-   * again. If too many snapshots are open, the call waits for its turn.
+   * again. If too many read views are open, the call waits for its turn.
    *
    * <p>The function runs on the calling thread, and its exceptions reach the caller unchanged. It
-   * runs again, on a new snapshot, if a leader change or a lost connection interrupts its reads. So
-   * it should have no other effects. The client's timeout covers the wait and all runs, but does
+   * runs again, on a new read view, if a leader change or a lost connection interrupts its reads.
+   * So it should have no other effects. The client's timeout covers the wait and all runs, but does
    * not interrupt the function; use {@link #withTimeout} for a long report. After the function has
    * returned, the view's reads throw {@link IllegalStateException}.
    *
    * <p>If the leader is older than 0.7.0, the function runs as in {@link #transact}, with the
    * conflicts and limits of a {@link Tx}.
    *
-   * @throws OverloadedException if the server revokes the snapshot, because it retains too many
+   * @throws OverloadedException if the server revokes the read view, because it retains too many
    *     overwritten values
    * @throws DeadlineExceededException if a read does not complete within the call's timeout
    */
   public <R extends @Nullable Object> R read(Function<? super ReadView, ? extends R> function) {
-    return async.snapshots().read(calls, Objects.requireNonNull(function, "function"));
+    return async.readViews().read(calls, Objects.requireNonNull(function, "function"));
   }
 
   /** Executes a transaction atomically; see {@link AsyncKvClient#commit}. */

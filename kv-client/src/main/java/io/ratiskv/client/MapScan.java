@@ -114,7 +114,7 @@ public final class MapScan<K, V> {
   }
 
   /**
-   * Streams the entries as {@link ReadView#stream} does. Outside a snapshot or transaction, the
+   * Streams the entries as {@link ReadView#stream} does. Outside a read view or transaction, the
    * rules of {@link KvClient#scan(Scan)} apply, so close the stream.
    */
   public Stream<Map.Entry<K, V>> stream() {

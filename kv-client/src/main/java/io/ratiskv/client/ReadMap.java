@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of a {@link KvMap} in a snapshot or a transaction, from {@link ReadView#map}. The
+ * The entries of a {@link KvMap} in a read view or a transaction, from {@link ReadView#map}. The
  * rules and limits of that view apply. A read throws {@link DecodingException} if a codec cannot
  * decode what is stored.
  *

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
  * then works in both {@link KvClient#transact} and {@link KvClient#read}. The results report no
  * expiry. Strings are encoded as UTF-8.
  */
-public sealed interface ReadView permits Tx, SnapshotView {
+public sealed interface ReadView permits Tx, LeaderReadView {
   /**
    * Returns a map's entries in this view. The map only supplies its prefix and codecs; its client
    * is not used.

@@ -41,11 +41,11 @@ final class TxReader {
   /**
    * Scans and new keys are not prefetched, so they can keep a function from ever reaching its end,
    * or the first write that would get it a turn. After this many such attempts, one reads from a
-   * snapshot.
+   * read view.
    */
-  private static final int ATTEMPTS_BEFORE_SNAPSHOT = 3;
+  private static final int ATTEMPTS_BEFORE_VIEW = 3;
 
-  /** The snapshots of one client's attempts. Further attempts do without, instead of waiting. */
+  /** The read views of one client's attempts. Further attempts do without, instead of waiting. */
   static final int MAX_SNAPSHOTS = 16;
 
   private static final long MIN_FRESH_NANOS = Duration.ofMillis(2).toNanos();
@@ -90,11 +90,11 @@ final class TxReader {
   private long version;
   private long scannedBytes;
   private int unfinishedAttempts;
-  private boolean wantsSnapshot;
-  private boolean leaderLacksSnapshots;
+  private boolean wantsView;
+  private boolean leaderLacksViews;
 
   /** If not null, all reads of the attempt so far have come from it. */
-  private @Nullable SnapshotView snapshot;
+  private @Nullable LeaderReadView readView;
 
   private @Nullable Semaphore permits;
 
@@ -112,7 +112,7 @@ final class TxReader {
     mustBeFresh = hasFinished;
     prefetchesLeft = PREFETCHES_PER_ATTEMPT;
     scannedBytes = 0;
-    wantsSnapshot = !hasFinished && ++unfinishedAttempts % ATTEMPTS_BEFORE_SNAPSHOT == 0;
+    wantsView = !hasFinished && ++unfinishedAttempts % ATTEMPTS_BEFORE_VIEW == 0;
   }
 
   /** Makes the next read see all writes that the client has sent so far. */
@@ -120,26 +120,26 @@ final class TxReader {
     followsWrites = false;
     isUsable = false;
     version = 0;
-    closeSnapshot();
+    closeView();
   }
 
   /** Must be called when the function ends. */
-  void closeSnapshot() {
-    wantsSnapshot = false;
-    if (snapshot != null) {
-      snapshot.close();
+  void closeView() {
+    wantsView = false;
+    if (readView != null) {
+      readView.close();
       requireNonNull(permits).release();
-      snapshot = null;
+      readView = null;
     }
   }
 
-  /** Returns whether an attempt needed a snapshot, but the leader is older than 0.7.0. */
-  boolean leaderLacksSnapshots() {
-    return leaderLacksSnapshots;
+  /** Returns whether an attempt needed a read view, but the leader is older than 0.7.0. */
+  boolean leaderLacksViews() {
+    return leaderLacksViews;
   }
 
-  private void openSnapshotIfWanted() {
-    if (!wantsSnapshot) {
+  private void openViewIfWanted() {
+    if (!wantsView) {
       return;
     }
     expire();
@@ -148,21 +148,21 @@ final class TxReader {
     if (permits.tryAcquire()) {
       try {
         // A transaction must not queue behind reports, one of which may be its caller.
-        snapshot = SnapshotView.open(new SnapshotCalls(calls), /* isNested= */ true);
-        leaderLacksSnapshots = snapshot == null;
+        readView = LeaderReadView.open(new ReadViewCalls(calls), /* isNested= */ true);
+        leaderLacksViews = readView == null;
       } catch (DeadlineExceededException e) {
         throw deadline.explain(e);
       } finally {
-        if (snapshot == null) {
+        if (readView == null) {
           calls.retrySnapshots().release();
         }
       }
     }
   }
 
-  /** Returns null if there is no snapshot, or it has ended. Validated reads then take over. */
-  private <R> @Nullable R inSnapshot(Function<SnapshotView, R> read) {
-    SnapshotView view = snapshot;
+  /** Returns null if there is no read view, or it has ended. Validated reads then take over. */
+  private <R> @Nullable R inView(Function<LeaderReadView, R> read) {
+    LeaderReadView view = readView;
     if (view == null) {
       return null;
     }
@@ -181,7 +181,7 @@ final class TxReader {
 
   /** Returns at least the wanted keys, at a version no older than that of the attempt. */
   Fetched get(List<ByteString> wanted, Fetched attempt) {
-    openSnapshotIfWanted();
+    openViewIfWanted();
     if (isUsable
         && prefetched.version() >= attempt.version()
         && (!mustBeFresh || freshUntilNanos - System.nanoTime() > 0)
@@ -243,7 +243,7 @@ final class TxReader {
       knowsAny |= result != null;
     }
     Calls.Versioned read =
-        inSnapshot(
+        inView(
             view ->
                 new Calls.Versioned(
                     view.getAllBinary(keys.stream().map(ByteString::toByteArray).toList()),
@@ -306,12 +306,12 @@ final class TxReader {
    * @param isHidden selects the keys whose values are not needed; these count against no limit
    */
   Scanned scan(ScanRequest.Builder request, Predicate<ByteString> isHidden) {
-    openSnapshotIfWanted();
+    openViewIfWanted();
     long bytesBefore = scannedBytes;
     while (true) {
       Scanned scanned =
-          snapshot != null
-              ? inSnapshot(view -> scanIn(view, request.build(), isHidden))
+          readView != null
+              ? inView(view -> scanIn(view, request.build(), isHidden))
               : tryScan(request.setSkipsQuorumCheck(version != 0).build(), isHidden);
       if (scanned != null && advanceTo(scanned.epoch(), scanned.version())) {
         // A retry must not start from the state that has just turned out to be outdated.
@@ -322,7 +322,7 @@ final class TxReader {
     }
   }
 
-  private Scanned scanIn(SnapshotView view, ScanRequest request, Predicate<ByteString> isHidden) {
+  private Scanned scanIn(LeaderReadView view, ScanRequest request, Predicate<ByteString> isHidden) {
     Scan scan = Scan.of(new KeyRange(request.getFrom(), request.getEnd()));
     scan = request.getLimit() == 0 ? scan : scan.limit(request.getLimit());
     scan = request.getDescending() ? scan.descending() : scan;

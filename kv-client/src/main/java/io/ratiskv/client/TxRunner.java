@@ -108,9 +108,8 @@ final class TxRunner {
           }
           deadline.recordConflict(conflict);
           reader.retry(reads.keys(), /* hasFinished= */ false);
-          // Without a snapshot, only a turn lets the function reach its first write.
-          used =
-              writes.size() > 0 || reader.leaderLacksSnapshots() ? reads.footprint(writes) : used;
+          // Without a read view, only a turn lets the function reach its first write.
+          used = writes.size() > 0 || reader.leaderLacksViews() ? reads.footprint(writes) : used;
           awaitRetry(used, false);
           continue;
         }
@@ -130,7 +129,7 @@ final class TxRunner {
       return result;
     } finally {
       tx.end();
-      reader.closeSnapshot();
+      reader.closeView();
       calls.running().compute(Thread.currentThread(), (thread, self) -> outer);
     }
   }

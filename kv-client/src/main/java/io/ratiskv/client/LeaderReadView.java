@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * A frozen state that the leader keeps while one call stays open. Each read is a separate call with
  * one page, so reads can be retried, and can nest inside a scan. Thread-safe, for parallel streams.
  */
-final class SnapshotView implements ReadView, AutoCloseable {
+final class LeaderReadView implements ReadView, AutoCloseable {
   /** Ends a run of the function. It never reaches the caller of {@link KvClient#read}. */
   private static final class Lost extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -47,14 +47,14 @@ final class SnapshotView implements ReadView, AutoCloseable {
   private static final int MAX_MISSES = 8;
 
   private final AtomicInteger missesLeft = new AtomicInteger(MAX_MISSES);
-  private final SnapshotCalls calls;
+  private final ReadViewCalls calls;
   private final ScanCall holder;
   private final ScanReply opened;
   private final InView inView;
   private volatile boolean isLost;
   private volatile boolean isClosed;
 
-  private SnapshotView(SnapshotCalls calls, ScanCall holder, ScanReply opened) {
+  private LeaderReadView(ReadViewCalls calls, ScanCall holder, ScanReply opened) {
     this.opened = opened;
     this.calls = calls;
     this.holder = holder;
@@ -62,18 +62,18 @@ final class SnapshotView implements ReadView, AutoCloseable {
   }
 
   /** Opens a view, waiting for a turn if necessary. Returns null if the leader offers none. */
-  static @Nullable SnapshotView open(SnapshotCalls calls, boolean isNested) {
+  static @Nullable LeaderReadView open(ReadViewCalls calls, boolean isNested) {
     // Rounded up, so that the client's deadline comes first.
     var open = OpenView.newBuilder().setTimeoutMillis(NANOSECONDS.toMillis(calls.leftNanos()) + 1);
     ScanCall holder =
         calls.start(NO_KEYS.toBuilder().setOpenView(open.setNested(isNested)).build());
-    SnapshotView view = null;
+    LeaderReadView view = null;
     try {
       ScanReply reply = calls.next(holder, "the snapshot was being opened");
       while (reply.getView() == 0 && !reply.getDone()) {
         reply = calls.nextInQueue(holder);
       }
-      view = reply.getDone() ? null : new SnapshotView(calls, holder, reply);
+      view = reply.getDone() ? null : new LeaderReadView(calls, holder, reply);
       return view;
     } catch (AccessDeniedException e) {
       // An older server applies its rules to the empty range. A real denial recurs at each read.
@@ -176,7 +176,7 @@ final class SnapshotView implements ReadView, AutoCloseable {
         }
       } while (!reply.getDone());
       if (!reply.getRevoked().isEmpty()) {
-        throw SnapshotCalls.failed(
+        throw ReadViewCalls.failed(
             new Failure(
                 Failure.Kind.OVERLOADED, "the snapshot was revoked: " + reply.getRevoked()));
       }

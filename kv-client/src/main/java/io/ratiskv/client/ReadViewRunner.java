@@ -8,7 +8,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the functions of {@link KvClient#read} for one client. Thread-safe. */
-final class SnapshotRunner {
+final class ReadViewRunner {
   /** Bounds the client's connections, and leaves some of the leader's 100 views to others. */
   private static final int MAX_THREADS = 64;
 
@@ -19,14 +19,14 @@ final class SnapshotRunner {
 
   <R extends @Nullable Object> R read(
       Calls calls, Function<? super ReadView, ? extends R> function) {
-    SnapshotCalls timed = new SnapshotCalls(calls);
+    ReadViewCalls timed = new ReadViewCalls(calls);
     boolean isOutermost = !readers.contains(Thread.currentThread());
     if (isOutermost) {
       awaitTurn(timed);
     }
     try {
-      SnapshotView view;
-      while ((view = SnapshotView.open(timed, !isOutermost)) != null) {
+      LeaderReadView view;
+      while ((view = LeaderReadView.open(timed, !isOutermost)) != null) {
         try {
           R result = function.apply(view);
           if (!view.isLost()) {
@@ -50,14 +50,14 @@ final class SnapshotRunner {
     return TxRunner.read(calls.withTimeout(timed.leftNanos()), function);
   }
 
-  private void awaitTurn(SnapshotCalls timed) {
+  private void awaitTurn(ReadViewCalls timed) {
     try {
       if (!turns.tryAcquire(timed.leftNanos(), TimeUnit.NANOSECONDS)) {
         throw timed.timedOut(
             "this client stayed at its limit of " + MAX_THREADS + " open snapshots");
       }
     } catch (InterruptedException e) {
-      throw SnapshotCalls.interrupted(e);
+      throw ReadViewCalls.interrupted(e);
     }
     readers.add(Thread.currentThread());
   }

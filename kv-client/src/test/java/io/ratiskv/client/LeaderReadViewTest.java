@@ -11,8 +11,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests when a get in a snapshot may use the current state. */
-class SnapshotViewTest {
+/** Tests when a get in a read view may use the current state. */
+class LeaderReadViewTest {
   private final ScriptedTransport transport = new ScriptedTransport();
 
   /** The current state has epoch 0 and version 20, and its key has version 7. */

@@ -11,9 +11,9 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tests the attempts of {@link KvClient#transact} that read from a snapshot. */
+/** Tests the attempts of {@link KvClient#transact} that read from a read view. */
 @Slow
-class TransactSnapshotIT {
+class TransactReadViewIT {
   @RegisterExtension static final KvCluster cluster = KvCluster.of(3);
 
   @AutoClose private final KvClient kv = cluster.client();
@@ -42,7 +42,7 @@ class TransactSnapshotIT {
   }
 
   @Test
-  void aClientCanUseMoreSnapshotsInSequenceThanAtOnce() {
+  void aClientCanUseMoreReadViewsInSequenceThanAtOnce() {
     changeAll();
     for (int i = 0; i < 17; i++) {
       attempts = 0;
@@ -52,7 +52,7 @@ class TransactSnapshotIT {
   }
 
   @Test
-  void theCommitValidatesWhatWasReadFromASnapshot() {
+  void theCommitValidatesWhatWasReadFromAReadView() {
     changeAll();
     kv.transact(
         tx -> {

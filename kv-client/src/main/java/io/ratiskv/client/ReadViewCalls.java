@@ -9,14 +9,14 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the requests of one {@link KvClient#read}, which share one deadline. Immutable. */
-final class SnapshotCalls {
+final class ReadViewCalls {
   private static final String NAME = "read";
   private static final String REMEDY = "For a long function, use withTimeout";
 
   private final long startNanos = System.nanoTime();
   private final Calls calls;
 
-  SnapshotCalls(Calls calls) {
+  ReadViewCalls(Calls calls) {
     this.calls = calls;
   }
 
