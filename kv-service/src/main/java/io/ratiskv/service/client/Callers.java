@@ -1,0 +1,38 @@
+package io.ratiskv.service.client;
+
+import io.ratiskv.ratis.Raft;
+import io.ratiskv.service.grpc.Authentication;
+import io.ratiskv.service.security.AccessRules;
+import io.ratiskv.service.security.ClientLimits;
+import io.ratiskv.service.security.Security;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.io.grpc.Context;
+import org.jspecify.annotations.Nullable;
+
+/** Identifies the caller of each gRPC call, and gives the call its quota and access rules. */
+final class Callers {
+  private final Raft raft;
+  private final Supplier<AccessRules> rules;
+  private final Quotas quotas;
+
+  /** If {@code security} is null, no access rules apply. */
+  Callers(Raft raft, @Nullable Security security) {
+    this.raft = raft;
+    this.rules = security == null ? () -> AccessRules.OPEN : security::rules;
+    this.quotas =
+        new Quotas(
+            security == null ? ClientLimits.DEFAULT : security.config().limits(), System::nanoTime);
+  }
+
+  /** Identifies the caller, and counts the current call against its quota until the call closes. */
+  Authorizer begin() {
+    return begin(Quotas.Kind.ORDINARY);
+  }
+
+  Authorizer begin(Quotas.Kind kind) {
+    Authorizer access = new Authorizer(Authentication.caller(), rules, raft, quotas, kind);
+    // gRPC cancels a call's context whenever the call closes, even on success.
+    Context.current().addListener(ended -> access.end(), Runnable::run);
+    return access;
+  }
+}
