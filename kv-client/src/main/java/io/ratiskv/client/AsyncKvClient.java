@@ -72,7 +72,7 @@ public final class AsyncKvClient implements AutoCloseable {
    * before the call.
    */
   public CompletableFuture<GetResult> get(byte[] key) {
-    return attempt(() -> calls.get(key));
+    return attempt(() -> calls.reads().get(key));
   }
 
   /** Reads a UTF-8 key; see {@link #get(byte[])}. */
@@ -89,7 +89,7 @@ public final class AsyncKvClient implements AutoCloseable {
    * do not displace them. Closing the client fails them immediately.
    */
   public CompletableFuture<StaleReads.Result> getStale(byte[] key) {
-    return attempt(() -> calls.getStale(key));
+    return attempt(() -> calls.reads().getStale(key));
   }
 
   /** Reads a UTF-8 key from one server's local state; see {@link #getStale(byte[])}. */
@@ -104,7 +104,7 @@ public final class AsyncKvClient implements AutoCloseable {
    * @return one result per key, in the same order
    */
   public CompletableFuture<List<GetResult>> getAll(List<String> keys) {
-    return attempt(() -> calls.getAll(Calls.utf8(keys)));
+    return attempt(() -> calls.reads().getAll(Calls.utf8(keys)));
   }
 
   /** Reads several UTF-8 keys atomically; see {@link #getAll(List)}. */
@@ -114,17 +114,17 @@ public final class AsyncKvClient implements AutoCloseable {
 
   /** Reads several binary keys atomically; see {@link #getAll(List)}. */
   public CompletableFuture<List<GetResult>> getAll(byte[]... keys) {
-    return attempt(() -> calls.getAll(List.of(keys)));
+    return attempt(() -> calls.reads().getAll(List.of(keys)));
   }
 
   /** Reads a list of binary keys atomically; see {@link #getAll(List)}. */
   public CompletableFuture<List<GetResult>> getAllBinary(List<byte[]> keys) {
-    return attempt(() -> calls.getAll(keys));
+    return attempt(() -> calls.reads().getAll(keys));
   }
 
   /** Sets a key's value; see {@link KvClient#put(byte[], byte[], If...)}. */
   public KvFuture<PutResult> put(byte[] key, byte[] value, If... conditions) {
-    return attempt(() -> calls.put(key, value, conditions));
+    return attempt(() -> calls.writes().put(key, value, conditions));
   }
 
   /** Sets a UTF-8 key to a UTF-8 value; see {@link #put(byte[], byte[], If...)}. */
@@ -139,7 +139,7 @@ public final class AsyncKvClient implements AutoCloseable {
 
   /** Sets a key's value and expiry; see {@link KvClient#put(byte[], byte[], Expiry, If...)}. */
   public KvFuture<PutResult> put(byte[] key, byte[] value, Expiry expiry, If... conditions) {
-    return attempt(() -> calls.put(key, value, expiry, conditions));
+    return attempt(() -> calls.writes().put(key, value, expiry, conditions));
   }
 
   /** Sets a UTF-8 key to a UTF-8 value; see {@link #put(byte[], byte[], Expiry, If...)}. */
@@ -154,7 +154,7 @@ public final class AsyncKvClient implements AutoCloseable {
 
   /** Sets a key's expiry; see {@link KvClient#expire(byte[], Expiry)}. */
   public KvFuture<Boolean> expire(byte[] key, Expiry expiry) {
-    return attempt(() -> calls.expire(key, expiry));
+    return attempt(() -> calls.writes().expire(key, expiry));
   }
 
   /** Sets the expiry of a UTF-8 key; see {@link #expire(byte[], Expiry)}. */
@@ -192,7 +192,7 @@ public final class AsyncKvClient implements AutoCloseable {
 
   /** Appends bytes to a key's value; see {@link KvClient#append(byte[], byte[], If...)}. */
   public KvFuture<AppendResult> append(byte[] key, byte[] value, If... conditions) {
-    return attempt(() -> calls.append(key, value, conditions));
+    return attempt(() -> calls.writes().append(key, value, conditions));
   }
 
   /** Appends UTF-8 text to a UTF-8 key; see {@link #append(byte[], byte[], If...)}. */
@@ -207,7 +207,7 @@ public final class AsyncKvClient implements AutoCloseable {
 
   /** Deletes a key if it exists and all conditions hold. */
   public KvFuture<DeleteResult> delete(byte[] key, If... conditions) {
-    return attempt(() -> calls.delete(key, conditions));
+    return attempt(() -> calls.writes().delete(key, conditions));
   }
 
   /** Deletes a UTF-8 key; see {@link #delete(byte[], If...)}. */
@@ -226,7 +226,7 @@ public final class AsyncKvClient implements AutoCloseable {
    * future stops the deletion after the request in flight.
    */
   public CompletableFuture<Long> deleteRange(KeyRange range) {
-    return RangeDeletion.begin(() -> attempt(() -> calls.deleteRange(range)));
+    return RangeDeletion.begin(() -> attempt(() -> calls.writes().deleteRange(range)));
   }
 
   /**
@@ -236,7 +236,7 @@ public final class AsyncKvClient implements AutoCloseable {
    * overflow.
    */
   public KvFuture<Long> increment(byte[] key, long delta) {
-    return attempt(() -> calls.increment(key, delta));
+    return attempt(() -> calls.writes().increment(key, delta));
   }
 
   /** Increments a UTF-8 key; see {@link #increment(byte[], long)}. */
@@ -249,7 +249,7 @@ public final class AsyncKvClient implements AutoCloseable {
    * fails, the whole transaction fails and changes nothing.
    */
   public KvFuture<TransactionResult> commit(Transaction transaction) {
-    return attempt(() -> calls.commit(transaction));
+    return attempt(() -> calls.writes().commit(transaction));
   }
 
   /** Scans all entries of a range in key order; see {@link #scan(Scan)}. */
@@ -376,7 +376,7 @@ public final class AsyncKvClient implements AutoCloseable {
    * was restored from a backup, or possibly if over 500 later writes of the session had no effect.
    */
   public CompletableFuture<Resolution> resolve(RequestId id) {
-    return attempt(() -> calls.resolve(id));
+    return attempt(() -> calls.writes().resolve(id));
   }
 
   /**

@@ -110,7 +110,7 @@ final class KeptLease implements Lease, Releasable<Transaction> {
 
   /** Sends the request that opens the lease. Pass the future's value to {@link #opened}. */
   KvFuture<Long> open(Calls by) {
-    return by.lease(Operation.Kind.OPEN_LEASE, id, millis);
+    return by.writes().lease(Operation.Kind.OPEN_LEASE, id, millis);
   }
 
   /** Starts renewing the lease, which a request sent at {@code sentNanos} has opened. */
@@ -183,6 +183,7 @@ final class KeptLease implements Lease, Releasable<Transaction> {
     var unused =
         calls
             .withTimeout(leftNanos())
+            .writes()
             .lease(Operation.Kind.RENEW_LEASE, id, millis)
             .whenComplete(this::renewed);
   }
@@ -226,7 +227,7 @@ final class KeptLease implements Lease, Releasable<Transaction> {
 
   @Override
   public void releaseBy(Transaction transaction) {
-    awaitRelease(calls.commit(transaction), Duration.ofNanos(Long.MAX_VALUE));
+    awaitRelease(calls.writes().commit(transaction), Duration.ofNanos(Long.MAX_VALUE));
   }
 
   @Override
@@ -289,7 +290,7 @@ final class KeptLease implements Lease, Releasable<Transaction> {
     }
     // Send the request even if another thread has just marked the lease as closed: that thread's
     // request may be submitted too late.
-    KvFuture<Long> call = calls.lease(Operation.Kind.CLOSE_LEASE, id, 0);
+    KvFuture<Long> call = calls.writes().lease(Operation.Kind.CLOSE_LEASE, id, 0);
     var unused = call.whenComplete((sentNanos, failure) -> closed(failure));
     synchronized (this) {
       isCloseSent = true;

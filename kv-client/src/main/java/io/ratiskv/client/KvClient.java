@@ -58,7 +58,7 @@ public final class KvClient implements AutoCloseable {
    * before the call.
    */
   public GetResult get(byte[] key) {
-    return calls.get(key).await();
+    return calls.reads().get(key).await();
   }
 
   /** Reads a UTF-8 key; see {@link #get(byte[])}. */
@@ -73,7 +73,7 @@ public final class KvClient implements AutoCloseable {
    * @return one result per key, in the same order
    */
   public List<GetResult> getAll(List<String> keys) {
-    return calls.getAll(Calls.utf8(keys)).await();
+    return calls.reads().getAll(Calls.utf8(keys)).await();
   }
 
   /** Reads several UTF-8 keys atomically; see {@link #getAll(List)}. */
@@ -83,12 +83,12 @@ public final class KvClient implements AutoCloseable {
 
   /** Reads several binary keys atomically; see {@link #getAll(List)}. */
   public List<GetResult> getAll(byte[]... keys) {
-    return calls.getAll(List.of(keys)).await();
+    return calls.reads().getAll(List.of(keys)).await();
   }
 
   /** Reads a list of binary keys atomically; see {@link #getAll(List)}. */
   public List<GetResult> getAllBinary(List<byte[]> keys) {
-    return calls.getAll(keys).await();
+    return calls.reads().getAll(keys).await();
   }
 
   /**
@@ -99,7 +99,7 @@ public final class KvClient implements AutoCloseable {
    * @param value at most 1 MiB
    */
   public PutResult put(byte[] key, byte[] value, If... conditions) {
-    return calls.put(key, value, conditions).await();
+    return calls.writes().put(key, value, conditions).await();
   }
 
   /** Sets a UTF-8 key to a UTF-8 value; see {@link #put(byte[], byte[], If...)}. */
@@ -119,7 +119,7 @@ public final class KvClient implements AutoCloseable {
    * @throws LeaseEndedException if the expiry is a lease that has expired or was closed
    */
   public PutResult put(byte[] key, byte[] value, Expiry expiry, If... conditions) {
-    return calls.put(key, value, expiry, conditions).await();
+    return calls.writes().put(key, value, expiry, conditions).await();
   }
 
   /** Sets a UTF-8 key to a UTF-8 value; see {@link #put(byte[], byte[], Expiry, If...)}. */
@@ -139,7 +139,7 @@ public final class KvClient implements AutoCloseable {
    * @throws LeaseEndedException if the expiry is a lease that has expired or was closed
    */
   public boolean expire(byte[] key, Expiry expiry) {
-    return calls.expire(key, expiry).await();
+    return calls.writes().expire(key, expiry).await();
   }
 
   /** Sets the expiry of a UTF-8 key; see {@link #expire(byte[], Expiry)}. */
@@ -164,7 +164,7 @@ public final class KvClient implements AutoCloseable {
    * @throws LimitExceededException if the resulting value would exceed 1 MiB
    */
   public AppendResult append(byte[] key, byte[] value, If... conditions) {
-    return calls.append(key, value, conditions).await();
+    return calls.writes().append(key, value, conditions).await();
   }
 
   /** Appends UTF-8 text to a UTF-8 key; see {@link #append(byte[], byte[], If...)}. */
@@ -179,7 +179,7 @@ public final class KvClient implements AutoCloseable {
 
   /** Deletes a key if it exists and all conditions hold. */
   public DeleteResult delete(byte[] key, If... conditions) {
-    return calls.delete(key, conditions).await();
+    return calls.writes().delete(key, conditions).await();
   }
 
   /** Deletes a UTF-8 key; see {@link #delete(byte[], If...)}. */
@@ -192,10 +192,10 @@ public final class KvClient implements AutoCloseable {
    * keys, and a failed call may have deleted some keys; see {@link AsyncKvClient#deleteRange}.
    */
   public long deleteRange(KeyRange range) {
-    Calls.PartDeleted part = calls.deleteRange(range).await();
+    WriteCalls.PartDeleted part = calls.writes().deleteRange(range).await();
     long deleted = part.keys();
     while (!part.isLast()) {
-      part = calls.deleteRange(range).await();
+      part = calls.writes().deleteRange(range).await();
       deleted += part.keys();
     }
     return deleted;
@@ -208,7 +208,7 @@ public final class KvClient implements AutoCloseable {
    * @throws RefusedException if the value is not such an integer, or if the sum would overflow
    */
   public long increment(byte[] key, long delta) {
-    return calls.increment(key, delta).await();
+    return calls.writes().increment(key, delta).await();
   }
 
   /** Increments a UTF-8 key; see {@link #increment(byte[], long)}. */
@@ -278,7 +278,7 @@ public final class KvClient implements AutoCloseable {
 
   /** Executes a transaction atomically; see {@link AsyncKvClient#commit}. */
   public TransactionResult commit(Transaction transaction) {
-    return calls.commit(transaction).await();
+    return calls.writes().commit(transaction).await();
   }
 
   /** Scans all entries of a range in key order; see {@link #scan(Scan)}. */
@@ -377,7 +377,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if no response arrives in time; the write's outcome then remains unknown
    */
   public Resolution resolve(RequestId id) {
-    return calls.resolve(id).await();
+    return calls.writes().resolve(id).await();
   }
 
   /** Closes the client and its leases; see {@link AsyncKvClient#close}. */

@@ -131,7 +131,7 @@ final class LeaderReadView implements ReadView, AutoCloseable {
     if (missesLeft.get() <= 0) {
       return null;
     }
-    Calls.Versioned current = calls.tryGetCurrent(key);
+    ReadCalls.Versioned current = calls.tryGetCurrent(key);
     if (current == null) {
       // Each failure can take half of the remaining time.
       missesLeft.set(0);

@@ -87,7 +87,8 @@ final class MapPuts {
   private static Previous read(TxDeadline deadline, byte[] name) {
     Calls calls = deadline.calls();
     try {
-      Calls.Versioned read = calls.read(Kind.GET, List.of(name), Function.identity()).await();
+      ReadCalls.Versioned read =
+          calls.reads().read(Kind.GET, List.of(name), Function.identity()).await();
       GetResult found = read.results().get(0);
       return new Previous(found, If.version(found.version()), read.epoch());
     } catch (DeadlineExceededException e) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The future of a range deletion, which sends one request after another until no key is left. */
 final class RangeDeletion extends CompletableFuture<Long> {
-  private final Supplier<KvFuture<Calls.PartDeleted>> send;
+  private final Supplier<KvFuture<WriteCalls.PartDeleted>> send;
   private final Object lock = new Object();
 
   /** The latest request. Guarded by {@link #lock}, as is the next field. */
@@ -15,19 +15,19 @@ final class RangeDeletion extends CompletableFuture<Long> {
 
   private boolean isStopped;
 
-  private RangeDeletion(Supplier<KvFuture<Calls.PartDeleted>> send) {
+  private RangeDeletion(Supplier<KvFuture<WriteCalls.PartDeleted>> send) {
     this.send = send;
   }
 
   /** Starts a deletion. {@code send} submits one request, and must not block. */
-  static RangeDeletion begin(Supplier<KvFuture<Calls.PartDeleted>> send) {
+  static RangeDeletion begin(Supplier<KvFuture<WriteCalls.PartDeleted>> send) {
     RangeDeletion deletion = new RangeDeletion(send);
     deletion.next(0);
     return deletion;
   }
 
   private void next(long before) {
-    KvFuture<Calls.PartDeleted> request;
+    KvFuture<WriteCalls.PartDeleted> request;
     synchronized (lock) {
       if (isStopped || isDone()) {
         return;

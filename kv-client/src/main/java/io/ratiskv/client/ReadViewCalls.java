@@ -74,9 +74,9 @@ final class ReadViewCalls {
   }
 
   /** Reads a key outside the view. Returns null if that fails, so that the view gives the error. */
-  Calls.@Nullable Versioned tryGetCurrent(ByteString key) {
+  ReadCalls.@Nullable Versioned tryGetCurrent(ByteString key) {
     try {
-      return calls.direct().withTimeout(leftNanos() / 2).getUnconfirmed(key).await();
+      return calls.direct().withTimeout(leftNanos() / 2).reads().getUnconfirmed(key).await();
     } catch (KvException e) {
       return null;
     }

@@ -44,7 +44,7 @@ public final class StaleReads {
    * @throws KvException if no endpoint responds within the client's timeout, or access is denied
    */
   public Result get(byte[] key) {
-    return calls.getStale(key).await();
+    return calls.reads().getStale(key).await();
   }
 
   /**

@@ -77,7 +77,7 @@ final class TxDeadline {
     long start = System.nanoTime();
     TxConflict conflict;
     try {
-      conflict = calls().commitInEpoch(kind, parts, epoch, onQueued);
+      conflict = calls().writes().commitInEpoch(kind, parts, epoch, onQueued);
     } catch (KvException e) {
       isOutcomeUnknown = e.outcome() == Outcome.UNKNOWN;
       throw e;

@@ -242,10 +242,10 @@ final class TxReader {
       versions.add(result == null ? 0 : result.version());
       knowsAny |= result != null;
     }
-    Calls.Versioned read =
+    ReadCalls.Versioned read =
         inView(
             view ->
-                new Calls.Versioned(
+                new ReadCalls.Versioned(
                     view.getAllBinary(keys.stream().map(ByteString::toByteArray).toList()),
                     view.epoch(),
                     view.version()));
@@ -265,10 +265,11 @@ final class TxReader {
     return new Fetched(results, read.epoch(), read.version());
   }
 
-  private Calls.Versioned await(List<ByteString> keys, List<Long> versions, boolean skipsCheck) {
+  private ReadCalls.Versioned await(
+      List<ByteString> keys, List<Long> versions, boolean skipsCheck) {
     Calls calls = deadline.calls();
     try {
-      var read = calls.readInTransaction(keys, versions, skipsCheck && followsWrites);
+      var read = calls.reads().readInTransaction(keys, versions, skipsCheck && followsWrites);
       followsWrites = true;
       return read.await();
     } catch (DeadlineExceededException e) {

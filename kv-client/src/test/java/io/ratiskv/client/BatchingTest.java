@@ -130,7 +130,7 @@ class BatchingTest {
     IntStream.range(0, 30).forEach(i -> many.whenNone(small));
     client.commit(many);
     for (int i = 1; i <= 11; i++) {
-      client.calls().lease(Operation.Kind.CLOSE_LEASE, i, 0);
+      client.calls().writes().lease(Operation.Kind.CLOSE_LEASE, i, 0);
     }
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);

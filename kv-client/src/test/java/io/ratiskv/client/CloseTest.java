@@ -54,7 +54,7 @@ class CloseTest {
     CompletableFuture<Void> closing = CompletableFuture.runAsync(client::close);
     assertThat(stream.take().getClose().getSession()).isEqualTo(9);
 
-    KvFuture<Long> late = client.calls().lease(Operation.Kind.CLOSE_LEASE, 1, 0);
+    KvFuture<Long> late = client.calls().writes().lease(Operation.Kind.CLOSE_LEASE, 1, 0);
 
     stream.assertNothingSent();
     assertThat(failure(late, ClientClosedException.class).outcome()).isEqualTo(Outcome.NOT_APPLIED);

@@ -1,0 +1,230 @@
+package io.ratiskv.client;
+
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.client.CallListener.Kind;
+import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.LimitMessages;
+import io.ratiskv.client.internal.engine.BatchResponse;
+import io.ratiskv.client.internal.engine.PendingResolve;
+import io.ratiskv.client.internal.engine.PendingWrite;
+import io.ratiskv.client.internal.engine.WriteOutcome;
+import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.SelectorCost;
+import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.protocol.v1.Transaction;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Validates and encodes each write, submits it, and converts the reply to a result. */
+final class WriteCalls {
+  /** The progress of one request of a range deletion. */
+  record PartDeleted(long keys, boolean isLast) {}
+
+  /** Builds the result of a write from the reply to its batch. */
+  @FunctionalInterface
+  private interface Result<R> {
+    R of(BatchResponse response, int position);
+  }
+
+  private final Calls calls;
+  private final long timeoutNanos;
+  private final boolean direct;
+
+  WriteCalls(Calls calls, long timeoutNanos, boolean direct) {
+    this.calls = calls;
+    this.timeoutNanos = timeoutNanos;
+    this.direct = direct;
+  }
+
+  KvFuture<PutResult> put(byte[] key, byte[] value, If[] conditions) {
+    return put(conditional(OperationFactory.put(key, value), conditions));
+  }
+
+  KvFuture<PutResult> put(byte[] key, byte[] value, Expiry expiry, If[] conditions) {
+    if (Expiry.keep().equals(expiry)) {
+      return put(conditional(OperationFactory.putKeepingExpiry(key, value), conditions));
+    }
+    Operation put = OperationFactory.put(key, value);
+    return put(transaction(conditions, put, OperationFactory.expire(key, expiry)));
+  }
+
+  private KvFuture<PutResult> put(Operation put) {
+    return write(
+        Kind.PUT,
+        put,
+        (response, i) -> new PutResult(response.isApplied(i), response.keyVersion(i)));
+  }
+
+  KvFuture<Boolean> expire(byte[] key, Expiry expiry) {
+    Operation expire = OperationFactory.expire(key, expiry);
+    return write(Kind.EXPIRE, expire, (response, i) -> response.number(i) == 1);
+  }
+
+  KvFuture<AppendResult> append(byte[] key, byte[] value, If[] conditions) {
+    return write(
+        Kind.APPEND,
+        conditional(OperationFactory.append(key, value), conditions),
+        (response, i) ->
+            new AppendResult(
+                response.isApplied(i), response.keyVersion(i), (int) response.number(i)));
+  }
+
+  KvFuture<DeleteResult> delete(byte[] key, If[] conditions) {
+    return write(
+        Kind.DELETE,
+        conditional(OperationFactory.delete(key), conditions),
+        (response, i) -> {
+          boolean deleted = response.number(i) == 1;
+          boolean missing = response.isApplied(i) && !deleted;
+          return new DeleteResult(deleted, missing ? 0 : response.keyVersion(i));
+        });
+  }
+
+  KvFuture<PartDeleted> deleteRange(KeyRange range) {
+    return write(
+        Kind.DELETE_RANGE,
+        OperationFactory.deleteRange(range),
+        (response, i) -> new PartDeleted(response.number(i), !response.isUnfinished(i)));
+  }
+
+  KvFuture<Long> increment(byte[] key, long delta) {
+    return write(Kind.INCREMENT, OperationFactory.increment(key, delta), BatchResponse::number);
+  }
+
+  KvFuture<TransactionResult> commit(io.ratiskv.client.Transaction transaction) {
+    Transaction parts = transaction.parts();
+    List<Operation.Kind> then = kinds(parts.getThenList());
+    List<Operation.Kind> otherwise = kinds(parts.getOtherwiseList());
+    long reserved = SelectorCost.of(parts);
+    if (reserved > Limits.MAX_TRANSACTION_READ_BYTES) {
+      throw new LimitExceededException(
+          LimitMessages.TRANSACTION_READ, reserved, Limits.MAX_TRANSACTION_READ_BYTES);
+    }
+    List<LeaseStep> leases = transaction.leaseSteps();
+    ExecutionOrder order = transaction.executionOrder();
+    PendingWrite call = pendingWrite(operation(order.toSend(parts)));
+    leases.forEach(step -> step.submitting(call));
+    return calls.submit(
+        Kind.TRANSACTION,
+        call,
+        response -> {
+          int i = call.position();
+          boolean applied = response.isApplied(i);
+          var received = response.transaction(i);
+          var result = applied ? order.inCallOrder(received) : received;
+          int executed = result.getNumbersCount();
+          leases.forEach(step -> step.onResponse(call, applied, executed));
+          return new TransactionResult(
+              applied,
+              requireNonNull(call.id()).batch().epoch(),
+              response.version(i),
+              result,
+              applied ? then : otherwise);
+        });
+  }
+
+  /**
+   * Commits a transaction whose conditions name versions of an epoch, and waits for the result.
+   *
+   * @param onQueued runs once all later calls of this client are ordered after the transaction
+   * @return null if it was applied
+   */
+  @Nullable TxConflict commitInEpoch(Kind kind, Transaction parts, long epoch, Runnable onQueued) {
+    PendingWrite call = pendingWrite(operation(parts));
+    if (parts.getWhenCount() > 0) {
+      call.requireEpoch(epoch);
+    }
+    try {
+      KvFuture<BatchResponse> future = calls.submit(kind, call, Function.identity());
+      onQueued.run();
+      BatchResponse response = future.await();
+      if (response.isApplied(call.position())) {
+        return null;
+      }
+      return TxConflict.of(parts.getWhen(response.transaction(call.position()).getFailed()));
+    } catch (WrongClusterException e) {
+      if (PendingWrite.OTHER_EPOCH.equals(call.failure())) {
+        return TxConflict.ofCluster();
+      }
+      throw e;
+    }
+  }
+
+  private static List<Operation.Kind> kinds(List<Operation> operations) {
+    return operations.stream().map(Operation::getKind).toList();
+  }
+
+  private static Operation conditional(Operation operation, If[] conditions) {
+    return conditions.length == 0 ? operation : transaction(conditions, operation);
+  }
+
+  /** Wraps operations on one key in a transaction with conditions on that key. */
+  private static Operation transaction(If[] conditions, Operation... operations) {
+    Transaction.Builder transaction = Transaction.newBuilder().addAllThen(List.of(operations));
+    for (If condition : conditions) {
+      transaction.addWhen(condition.of(operations[0].getKey()));
+    }
+    return operation(transaction.build());
+  }
+
+  private static Operation operation(Transaction transaction) {
+    int parts =
+        transaction.getWhenCount() + transaction.getThenCount() + transaction.getOtherwiseCount();
+    if (parts > Limits.MAX_BATCH_OPERATIONS) {
+      throw new LimitExceededException(
+          LimitMessages.OPERATIONS, parts, Limits.MAX_BATCH_OPERATIONS);
+    }
+    return Operation.newBuilder()
+        .setKind(Operation.Kind.TRANSACTION)
+        .setTransaction(transaction)
+        .build();
+  }
+
+  /**
+   * Opens, renews or closes a lease. The future's value is a {@link System#nanoTime} from before
+   * the request was first sent.
+   */
+  KvFuture<Long> lease(Operation.Kind kind, long lease, long millis) {
+    Operation operation =
+        Operation.newBuilder().setKind(kind).setLease(lease).setMillis(millis).build();
+    PendingWrite call = new PendingWrite(operation, timeoutNanos, direct);
+    return calls.submit(Kind.valueOf(kind.name()), call, response -> call.sentNanos());
+  }
+
+  private <R> KvFuture<R> write(Kind kind, Operation operation, Result<R> result) {
+    PendingWrite call = pendingWrite(operation);
+    return calls.submit(kind, call, response -> result.of(response, call.position()));
+  }
+
+  private PendingWrite pendingWrite(Operation operation) {
+    PendingWrite call = new PendingWrite(operation, timeoutNanos, direct);
+    if (call.bytes() > Limits.MAX_BATCH_BYTES) {
+      throw new LimitExceededException(LimitMessages.REQUEST, call.bytes(), Limits.MAX_BATCH_BYTES);
+    }
+    TxRunner transaction = calls.running().get(Thread.currentThread());
+    if (transaction != null) {
+      transaction.beforePlainWrite(operation);
+    }
+    return call;
+  }
+
+  KvFuture<Resolution> resolve(RequestId id) {
+    PendingResolve call =
+        new PendingResolve(requireNonNull(id, "id").write(), timeoutNanos, direct);
+    return calls.submit(Kind.RESOLVE, call, WriteCalls::resolution);
+  }
+
+  private static Resolution resolution(WriteOutcome outcome) {
+    Failure why = outcome.failure();
+    if (why == null) {
+      return new Resolution.Applied(outcome.version(), outcome.number());
+    }
+    return switch (why.kind()) {
+      case LIMIT -> new Resolution.RefusedByLimit(why.text(), why.actual(), why.limit());
+      case SESSION_EXPIRED -> new Resolution.Lost(why.text());
+      default -> new Resolution.NeverApplied();
+    };
+  }
+}
