@@ -1,47 +1,68 @@
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.Expiry;
-import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Scan;
-import io.ratiskv.client.Transaction;
+import io.ratiskv.client.Tx;
 import java.time.Duration;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
+import java.time.Instant;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
  * An audit log: a change and its record are written atomically.
  *
- * <p>Each record has its own key, such as {@code audit/2026-12-24/0000000017}, because appends to
- * one key would reach the 1 MiB value limit.
+ * <p>Each record has its own key, such as {@code audit/0000000017}, because appends to one key
+ * would reach the 1 MiB value limit. Records are committed in the order of their keys, so a reader
+ * that continues after the last key it has seen misses none.
  */
 public class AuditLog {
   private static final Expiry A_YEAR = Expiry.after(Duration.ofDays(365));
 
   public static void main(String[] endpoints) {
     try (KvClient kv = KvClient.builder().endpoints(endpoints).build()) {
-      change(kv, "anna", "opens the account", new Transaction().put("accounts/7", "100"));
-      change(kv, "ben", "pays 30", new Transaction().increment("accounts/7", -30));
-      Transaction late = new Transaction().when("accounts/7", If.value("100")).delete("accounts/7");
-      change(kv, "carla", "closes the account", late);
+      change(kv, "anna opens the account", tx -> open(tx, "accounts/7"));
+      change(kv, "ben pays 30", tx -> pay(tx, "accounts/7", 30));
+      change(kv, "carla pays 90", tx -> pay(tx, "accounts/7", 90));
 
-      // List the newest records first. The prefix "audit/2026-12" would list one month.
+      // List the newest records first, without their times.
       Scan latest = Scan.of(KeyRange.prefix("audit/")).descending().limit(2);
       try (Stream<Entry> records = kv.scan(latest)) {
-        records.forEach(record -> System.out.println(record.valueAsString()));
+        records.forEach(record -> System.out.println(record.valueAsString().split(" ", 2)[1]));
       }
     }
   }
 
-  /** Makes a change, and records who made it. */
-  private static void change(KvClient kv, String who, String what, Transaction change) {
-    // Keys sort as text, so pad the number. If the change fails, its number stays unused.
-    long number = kv.increment("last-audit", 1);
-    String key = String.format("audit/%s/%010d", LocalDate.now(ZoneOffset.UTC), number);
-    change.put(key, who + " " + what, A_YEAR);
-    if (!kv.commit(change).applied()) {
-      System.out.println("not done: " + who + " " + what);
+  private static boolean open(Tx tx, String account) {
+    tx.put(account, "100");
+    return true;
+  }
+
+  private static boolean pay(Tx tx, String account, long amount) {
+    if (Long.parseLong(tx.get(account).valueAsString()) < amount) {
+      return false;
     }
+    tx.increment(account, -amount);
+    return true;
+  }
+
+  /**
+   * Makes a change, and records its description.
+   *
+   * @param change returns false if it has written nothing
+   */
+  public static void change(KvClient kv, String description, Predicate<Tx> change) {
+    if (!kv.transact(tx -> change.test(tx) && addRecord(tx, description))) {
+      System.out.println("not done: " + description);
+    }
+  }
+
+  private static boolean addRecord(Tx tx, String description) {
+    // Draw the number inside the transaction. Otherwise record 18 could be committed before 17.
+    tx.increment("last-audit", 1);
+    long number = Long.parseLong(tx.get("last-audit").valueAsString());
+    // Keys sort as text, so pad the number.
+    tx.put(String.format("audit/%010d", number), Instant.now() + " " + description, A_YEAR);
+    return true;
   }
 }

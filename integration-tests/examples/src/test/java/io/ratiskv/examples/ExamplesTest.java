@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.ratiskv.client.Entry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Tx;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
@@ -17,11 +19,15 @@ import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionService;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -71,8 +77,31 @@ class ExamplesTest {
   @Test
   void theAuditLogRecordsOnlyWhatWasDone() throws Exception {
     assertThat(run("AuditLog"))
-        .containsExactly(
-            "not done: carla closes the account", "ben pays 30", "anna opens the account");
+        .containsExactly("not done: carla pays 90", "ben pays 30", "anna opens the account");
+  }
+
+  @Slow
+  @Test
+  void auditRecordsOfConcurrentWritersAreCommittedInKeyOrder(KvClient client) throws Exception {
+    KvClient kv = client.withTimeout(Duration.ofMinutes(1));
+    kv.deleteRange(KeyRange.prefix("audit/"));
+    Method change =
+        Class.forName("AuditLog")
+            .getMethod("change", KvClient.class, String.class, Predicate.class);
+    Predicate<Tx> succeeds = tx -> true;
+    Callable<Object> write = () -> change.invoke(null, kv, "a change", succeeds);
+    ExecutorService writers = Executors.newFixedThreadPool(8);
+    try {
+      for (Future<Object> written : writers.invokeAll(Collections.nCopies(200, write))) {
+        written.get();
+      }
+    } finally {
+      writers.shutdown();
+    }
+
+    try (Stream<Entry> records = kv.scan(KeyRange.prefix("audit/"))) {
+      assertThat(records.map(Entry::version).toList()).hasSize(200).isSorted();
+    }
   }
 
   @Slow
