@@ -10,8 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the migration guide's script and commands, from {@code redis-server} to {@code kv dev}. */
 @Slow
 class ManualMigrationIT {
-  private static final Pattern SCRIPT = Pattern.compile("(?ms)^```python\n(.*?)^```$");
   private static final String SOURCE_URL = "redis://127.0.0.1:6379";
   private static final String TARGET_URL = "redis://127.0.0.1:7301";
   private static final String CONFLICT = ": Ratis KV has this key with another value or expiry";
@@ -50,9 +47,7 @@ class ManualMigrationIT {
     assumeThat(Programs.isOnPath("redis-server")).as("redis-server").isTrue();
     assumeThat(run("python3 -c 'import redis' || echo missing")).as("python3-redis").isEmpty();
     String page = Files.readString(Path.of("../../docs/migration.md"));
-    Matcher script = SCRIPT.matcher(page);
-    assertThat(script.find()).isTrue();
-    Files.writeString(folder.resolve("copy_redis.py"), script.group(1));
+    Files.copy(Packages.TREE.resolve("examples/copy_redis.py"), folder.resolve("copy_redis.py"));
     commands = Manual.read(page).commands();
 
     int base = Ports.freeBlock(13_600);
