@@ -11,14 +11,14 @@ import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.regex.Matcher;
+import java.util.List;
 import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles and runs the client example of the README. */
+/** Compiles and runs the Java examples of the README, exactly as it shows them. */
 @Slow
 class ReadmeExampleIT {
   private static final Path README = Path.of("..", "README.md");
@@ -29,22 +29,32 @@ class ReadmeExampleIT {
   @TempDir Path folder;
 
   @Test
-  void theExampleInTheReadmeWorks() throws Exception {
-    compile(example());
+  void theFirstExampleWritesAndReads() throws Exception {
+    compile("Example", examples().get(0));
 
     String printed = run("Example", CLUSTER.endpoints());
 
     assertThat(printed.lines()).containsExactly("hello, world");
   }
 
-  private static String example() throws IOException {
-    Matcher block = JAVA_BLOCK.matcher(Files.readString(README));
-    assertThat(block.find()).as("a block of Java in the README").isTrue();
-    return block.group(1);
+  @Test
+  void theTransactionExampleSellsTheLastItemOnce() throws Exception {
+    compile("Sale", examples().get(1));
+
+    String printed = run("Sale", CLUSTER.endpoints()) + run("Sale", CLUSTER.endpoints());
+
+    assertThat(printed.lines()).containsExactly("sold: true", "sold: false");
   }
 
-  private void compile(String source) throws IOException {
-    Path file = Files.writeString(folder.resolve("Example.java"), source);
+  private static List<String> examples() throws IOException {
+    List<String> blocks =
+        JAVA_BLOCK.matcher(Files.readString(README)).results().map(java -> java.group(1)).toList();
+    assertThat(blocks).as("the README's blocks of Java, each of which needs a test").hasSize(2);
+    return blocks;
+  }
+
+  private void compile(String type, String source) throws IOException {
+    Path file = Files.writeString(folder.resolve(type + ".java"), source);
     ByteArrayOutputStream messages = new ByteArrayOutputStream();
     int exit =
         ToolProvider.getSystemJavaCompiler()
