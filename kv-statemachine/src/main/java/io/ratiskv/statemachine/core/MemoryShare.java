@@ -10,33 +10,33 @@ import java.util.function.LongUnaryOperator;
  * runs without a server, so it has its own shares.
  */
 public enum MemoryShare {
-  /** The default of {@code max-data} with the memory engine. */
+  /** The default of {@code max-data} with the memory engine. Beyond it, growth is rejected. */
   DATA(heap -> Math.max(1L << 20, Math.max((heap - (1L << 30)) / 2, (heap - (64L << 20)) / 3))),
-  /** The data together with the overwritten values that scans retain. */
+  /** The data and the overwritten values that scans retain. Beyond it, scans are aborted. */
   DATA_AND_VIEWS(heap -> DATA.of(heap) / 2 * 3),
-  /** Requests without a response. */
+  /** Requests without a response. Beyond it, clients must retry. */
   PENDING_REQUESTS(heap -> Math.min(64L << 20, heap / 16)),
-  /** The entries in flight to one follower. */
+  /** The entries in flight to one follower. Further entries wait. */
   REPLICATION_WINDOW(heap -> Math.min(16L << 20, heap / 32)),
-  /** Ratis's index of the log that is kept for a lagging follower. */
+  /** Ratis's index of the log that is kept for a lagging follower, which else gets a snapshot. */
   RETAINED_LOG(heap -> heap / 4),
-  /** The changes that watches have not sent yet. */
+  /** The unsent changes of watches. Beyond it, the slowest watch loses its position. */
   UNSENT_CHANGES(heap -> Math.max(heap / 8, DATA.of(heap) / 4 * 3)),
   /** The maximum of {@code watch-history}. */
   WATCH_HISTORY(heap -> heap / 4),
   /** The changes at which the disk engine takes a snapshot. */
   UNSEALED_CHANGES(heap -> Math.min(64L << 20, heap / 16)),
-  /** Each of the disk engine's caches of rows and of gaps. */
+  /** Each of the disk engine's caches of rows and of gaps. Beyond it, they evict entries. */
   DISK_CACHE(heap -> Math.min(16L << 20, heap / 64)),
-  /** The large bodies of HTTP requests. */
+  /** The large bodies of HTTP requests. Further uploads wait. */
   HTTP_UPLOADS(heap -> heap / 16),
-  /** The responses to HTTP gets and key listings that are being built. */
+  /** The responses to HTTP gets and key listings that are being built. Further reads wait. */
   HTTP_READS(heap -> heap / 4),
-  /** The responses to HTTP listings with values that are being built. */
+  /** The responses to HTTP listings with values that are being built. Further ones wait. */
   HTTP_LISTINGS(heap -> heap / 8),
-  /** Of the direct memory: the large HTTP responses that wait for their clients. */
+  /** Of the direct memory: large HTTP responses that are unsent. Beyond it, requests get 503. */
   HTTP_UNSENT(direct -> direct / 4),
-  /** Of the direct memory: the replies that wait for the clients of the client port. */
+  /** Of the direct memory: the client port's unsent replies. Near it, scans and watches wait. */
   UNSENT_REPLIES(direct -> direct / 2);
 
   /** The maximum size of this JVM's heap. By default, direct memory has the same limit. */
