@@ -10,7 +10,8 @@ lib=$here/../distribution/kv-cli/target/kv/lib
 classes=$here/target/compiled
 [ -d "$lib" ] || { echo "$lib is missing: run 'mvn package' first" >&2 && exit 1; }
 
-"${maven[@]}" -f "$here/stores/pom.xml" compile
+# .ci/lint-benchmarks also reads the class paths that these commands write.
+"${maven[@]}" -f "$here/stores/pom.xml" compile dependency:build-classpath -Dmdep.outputFile=target/classpath
 "${maven[@]}" -f "$here/coordination/pom.xml" dependency:build-classpath
 
 # All other sources at once. The libraries of coordination include jetcd, which the other etcd drivers need.

@@ -51,7 +51,8 @@
           <execution>
             <id>default-compile</id>
             <configuration>
-              <!-- No Error Prone or NullAway: JMH injects fields that look uninitialized, and generates code. -->
+              <!-- Error Prone without NullAway and -Werror, and not on the code that JMH generates.
+                   .ci/lint-benchmarks runs all checks on the files that are not exempt. -->
               <compilerArgs combine.self="override">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
