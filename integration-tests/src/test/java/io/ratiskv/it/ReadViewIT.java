@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -39,6 +40,8 @@ class ReadViewIT {
 
   /** Three of these fill a page. */
   private static final String LARGE = "x".repeat(100_000);
+
+  private static final int MAX_OPEN_VIEWS = 100;
 
   private final KvClient kv = cluster.client();
 
@@ -147,6 +150,13 @@ class ReadViewIT {
     Stream<Entry> escaped = kv.read(view -> view.stream(Scan.of(KeyRange.all())));
     assertThatIllegalStateException().isThrownBy(escaped::toList);
 
+    KvClient patient = kv.withTimeout(Duration.ofHours(1));
+    for (int i = 0; i < MAX_OPEN_VIEWS; i++) {
+      patient.read(view -> null);
+    }
+    assertThatTheLeaderHasRoomForAView();
+    whileViewsAreOpen(MAX_OPEN_VIEWS, ReadViewIT::assertThatTheLeaderHasRoomForAView);
+
     KvClient hurried = kv.withTimeout(Duration.ofMillis(200));
     assertThatThrownBy(
             () ->
@@ -154,6 +164,38 @@ class ReadViewIT {
                     view -> Stream.generate(() -> view.get("none")).anyMatch(GetResult::found)))
         .isInstanceOf(DeadlineExceededException.class)
         .hasMessageContainingAll("200 ms", "withTimeout");
+  }
+
+  private static void assertThatTheLeaderHasRoomForAView() {
+    try (KvClient other = cluster.client()) {
+      long keys = other.read(view -> view.count(KeyRange.prefix("none/")));
+      assertThat(keys).isZero();
+    }
+  }
+
+  /** Runs a task inside nested functions, none of which returns at its deadline. */
+  private void whileViewsAreOpen(int views, Runnable task) {
+    AtomicBoolean isOpen = new AtomicBoolean();
+    while (!isOpen.get()) {
+      try {
+        kv.withTimeout(Duration.ofSeconds(2))
+            .read(
+                view -> {
+                  isOpen.set(true);
+                  if (views > 1) {
+                    whileViewsAreOpen(views - 1, task);
+                  } else {
+                    task.run();
+                  }
+                  return null;
+                });
+      } catch (DeadlineExceededException e) {
+        // On a busy machine, opening the view can take longer than its short timeout.
+        if (isOpen.get()) {
+          throw e;
+        }
+      }
+    }
   }
 
   @Test

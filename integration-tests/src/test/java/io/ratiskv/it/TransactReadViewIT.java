@@ -39,6 +39,24 @@ class TransactReadViewIT {
     changeAll();
     String seen = kv.transact(tx -> readAll(tx, this::changeAll));
     assertThat(Long.parseLong(seen)).isEqualTo(kv.increment("a", 0) - 1);
+    assertThat(attempts).isEqualTo(2);
+  }
+
+  @Test
+  void aGetInAReadViewSeesTheWritesThatWereCalledBeforeTheTransaction() {
+    changeAll();
+    for (int i = 1; i <= 200; i++) {
+      var unused = kv.async().put("late", i + " ".repeat(30_000));
+    }
+    String seen =
+        kv.transact(
+            tx -> {
+              tx.scan(KeyRange.prefix("a"));
+              changeAll();
+              tx.scan(KeyRange.prefix("b"));
+              return tx.get("late").valueAsString("").strip();
+            });
+    assertThat(seen).isEqualTo("200");
   }
 
   @Test

@@ -36,7 +36,7 @@ final class Calls {
       Turns turns,
       MapPuts puts,
       Map<Thread, TxRunner> running,
-      Semaphore retrySnapshots,
+      Semaphore retryViews,
       @Nullable CallListener listener,
       @Nullable CallTracer tracer) {
     Shared(Engine engine, @Nullable CallListener listener, @Nullable CallTracer tracer) {
@@ -45,7 +45,7 @@ final class Calls {
           new Turns(),
           new MapPuts(),
           new ConcurrentHashMap<>(),
-          new Semaphore(TxReader.MAX_SNAPSHOTS),
+          new Semaphore(TxReader.MAX_VIEWS),
           listener,
           tracer);
     }
@@ -106,8 +106,8 @@ final class Calls {
     return shared.running();
   }
 
-  Semaphore retrySnapshots() {
-    return shared.retrySnapshots();
+  Semaphore retryViews() {
+    return shared.retryViews();
   }
 
   void reportConflict() {

@@ -11,6 +11,10 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p>A call that writes takes a {@linkplain Turns turn} after a conflict, or if its commit would
  * abort a call in its turn. Other clients cannot queue, so some turns stay idle for them.
+ *
+ * <p>A turn is of no use against other clients and plain writes. So after a slow function has lost
+ * in its turn, it runs without one for as many attempts as it has lost in that way. It then takes a
+ * turn again, because the other writer may be gone, and only a turn holds off its own client.
  */
 final class Contention implements AutoCloseable {
   /** A client that always wins cannot see its rivals, so it pauses at random. */
@@ -26,21 +30,36 @@ final class Contention implements AutoCloseable {
   private final Calls calls;
   private final TxDeadline deadline;
   private final Turns.Turn turn;
-  private long attemptStartNanos = System.nanoTime();
+  private long attemptStartNanos;
   private int commitsPerPause = COMMITS_PER_PAUSE;
   private boolean endsWithPause;
+
+  /** The number of reads for which the running attempt has requested its turn. */
+  private int readsInTurn;
+
+  private int wastedTurns;
+  private int turnsToSkip;
 
   Contention(Calls calls, TxDeadline deadline, Turns turns) {
     this.calls = calls;
     this.deadline = deadline;
     this.turn = turns.new Turn();
+    this.attemptStartNanos = deadline.nanoTime();
   }
 
   boolean hasTurn() {
     return turn.isHeld();
   }
 
-  /** Returns whether a commit had to wait. It may well succeed, so it keeps half of the time. */
+  /** Returns how long the latest attempt has run, without its waits for a turn. */
+  long attemptNanos() {
+    return deadline.nanoTime() - attemptStartNanos;
+  }
+
+  /**
+   * Waits for a turn if a commit would abort a call that holds one, and returns whether it waited.
+   * The commit may succeed without a turn, so the wait takes at most half of the remaining time.
+   */
   boolean giveWay(Footprint used) {
     boolean waits = turn.mustGiveWay(used);
     if (waits) {
@@ -52,25 +71,39 @@ final class Contention implements AutoCloseable {
   /** Waits until the next attempt may start, or throws if it is too late for one. */
   void awaitRetry(Footprint used, boolean hasLostInTurn) {
     commitsPerPause = hasLostInTurn ? COMMITS_PER_PAUSE_AFTER_LOSS : commitsPerPause;
-    awaitTurn(used, deadline.leftForRetriesNanos());
+    if ((hasLostInTurn || turn.isHeld()) && hasWastedTurn(used)) {
+      turnsToSkip = ++wastedTurns;
+    }
+    Footprint wanted = turnsToSkip > 0 ? Footprint.NONE : used;
+    turnsToSkip = Math.max(0, turnsToSkip - 1);
+    awaitTurn(wanted, deadline.leftForRetriesNanos());
+    readsInTurn = turn.isHeld() ? wanted.reads() : 0;
     if (hasLostInTurn) {
       // Without this, all the clients that have lost would collide again.
       long pause = ThreadLocalRandom.current().nextLong(pauseNanos() + 1);
       LockSupport.parkNanos(Math.min(pause, deadline.leftForRetriesNanos()));
     }
     deadline.checkRetry();
-    attemptStartNanos = System.nanoTime();
+    attemptStartNanos = deadline.nanoTime();
+  }
+
+  /**
+   * Returns whether an attempt that has lost in its turn made others wait long for nothing. If it
+   * read more than the turn covered, the next turn covers that too, and may well succeed.
+   */
+  private boolean hasWastedTurn(Footprint used) {
+    return attemptNanos() > Turns.GRACE_NANOS && used.reads() <= readsInTurn;
   }
 
   private void awaitTurn(Footprint used, long timeoutNanos) {
-    long start = System.nanoTime();
-    turn.request(used, 2 * (start - attemptStartNanos));
+    long start = deadline.nanoTime();
+    turn.request(used, 2 * attemptNanos());
     try {
       turn.await(timeoutNanos);
     } catch (InterruptedException e) {
       throw deadline.interrupted(e);
     }
-    attemptStartNanos += System.nanoTime() - start;
+    attemptStartNanos += deadline.nanoTime() - start;
   }
 
   /** Commits as {@link TxDeadline#commit} does, and passes the turn on. */
@@ -86,7 +119,7 @@ final class Contention implements AutoCloseable {
   }
 
   private long pauseNanos() {
-    return Math.min(MAX_PAUSE_NANOS, PAUSE_ATTEMPTS * (System.nanoTime() - attemptStartNanos));
+    return Math.min(MAX_PAUSE_NANOS, PAUSE_ATTEMPTS * attemptNanos());
   }
 
   @Override

@@ -37,7 +37,7 @@ final class LeaderReadView implements ReadView, AutoCloseable {
     }
   }
 
-  private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[1]);
+  static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[1]);
 
   /** A range without keys, because an older server scans whatever range a request has. */
   private static final ScanRequest NO_KEYS =

@@ -12,9 +12,12 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link KvMap#put} calls of one client. A put shows the old value to no function. So it
- * can take that value from the preceding put while that is in flight, and commit on condition that
- * the key has it. Puts of one key then share round trips. Thread-safe.
+ * Runs the {@link KvMap#put} calls of one client. Thread-safe.
+ *
+ * <p>A put returns the value that it replaces. If the preceding put of the key is still in flight,
+ * the next one does not wait to read that value. It assumes the value, and commits on condition
+ * that the key has it, so puts of one key share round trips. This is safe because a put, unlike
+ * {@code compute}, passes the assumed value to no function of the application.
  */
 final class MapPuts {
   /** A request has room for a condition on a value of this size, besides the largest write. */

@@ -14,9 +14,9 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
+import java.util.NavigableMap;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -50,7 +50,8 @@ final class ReadSet {
   /** The parts that the scans have covered, without overlaps. */
   private final List<Scanned> ranges = new ArrayList<>();
 
-  private final NavigableSet<ByteString> scannedKeys = new TreeSet<>(KeyRange.ORDER);
+  /** The keys that the scans have found, and their versions. */
+  private final NavigableMap<ByteString, Long> scannedKeys = new TreeMap<>(KeyRange.ORDER);
 
   /** Versions of different epochs cannot be compared. Set by the first read. */
   private long epoch;
@@ -139,7 +140,7 @@ final class ReadSet {
     for (ByteString key : fresh.subList(1, fresh.size())) {
       // Scanned keys get no condition of their own, so compare them with the scan here.
       GetResult result = read.get(key);
-      if (scannedKeys.contains(key) && !wasWrittenByVersion(result)) {
+      if (scannedKeys.containsKey(key) && !wasWrittenByVersion(result)) {
         reader.expire();
         throw new TxConflict(TxConflict.describe(key));
       }
@@ -163,7 +164,7 @@ final class ReadSet {
     if (scannedKeys.size() + keys.size() + more.size() > Limits.MAX_CHECKED_KEYS) {
       long unscanned =
           Stream.concat(keys.keySet().stream(), more.stream())
-              .filter(key -> !scannedKeys.contains(key))
+              .filter(key -> !scannedKeys.containsKey(key))
               .count();
       LimitExceededException.check(
           LimitMessages.SCANNED_KEYS, scannedKeys.size() + unscanned, Limits.MAX_CHECKED_KEYS);
@@ -180,7 +181,7 @@ final class ReadSet {
     long tooMany = Limits.MAX_CHECKED_KEYS + 1L;
     List<Entry> entries =
         scanIfUnchanged(request.toBuilder().setLimit(Math.min(limit, tooMany)), isHidden);
-    entries.forEach(entry -> scannedKeys.add(entry.keyBytes()));
+    entries.forEach(entry -> scannedKeys.put(entry.keyBytes(), entry.version()));
     checkKeys(List.of());
     KeyRange range = new KeyRange(request.getFrom(), request.getEnd());
     requested.add(range);
@@ -211,14 +212,14 @@ final class ReadSet {
   }
 
   private Stream<ByteString> scannedIn(KeyRange range) {
-    return scannedKeys.tailSet(range.from()).stream().takeWhile(range::contains);
+    return scannedKeys.tailMap(range.from()).keySet().stream().takeWhile(range::contains);
   }
 
   private List<Entry> scanIfUnchanged(ScanRequest.Builder request, Predicate<ByteString> isHidden) {
     Transaction.Builder earlier = rangeConditions();
     keys.forEach(
         (key, result) -> {
-          if (!scannedKeys.contains(key)) {
+          if (!scannedKeys.containsKey(key)) {
             KeyRange only = KeyRange.only(key.toByteArray());
             earlier.addWhen(unchanged(only, result.found() ? 1 : 0, result.version()));
           }
@@ -280,6 +281,17 @@ final class ReadSet {
     return Stream.concat(
         scannedIn(range),
         keys.keySet().stream().filter(key -> range.contains(key) && get(key) != null));
+  }
+
+  /** Returns the version at which a get or a scan has found a key; 0 if none has. */
+  long versionOf(ByteString key) {
+    GetResult result = keys.get(key);
+    return result == null ? scannedKeys.getOrDefault(key, 0L) : result.version();
+  }
+
+  /** Returns a store version at which all reads were current. */
+  long version() {
+    return version;
   }
 
   /** Returns a view of what was read and written. Call it only after the function has ended. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * then the oldest call, so turns cannot deadlock. Thread-safe: this object guards all changes.
  */
 final class Turns {
-  private static final long GRACE_NANOS = Duration.ofSeconds(1).toNanos();
+  static final long GRACE_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
    * A waiter that writes several keys joins their queues only after this many turns of others, or a
@@ -68,7 +68,12 @@ final class Turns {
       }
     }
 
-    /** Releases the turn and queues for a new one, which is overdue a second after its time. */
+    /**
+     * Releases the turn, and queues for a new one.
+     *
+     * @param nanos how long the caller expects to need the turn. Once it has held the turn for a
+     *     second longer than that, the turn is overdue, and a waiter may take it away
+     */
     void request(Footprint wanted, long nanos) {
       release();
       synchronized (Turns.this) {

@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.protocol.v1.Transaction;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,8 @@ final class TxDeadline {
   /** A retry's commit gets half of the reserve, or more of it to reach this time. */
   private static final long MIN_COMMIT_NANOS = MILLISECONDS.toNanos(100);
 
-  private final long startNanos = System.nanoTime();
+  private final LongSupplier clock;
+  private final long startNanos;
   private final Calls calls;
   private final String call;
   private final Supplier<String> problem;
@@ -40,6 +42,12 @@ final class TxDeadline {
    * @param problem what a timeout means, for its message
    */
   TxDeadline(Calls calls, String call, Supplier<String> problem) {
+    this(calls, call, problem, System::nanoTime);
+  }
+
+  TxDeadline(Calls calls, String call, Supplier<String> problem, LongSupplier clock) {
+    this.clock = clock;
+    this.startNanos = clock.getAsLong();
     this.calls = calls;
     this.call = call;
     this.problem = problem;
@@ -49,12 +57,17 @@ final class TxDeadline {
     return new TxDeadline(calls, "update", () -> TxConflict.describe(key) + " was not updated");
   }
 
+  /** Returns the time by the clock that measures this call and its attempts. */
+  long nanoTime() {
+    return clock.getAsLong();
+  }
+
   long startNanos() {
     return startNanos;
   }
 
   long leftNanos() {
-    return calls.timeoutNanos() - (System.nanoTime() - startNanos);
+    return calls.timeoutNanos() - (nanoTime() - startNanos);
   }
 
   long leftForRetriesNanos() {
@@ -74,7 +87,7 @@ final class TxDeadline {
   /** Calls {@link Calls#commitInEpoch} in the remaining time. Returns false after a conflict. */
   boolean commit(Kind kind, Transaction parts, long epoch, Runnable onQueued) {
     checkCommit();
-    long start = System.nanoTime();
+    long start = nanoTime();
     TxConflict conflict;
     try {
       conflict = calls().writes().commitInEpoch(kind, parts, epoch, onQueued);
@@ -83,7 +96,7 @@ final class TxDeadline {
       throw e;
     }
     if (conflict != null) {
-      recordCommit(System.nanoTime() - start);
+      recordCommit(nanoTime() - start);
       recordConflict(conflict);
     }
     return conflict == null;
@@ -93,7 +106,10 @@ final class TxDeadline {
     return isOutcomeUnknown;
   }
 
-  /** Records the duration of a commit. The faster of two counts: a failover is no measure. */
+  /**
+   * Records the duration of a commit. The next commit is expected to take as long as the faster of
+   * the last two, so that one commit that was delayed by a failover does not end the retries early.
+   */
   void recordCommit(long nanos) {
     commitNanos = Math.min(lastCommitNanos, nanos);
     lastCommitNanos = nanos;

@@ -40,13 +40,15 @@ final class TxReader {
 
   /**
    * Scans and new keys are not prefetched, so they can keep a function from ever reaching its end,
-   * or the first write that would get it a turn. After this many such attempts, one reads from a
-   * read view.
+   * or the first write that would get it a turn. A read view prevents that. For a quick function
+   * without scans, a view costs more than a retry, so it comes only after this many attempts.
    */
   private static final int ATTEMPTS_BEFORE_VIEW = 3;
 
+  private static final long MAX_QUICK_NANOS = Duration.ofMillis(50).toNanos();
+
   /** The read views of one client's attempts. Further attempts do without, instead of waiting. */
-  static final int MAX_SNAPSHOTS = 16;
+  static final int MAX_VIEWS = 16;
 
   private static final long MIN_FRESH_NANOS = Duration.ofMillis(2).toNanos();
 
@@ -74,8 +76,10 @@ final class TxReader {
   private boolean isUsable;
 
   /**
-   * Whether it is usable only for about one round trip. A slow function would otherwise hold a key
-   * that it reads last for all of its duration. But first, the function must get to its end.
+   * Whether {@link #prefetched} expires after about one round trip. Otherwise, a slow function
+   * would see an old value of the key that it reads last, and conflict with every change since its
+   * start. This applies only after an attempt that has finished. Until then, reading everything
+   * from one state helps the function to reach its end.
    */
   private boolean mustBeFresh;
 
@@ -89,6 +93,7 @@ final class TxReader {
 
   private long version;
   private long scannedBytes;
+  private boolean hasScanned;
   private int unfinishedAttempts;
   private boolean wantsView;
   private boolean leaderLacksViews;
@@ -106,13 +111,15 @@ final class TxReader {
    * Prepares for the next attempt.
    *
    * @param hasFinished whether the last attempt's function returned, so that it wanted no more keys
+   * @param nanos how long the last attempt took
    */
-  void retry(Set<ByteString> read, boolean hasFinished) {
+  void retry(Set<ByteString> read, boolean hasFinished, long nanos) {
     likely = hasFinished ? read : fill(read, prefetched.results().keySet());
     mustBeFresh = hasFinished;
     prefetchesLeft = PREFETCHES_PER_ATTEMPT;
     scannedBytes = 0;
-    wantsView = !hasFinished && ++unfinishedAttempts % ATTEMPTS_BEFORE_VIEW == 0;
+    boolean isRetryCheap = !hasScanned && nanos <= MAX_QUICK_NANOS;
+    wantsView = !hasFinished && (!isRetryCheap || ++unfinishedAttempts % ATTEMPTS_BEFORE_VIEW == 0);
   }
 
   /** Makes the next read see all writes that the client has sent so far. */
@@ -138,13 +145,18 @@ final class TxReader {
     return leaderLacksViews;
   }
 
-  private void openViewIfWanted() {
+  /** Must be called before each read, with the first key of that read. */
+  private void openViewIfWanted(ByteString key) {
     if (!wantsView) {
       return;
     }
+    if (!followsWrites) {
+      // The gets in a view must see the client's earlier writes, for which only a get waits.
+      await(List.of(key.isEmpty() ? LeaderReadView.FIRST_KEY : key), List.of(), false);
+    }
     expire();
     Calls calls = deadline.calls();
-    permits = calls.retrySnapshots();
+    permits = calls.retryViews();
     if (permits.tryAcquire()) {
       try {
         // A transaction must not queue behind reports, one of which may be its caller.
@@ -154,7 +166,7 @@ final class TxReader {
         throw deadline.explain(e);
       } finally {
         if (readView == null) {
-          calls.retrySnapshots().release();
+          calls.retryViews().release();
         }
       }
     }
@@ -181,10 +193,10 @@ final class TxReader {
 
   /** Returns at least the wanted keys, at a version no older than that of the attempt. */
   Fetched get(List<ByteString> wanted, Fetched attempt) {
-    openViewIfWanted();
+    openViewIfWanted(wanted.get(0));
     if (isUsable
         && prefetched.version() >= attempt.version()
-        && (!mustBeFresh || freshUntilNanos - System.nanoTime() > 0)
+        && (!mustBeFresh || freshUntilNanos - deadline.nanoTime() > 0)
         && prefetched.results().keySet().containsAll(wanted)) {
       return prefetched;
     }
@@ -197,7 +209,7 @@ final class TxReader {
 
   /** Reads the wanted keys and the likely ones in one request. Known values are not transferred. */
   Fetched refresh(Collection<ByteString> wanted, Fetched attempt) {
-    long start = System.nanoTime();
+    long start = deadline.nanoTime();
     Fetched read = send(List.copyOf(fill(wanted, likely)), attempt);
     if (read.results().values().stream().anyMatch(GetResult::isDropped)) {
       // Together, the values exceed the client's limit on buffered reads.
@@ -205,7 +217,7 @@ final class TxReader {
       isUsable = false;
       return send(List.copyOf(wanted), attempt);
     }
-    long now = System.nanoTime();
+    long now = deadline.nanoTime();
     freshUntilNanos = now + Math.max(MIN_FRESH_NANOS, now - start);
     prefetched = read;
     isUsable = true;
@@ -307,7 +319,8 @@ final class TxReader {
    * @param isHidden selects the keys whose values are not needed; these count against no limit
    */
   Scanned scan(ScanRequest.Builder request, Predicate<ByteString> isHidden) {
-    openViewIfWanted();
+    openViewIfWanted(request.getFrom());
+    hasScanned = true;
     long bytesBefore = scannedBytes;
     while (true) {
       Scanned scanned =

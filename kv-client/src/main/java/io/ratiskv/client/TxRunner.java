@@ -26,6 +26,9 @@ final class TxRunner {
   /** Null unless this is a {@link KvClient#transact}. */
   private @Nullable PlainWrites plainWrites;
 
+  /** Whether the latest attempt has made a plain write. */
+  private boolean hasPlainWrite;
+
   private TxRunner(Calls calls, TxDeadline deadline, Function<WriteSet, Kind> commitKind) {
     this.calls = calls;
     this.deadline = deadline;
@@ -45,6 +48,11 @@ final class TxRunner {
   static <R extends @Nullable Object> R transact(
       Calls calls, Function<? super Tx, ? extends R> function) {
     var deadline = new TxDeadline(calls, "transact", () -> "the transaction did not complete");
+    return transact(calls, deadline, function);
+  }
+
+  static <R extends @Nullable Object> R transact(
+      Calls calls, TxDeadline deadline, Function<? super Tx, ? extends R> function) {
     TxRunner runner = new TxRunner(calls, deadline, writes -> Kind.TRANSACTION);
     for (TxRunner each = runner.outer; each != null; each = each.outer) {
       if (each.plainWrites != null) {
@@ -76,15 +84,15 @@ final class TxRunner {
     return new TxRunner(calls, TxDeadline.ofUpdate(calls, key), kind).run(function);
   }
 
-  /** Must be called before the function's thread sends a write that is not part of the attempt. */
-  void beforePlainWrite(Operation operation) {
+  /**
+   * Must be called before the function's thread sends a write that is not part of the attempt. The
+   * parameters and the result are those of {@link PlainWrites#check}.
+   */
+  PlainWrites.@Nullable Sent beforePlainWrite(Operation operation, boolean isMapUpdate) {
+    hasPlainWrite = true;
     reader.expire();
-    if (plainWrites != null) {
-      plainWrites.check(operation);
-    }
-    if (outer != null) {
-      outer.beforePlainWrite(operation);
-    }
+    var ofOuter = outer == null ? null : outer.beforePlainWrite(operation, isMapUpdate);
+    return plainWrites == null ? ofOuter : plainWrites.check(operation, isMapUpdate);
   }
 
   private <R extends @Nullable Object> R run(Function<? super Tx, ? extends R> function) {
@@ -94,6 +102,7 @@ final class TxRunner {
         ReadSet reads = new ReadSet(reader);
         WriteSet writes = new WriteSet();
         Tx tx = new Tx(reads, writes);
+        hasPlainWrite = false;
         if (plainWrites != null) {
           plainWrites.startAttempt(tx, reads);
         }
@@ -107,10 +116,11 @@ final class TxRunner {
             throw e;
           }
           deadline.recordConflict(conflict);
-          reader.retry(reads.keys(), /* hasFinished= */ false);
+          reader.retry(reads.keys(), /* hasFinished= */ false, contention.attemptNanos());
           // Without a read view, only a turn lets the function reach its first write.
           used = writes.size() > 0 || reader.leaderLacksViews() ? reads.footprint(writes) : used;
-          awaitRetry(used, false);
+          // A plain write would end the read view, so it gets the function a turn too.
+          awaitRetry(hasPlainWrite ? reads.footprint(writes) : used, false);
           continue;
         }
         used = reads.footprint(writes);
@@ -136,7 +146,7 @@ final class TxRunner {
 
   /** Returns false after a definite conflict, once the next attempt may start. */
   private boolean commit(ReadSet reads, WriteSet writes, Footprint used) {
-    reader.retry(reads.keys(), /* hasFinished= */ true);
+    reader.retry(reads.keys(), /* hasFinished= */ true, contention.attemptNanos());
     if (contention.giveWay(used)) {
       reader.expire();
       // If a key has changed meanwhile, this is also the next attempt's read.

@@ -22,6 +22,13 @@ final class WriteCalls {
   /** The progress of one request of a range deletion. */
   record PartDeleted(long keys, boolean isLast) {}
 
+  /**
+   * A write that is ready to be submitted.
+   *
+   * @param sent null unless the running {@link KvClient#transact} needs to know the outcome
+   */
+  private record Write(PendingWrite call, PlainWrites.@Nullable Sent sent) {}
+
   /** Builds the result of a write from the reply to its batch. */
   @FunctionalInterface
   private interface Result<R> {
@@ -104,11 +111,12 @@ final class WriteCalls {
     }
     List<LeaseStep> leases = transaction.leaseSteps();
     ExecutionOrder order = transaction.executionOrder();
-    PendingWrite call = pendingWrite(operation(order.toSend(parts)));
+    Write write = prepare(operation(order.toSend(parts)), /* isMapUpdate= */ false);
+    PendingWrite call = write.call;
     leases.forEach(step -> step.submitting(call));
-    return calls.submit(
+    return submit(
         Kind.TRANSACTION,
-        call,
+        write,
         response -> {
           int i = call.position();
           boolean applied = response.isApplied(i);
@@ -132,12 +140,14 @@ final class WriteCalls {
    * @return null if it was applied
    */
   @Nullable TxConflict commitInEpoch(Kind kind, Transaction parts, long epoch, Runnable onQueued) {
-    PendingWrite call = pendingWrite(operation(parts));
+    // Inside the function of transact, only an update of a map can get here.
+    Write write = prepare(operation(parts), /* isMapUpdate= */ true);
+    PendingWrite call = write.call;
     if (parts.getWhenCount() > 0) {
       call.requireEpoch(epoch);
     }
     try {
-      KvFuture<BatchResponse> future = calls.submit(kind, call, Function.identity());
+      KvFuture<BatchResponse> future = submit(kind, write, Function.identity());
       onQueued.run();
       BatchResponse response = future.await();
       if (response.isApplied(call.position())) {
@@ -194,20 +204,37 @@ final class WriteCalls {
   }
 
   private <R> KvFuture<R> write(Kind kind, Operation operation, Result<R> result) {
-    PendingWrite call = pendingWrite(operation);
-    return calls.submit(kind, call, response -> result.of(response, call.position()));
+    Write write = prepare(operation, /* isMapUpdate= */ false);
+    PendingWrite call = write.call;
+    return submit(kind, write, response -> result.of(response, call.position()));
   }
 
-  private PendingWrite pendingWrite(Operation operation) {
+  private Write prepare(Operation operation, boolean isMapUpdate) {
     PendingWrite call = new PendingWrite(operation, timeoutNanos, direct);
     if (call.bytes() > Limits.MAX_BATCH_BYTES) {
       throw new LimitExceededException(LimitMessages.REQUEST, call.bytes(), Limits.MAX_BATCH_BYTES);
     }
     TxRunner transaction = calls.running().get(Thread.currentThread());
-    if (transaction != null) {
-      transaction.beforePlainWrite(operation);
+    return new Write(
+        call, transaction == null ? null : transaction.beforePlainWrite(operation, isMapUpdate));
+  }
+
+  private <R> KvFuture<R> submit(Kind kind, Write write, Function<BatchResponse, R> result) {
+    PendingWrite call = write.call;
+    PlainWrites.Sent sent = write.sent;
+    if (sent == null) {
+      return calls.submit(kind, call, result);
     }
-    return call;
+    KvFuture<R> future =
+        calls.submit(
+            kind,
+            call,
+            response -> {
+              sent.executed(response.isApplied(call.position()), response.version(call.position()));
+              return result.apply(response);
+            });
+    var unused = future.whenComplete((value, failure) -> sent.ended(failure));
+    return future;
   }
 
   KvFuture<Resolution> resolve(RequestId id) {

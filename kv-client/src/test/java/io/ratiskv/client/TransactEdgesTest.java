@@ -107,7 +107,7 @@ class TransactEdgesTest {
   }
 
   @Test
-  void withoutSnapshotsAFunctionThatNeverReachesItsFirstWriteGetsATurn() {
+  void withoutReadViewsAFunctionThatNeverReachesItsFirstWriteGetsATurn() {
     try (KvClient rival = KvClient.builder().endpoints(cluster.endpoints()).build()) {
       run(
           tx -> {
@@ -121,6 +121,23 @@ class TransactEdgesTest {
           });
     }
     assertThat(kv.get("result").found()).isTrue();
+  }
+
+  @Test
+  void aFunctionThatDrawsANumberWithAPlainWriteGetsATurnAtOnce() {
+    try (KvClient rival = KvClient.builder().endpoints(cluster.endpoints()).build()) {
+      run(
+          tx -> {
+            String order = "order/" + kv.increment("last-number", 1);
+            tx.get("a");
+            if (!kv.async().calls().turns().new Turn().mustGiveWay(updateOf("a"))) {
+              rival.increment("a", 1);
+            }
+            tx.get(order);
+            tx.put(order, "");
+          });
+    }
+    assertThat(attempts).isEqualTo(2);
   }
 
   @Test
@@ -167,8 +184,7 @@ class TransactEdgesTest {
   void aWaiterWhoseNextAttemptUsesOtherKeysStillLeavesItsQueues() {
     Turns.Turn holder = request("a");
     Turns.Turn waiter = request("a");
-    assertThat(waiter.mustGiveWay(updateOf("b"))).isFalse();
-    waiter.release();
+    waiter.request(updateOf("b"), TurnsTest.HOUR_NANOS);
     holder.release();
     assertThat(request("a").isHeld()).isTrue();
   }

@@ -7,13 +7,11 @@ import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.ReadReply;
 import io.ratiskv.protocol.v1.ReadResult;
 import io.ratiskv.protocol.v1.ServerMessage;
-import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -43,6 +41,9 @@ class TransactRetriesTest {
   private final AtomicInteger readBytes = new AtomicInteger();
   private int attempts;
 
+  /** The clock of the transactions, which stands still unless a test advances it. */
+  private long nanoTime = System.nanoTime();
+
   private KvClient client() {
     return KvClient.builder()
         .endpoints(cluster.endpoints())
@@ -53,7 +54,10 @@ class TransactRetriesTest {
 
   private void run(Consumer<Tx> function) {
     attempts = 0;
-    kv.transact(
+    Calls calls = kv.async().calls().direct();
+    TxRunner.transact(
+        calls,
+        new TxDeadline(calls, "transact", () -> "", () -> nanoTime),
         tx -> {
           assertThat(++attempts).isLessThan(10);
           function.accept(tx);
@@ -98,8 +102,7 @@ class TransactRetriesTest {
           List.of(keys).forEach(key -> tx.append("all", tx.get(key).valueAsString()));
           inAttempt(1, "y", "k0");
         });
-    assertThat(reads.get(0).getKeysCount()).isEqualTo(20);
-    assertThat(reads).hasSizeLessThan(20);
+    assertThat(reads).map(Read::getKeysCount).containsExactly(20);
     assertThat(kv.get("all").valueAsString()).isEqualTo("y" + "x".repeat(19));
     assertThat(conflicts).hasValue(1);
   }
@@ -276,24 +279,81 @@ class TransactRetriesTest {
     assertThat(kv.get("a").found()).isFalse();
   }
 
-  @Slow
+  /** The letters tell which attempts held a turn. */
+  private String turnsOfAJobThatAlwaysLoses(Duration work, boolean losesInFunction) {
+    Footprint put = new Footprint(Set.of(), List.of(), Set.of(ByteString.copyFromUtf8("a")));
+    StringBuilder turns = new StringBuilder();
+    run(
+        tx -> {
+          turns.append(kv.async().calls().turns().new Turn().mustGiveWay(put) ? 'T' : '-');
+          tx.put("total", "" + tx.count(KeyRange.prefix("a")));
+          nanoTime += work.toNanos();
+          if (attempts < 7) {
+            rival.increment("a", 1);
+          }
+          if (losesInFunction) {
+            tx.count(KeyRange.prefix("b"));
+          }
+        });
+    return turns.toString();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSlowJobThatLosesInItsTurnTakesEverFewerTurns(boolean inFunction) {
+    assertThat(turnsOfAJobThatAlwaysLoses(Duration.ofSeconds(4), inFunction)).isEqualTo("-T-T--T");
+  }
+
+  @Test
+  void aQuickJobThatLosesInItsTurnKeepsTakingTurns() {
+    assertThat(turnsOfAJobThatAlwaysLoses(Duration.ofMillis(1), false)).isEqualTo("-TTTTTT");
+  }
+
+  @Test
+  void aSlowJobThatLosesAtAKeyOutsideItsTurnGetsATurnForThatKey() {
+    Footprint put = new Footprint(Set.of(), List.of(), Set.of(ByteString.copyFromUtf8("b")));
+    run(
+        tx -> {
+          tx.put("total", tx.get("a").value());
+          nanoTime += Duration.ofSeconds(4).toNanos();
+          inAttempt(1, "", "a", "b");
+          tx.get("b");
+          if (!kv.async().calls().turns().new Turn().mustGiveWay(put)) {
+            rival.put("b", "");
+          }
+        });
+    assertThat(attempts).isEqualTo(3);
+  }
+
+  @Test
+  void aCallThatHasLostInItsTurnBacksOffBeforeItsRetry() {
+    Calls calls = kv.async().calls();
+    Set<ByteString> key = Set.of(ByteString.copyFromUtf8("a"));
+    var deadline = new TxDeadline(calls, "", () -> "", () -> nanoTime);
+    try (Contention contention = new Contention(calls, deadline, new Turns())) {
+      contention.awaitRetry(new Footprint(key, List.of(), key), false);
+      long start = System.nanoTime();
+      for (int i = 0; i < 12; i++) {
+        nanoTime += Duration.ofMillis(25).toNanos();
+        contention.awaitRetry(new Footprint(key, List.of(), key), true);
+      }
+      // Each pause is random, and up to 100 ms. Their sum is below this once in 479 million runs.
+      assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(100));
+    }
+  }
+
   @Test
   void aRetryDoesNotCommitJustBeforeTheDeadlineAndNamesItsConflicts() {
-    long late = System.nanoTime() + Duration.ofMillis(3_900).toNanos();
-    assertThatThrownBy(
-            () ->
-                kv.withTimeout(Duration.ofSeconds(4))
-                    .transact(
-                        tx -> {
-                          tx.put("out", tx.getAll("cold", "hot").toString());
-                          if (++attempts <= 2) {
-                            return rival.increment("hot", 1);
-                          }
-                          while (late - System.nanoTime() > 0) {
-                            LockSupport.parkNanos(late - System.nanoTime());
-                          }
-                          return 0L;
-                        }))
+    Consumer<Tx> late =
+        tx -> {
+          tx.put("out", tx.getAll("cold", "hot").toString());
+          if (attempts <= 2) {
+            rival.increment("hot", 1);
+          } else {
+            nanoTime += Duration.ofSeconds(58).toNanos();
+          }
+        };
+    assertThatThrownBy(() -> run(late))
         .isInstanceOf(DeadlineExceededException.class)
         .hasMessageContainingAll("2 attempts", "key \"hot\"", "NOT_APPLIED");
   }

@@ -1,0 +1,128 @@
+package io.ratiskv.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests which plain writes in the function of a transaction count as a conflict with itself. */
+class PlainWritesTest {
+  @AutoClose private final FakeCluster cluster = new FakeCluster(1);
+  @AutoClose private final KvClient kv = client();
+  @AutoClose private final KvClient rival = client();
+  private int attempts;
+
+  private KvClient client() {
+    return KvClient.builder().endpoints(cluster.endpoints()).timeout(Duration.ofMinutes(1)).build();
+  }
+
+  /** Runs a function, and then writes in its transaction. */
+  private void run(Consumer<Tx> function) {
+    kv.transact(
+        tx -> {
+          assertThat(++attempts).isLessThan(10);
+          function.accept(tx);
+          tx.put("result", "");
+          return null;
+        });
+  }
+
+  @Test
+  void aWriteThatWasNotAppliedMayBeSentInEachAttempt() {
+    kv.put("stock", "20");
+    kv.put("name", "pears");
+    run(
+        tx -> {
+          tx.getAll("stock", "name", "price");
+          kv.put("stock", "100", If.atMost(0));
+          assertThatThrownBy(() -> kv.increment("name", 1)).isInstanceOf(RefusedException.class);
+          if (attempts < 5) {
+            rival.increment("price", 1);
+          }
+        });
+    assertThat(attempts).isEqualTo(5);
+  }
+
+  @Test
+  void aRefillMayBeAppliedWheneverOthersHaveEmptiedTheStock() {
+    run(
+        tx -> {
+          tx.get("stock");
+          kv.put("stock", "100", If.absent());
+          kv.put("stock", "100", If.atMost(0));
+          if (attempts < 5) {
+            rival.put("stock", "0");
+          }
+        });
+    assertThat(attempts).isEqualTo(6);
+  }
+
+  @Test
+  void aDefaultThatAnotherClientHasDeletedMayBeCreatedAgain() {
+    KvMap<String, String> map = KvMap.of(kv, "map/", Codec.strings(), Codec.strings());
+    run(
+        tx -> {
+          tx.getAll("map/default", "price");
+          map.putIfAbsent("default", "");
+          if (attempts == 1) {
+            rival.commit(new Transaction().delete("map/default").put("price", "6"));
+          }
+        });
+    assertThat(attempts).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void eachAttemptMayDeleteAKeyThatAnotherClientHasMadeOutdated(boolean isConditional) {
+    kv.put("holds/0", "outdated");
+    run(
+        tx -> {
+          for (Entry hold : tx.scan(KeyRange.prefix("holds/"))) {
+            If[] conditions = isConditional ? new If[] {If.version(hold.version())} : new If[0];
+            kv.delete(hold.key(), conditions);
+          }
+          if (attempts < 4) {
+            rival.put("holds/" + attempts, "outdated");
+          }
+        });
+    assertThat(attempts).isEqualTo(5);
+  }
+
+  @Test
+  void conditionalDeletesMayCleanUpARangeInSeveralAttempts() {
+    for (int i = 0; i < 4; i++) {
+      kv.put("holds/" + i, "outdated");
+    }
+    run(
+        tx ->
+            tx.scan(Scan.of(KeyRange.prefix("holds/")).limit(1))
+                .forEach(hold -> kv.delete(hold.key(), If.version(hold.version()))));
+    assertThat(kv.count(KeyRange.prefix("holds/"))).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aConditionalWriteThatKeepsReplacingItsOwnValueEndsTheCall(boolean inOtherwise) {
+    kv.put("stock", "20");
+    Transaction sale =
+        inOtherwise
+            ? new Transaction().when("stock", If.atMost(0)).otherwise().increment("stock", -1)
+            : new Transaction().when("stock", If.atLeast(1)).increment("stock", -1);
+    Consumer<Tx> slip =
+        tx -> {
+          tx.get("stock");
+          kv.commit(sale);
+        };
+    assertThatIllegalStateException()
+        .isThrownBy(() -> run(slip))
+        .withMessageContainingAll("key \"stock\"", "applied in 3 attempts", "tx.map");
+    assertThat(kv.get("stock").valueAsString()).isEqualTo("17");
+    assertThat(kv.get("result").found()).isFalse();
+  }
+}
