@@ -322,7 +322,7 @@ public final class AsyncKvClient implements AutoCloseable {
    * Delivers every change in a range to a listener, without the initial state. The client buffers
    * only changes in flight. The watch fails with {@link RefusedException} if the changes it needs
    * are no longer retained: it is too far behind in its range, or it resumes on a server whose
-   * {@code watch-history} lacks them.
+   * {@code watch-history} lacks them. {@link RefusedException#isPositionLost} is then true.
    *
    * <p>The watch sees every write that this client is given after this call, and no write waits for
    * it. If a write overtakes a watch without a position, the watch resumes from just before that

@@ -48,6 +48,7 @@ public abstract class KvException extends RuntimeException {
           case NOT_A_NUMBER -> new RefusedException(reason, RefusedException.Code.NOT_A_NUMBER);
           case OVERFLOW -> new RefusedException(reason, RefusedException.Code.OVERFLOW);
           case OVERLOADED -> new OverloadedException(reason);
+          case POSITION_LOST -> RefusedException.positionLost(reason);
           case PROTOCOL -> new ProtocolException(reason);
           case REFUSED -> new RefusedException(reason, RefusedException.Code.OTHER);
           case SESSION_EXPIRED -> new SessionExpiredException(reason);

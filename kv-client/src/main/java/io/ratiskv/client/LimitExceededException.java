@@ -3,8 +3,8 @@ package io.ratiskv.client;
 import io.ratiskv.client.internal.LimitMessages;
 
 /**
- * A key, a value or a transaction is too large, a key is empty, or the store is full. Retrying the
- * call does not help unless the cause is removed.
+ * A key, a value or a transaction is too large, a key is empty, the store is full, or the state of
+ * a watch does not fit into the heap. Retrying the call does not help unless the cause is removed.
  */
 public final class LimitExceededException extends KvException {
   private static final long serialVersionUID = 1;

@@ -20,14 +20,33 @@ public final class RefusedException extends KvException {
   }
 
   private final Code code;
+  private final boolean isPositionLost;
 
   RefusedException(Reason reason, Code code) {
+    this(reason, code, false);
+  }
+
+  private RefusedException(Reason reason, Code code, boolean isPositionLost) {
     super(reason);
     this.code = code;
+    this.isPositionLost = isPositionLost;
+  }
+
+  static RefusedException positionLost(Reason reason) {
+    return new RefusedException(reason, Code.OTHER, true);
   }
 
   /** Returns the reason for the rejection. Test this instead of the message, which may change. */
   public Code code() {
     return code;
+  }
+
+  /**
+   * Returns whether a {@linkplain AsyncKvClient#watchChanges watch} has ended because it lost its
+   * position, so that it would have missed changes. The program must then start a new watch without
+   * a position, and read the range again. The {@link #code} is {@code OTHER}.
+   */
+  public boolean isPositionLost() {
+    return isPositionLost;
   }
 }

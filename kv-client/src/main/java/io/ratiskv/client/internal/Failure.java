@@ -27,6 +27,7 @@ public record Failure(
     NOT_A_NUMBER,
     OVERFLOW,
     OVERLOADED,
+    POSITION_LOST,
     PROTOCOL,
     REFUSED,
     SESSION_EXPIRED,

@@ -15,6 +15,7 @@ public final class LimitMessages {
   public static final String SCANS = "number of scans in a transaction";
   public static final String SCANNED_KEYS = "number of keys that a transaction has read";
   public static final String SCANNED_BYTES = "number of bytes that a transaction has scanned";
+  public static final String WATCH_STATE = "size of the state of a watch in bytes";
   static final String RESULTING_VALUE = "resulting value size in bytes";
   static final String TRANSACTION_KEYS = "number of keys that a transaction deletes or examines";
   static final String WORK = "work of the selectors and deletions of a transaction";
@@ -54,6 +55,10 @@ public final class LimitMessages {
     if (quantity.equals(STORE)) {
       // Round in opposite directions, so that the two sizes never look equal.
       return "Store is full: %s needed, limit %s. Delete keys, raise max-data, or free disk space if 'kv status' reports a full disk."
+          .formatted(size(actual, RoundingMode.UP), size(limit, RoundingMode.DOWN));
+    }
+    if (quantity.equals(WATCH_STATE)) {
+      return "The state or a transaction of a watch does not fit into the heap: memory ran out after %s of it, with a maximum heap of %s. Watch a smaller range, raise -Xmx, or use watchChanges and a scan."
           .formatted(size(actual, RoundingMode.UP), size(limit, RoundingMode.DOWN));
     }
     if (actual < limit) {

@@ -59,7 +59,7 @@ public final class Refusals {
       case SESSION_EXPIRED -> new Failure(Kind.SESSION_EXPIRED, otherwise.text());
       case DENIED -> new Failure(Kind.DENIED, otherwise.text());
       case TOO_MANY_SESSIONS -> new Failure(Kind.OVERLOADED, otherwise.text());
-      case CHANGES_FORGOTTEN -> new Failure(Kind.REFUSED, otherwise.text());
+      case CHANGES_FORGOTTEN -> new Failure(Kind.POSITION_LOST, otherwise.text());
       case FEATURE_LEVEL_TOO_LOW -> levelTooLow(actual, limit);
       case LEASE_ENDED ->
           new Failure(

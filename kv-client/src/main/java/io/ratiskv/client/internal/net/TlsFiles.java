@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
@@ -20,6 +21,10 @@ import org.jspecify.annotations.Nullable;
 public final class TlsFiles {
   private static final ClientLog LOG = ClientLog.of(TlsFiles.class);
 
+  /** The system property that chooses the TLS implementation: {@code native} or {@code jdk}. */
+  static final String PROVIDER = "io.ratiskv.tls.provider";
+
+  private final boolean prefersNative = prefersNative();
   private final List<Path> authorities;
   private final @Nullable Path certificate;
   private final @Nullable Path key;
@@ -42,6 +47,7 @@ public final class TlsFiles {
    * @param authorities the CA certificate files; empty for the JVM's default trust store
    * @param certificate the client certificate; null for none
    * @param key the certificate's private key; null for none
+   * @throws IllegalStateException if the property {@value #PROVIDER} names no usable provider
    */
   public TlsFiles(List<Path> authorities, @Nullable Path certificate, @Nullable Path key) {
     this.authorities = authorities;
@@ -79,7 +85,7 @@ public final class TlsFiles {
 
   private SslContext read() throws IOException {
     SslContextBuilder builder =
-        isPermanent(SslContext.class.getClassLoader())
+        prefersNative
             ? GrpcSslContexts.forClient()
             : GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
     List<X509Certificate> trusted = new ArrayList<>();
@@ -94,6 +100,26 @@ public final class TlsFiles {
       builder.keyManager(own.key(), own.chain());
     }
     return builder.build();
+  }
+
+  private static boolean prefersNative() {
+    String provider = System.getProperty(PROVIDER, "");
+    if (provider.isEmpty()) {
+      return isPermanent(SslContext.class.getClassLoader());
+    }
+    if (provider.equalsIgnoreCase("jdk")) {
+      return false;
+    }
+    String property = "the system property " + PROVIDER;
+    if (!provider.equalsIgnoreCase("native")) {
+      throw new IllegalStateException(property + " must be native or jdk, got " + provider);
+    }
+    if (!OpenSsl.isAvailable()) {
+      throw new IllegalStateException(
+          property + " is native, but Netty's native TLS library cannot be loaded; set it to jdk",
+          OpenSsl.unavailabilityCause());
+    }
+    return true;
   }
 
   /**

@@ -128,6 +128,14 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
   /** Runs when the server has failed an attempt, which a tick retries. The lock is not held. */
   void afterFailure() {}
 
+  /** Handles the exception that has ended the current attempt, if there is one. */
+  void brokenBy(@Nullable Throwable cause) {}
+
+  /** Returns why another attempt is futile, or null. The next tick then ends the call. */
+  @Nullable Failure finalFailure() {
+    return null;
+  }
+
   /** Returns whether a timeout ends the call. If not, the call has no more timeouts. */
   boolean failsAfter(Failure timeout) {
     return true;
@@ -156,7 +164,7 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
 
   /** Starts an attempt, unless one is in flight, a backoff is running, or the buffer must drain. */
   public final synchronized void beginIfDue() {
-    if (isOver() || attempt != null || (!isEmpty() && !isPaced())) {
+    if (isOver() || attempt != null || (!isEmpty() && !isPaced()) || finalFailure() != null) {
       return;
     }
     long now = System.nanoTime();
@@ -205,7 +213,9 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
         contactNanos = leader.contactOr(contactNanos);
       }
       long waited = isEmpty() && expectsReply() ? now - waitingSinceNanos : 0;
-      if (waited > timeoutNanos) {
+      if (finalFailure() != null) {
+        end = finalFailure();
+      } else if (waited > timeoutNanos) {
         Failure timeout = timedOut(timeoutNanos);
         end = failsAfter(timeout) ? timeout : null;
         waitForever();
@@ -314,6 +324,7 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
       if (attempt != from) {
         return;
       }
+      brokenBy(cause);
       long now = System.nanoTime();
       boolean isShared = from.stream != null && from.stream.isOnLastingConnection();
       if (isBusy || (isShared && tries < MAX_TRIES_BESIDE_SESSION)) {

@@ -1,6 +1,7 @@
 package io.ratiskv.client.internal.stream;
 
 import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.LimitMessages;
 import io.ratiskv.client.internal.leader.LeaderConnection;
 import io.ratiskv.client.internal.leader.Route;
 import io.ratiskv.client.internal.net.Transport;
@@ -28,7 +29,7 @@ public final class WatchCall extends StreamCall<WatchReply> {
 
   private static final Failure LOST_START =
       new Failure(
-          Failure.Kind.REFUSED,
+          Failure.Kind.POSITION_LOST,
           "the watch may have missed a write of this client whose outcome is unknown; start a new"
               + " watch, and read the range again");
 
@@ -53,8 +54,18 @@ public final class WatchCall extends StreamCall<WatchReply> {
   /** The request that resumes after the last complete version. Guarded by {@code this}. */
   private final WatchRequest.Builder next;
 
-  /** The merged replies of a version that has not arrived completely. Guarded by {@code this}. */
-  private final WatchReply.Builder point = WatchReply.newBuilder();
+  /**
+   * The version that has not arrived completely. Guarded by {@code this}, as are the next fields.
+   */
+  private final PartialReply partial = new PartialReply();
+
+  /** Whether memory has run out since the last complete version. Once may be a brief shortage. */
+  private boolean hasRunOutOfMemory;
+
+  /** Whether the latest stream is useless, because its earlier replies were discarded. */
+  private boolean hasGap;
+
+  private @Nullable Failure tooLarge;
 
   /**
    * Creates a watch that has not started yet.
@@ -101,7 +112,7 @@ public final class WatchCall extends StreamCall<WatchReply> {
   public synchronized void requestPosition() {
     if (isPaced()) {
       send(WatchRequest.newBuilder().setWantsVersion(true).build());
-    } else if (point.getStateCount() + point.getChangesCount() == 0) {
+    } else if (partial.bytes() == 0) {
       // Don't interrupt a partial reply: a large state would restart forever.
       renew();
     }
@@ -211,7 +222,8 @@ public final class WatchCall extends StreamCall<WatchReply> {
 
   @Override
   Transport.Stream<?> openStream(Route route, Transport.Listener<WatchReply> replies) {
-    point.clear();
+    partial.clear();
+    hasGap = false;
     hasReplied = false;
     isTooLate = false;
     creditBytes = Math.max(0, MAX_WAITING_BYTES - waitingBytes());
@@ -232,21 +244,43 @@ public final class WatchCall extends StreamCall<WatchReply> {
       return null;
     }
     creditBytes -= sizeOf(reply);
-    if (reply.getIsState() && !point.getIsState()) {
-      // A state supersedes the changes received before it.
-      point.clear();
-    }
-    point.mergeFrom(reply);
-    // Version 0 marks a partial reply, except for the empty state of a cluster without any write.
-    boolean isPart = reply.getStateCount() + reply.getChangesCount() > 0;
-    if (reply.getVersion() == 0 && isPart) {
+    WatchReply whole;
+    try {
+      whole = partial.add(reply);
+    } catch (OutOfMemoryError e) {
+      ranOutOfMemory();
       return null;
     }
-    WatchReply whole = point.build();
-    point.clear();
-    resumeAfter(whole);
-    waitForever();
+    if (whole != null) {
+      hasRunOutOfMemory = false;
+      resumeAfter(whole);
+      waitForever();
+    }
     return whole;
+  }
+
+  @Override
+  void brokenBy(@Nullable Throwable cause) {
+    if (cause instanceof OutOfMemoryError && partial.bytes() > 0) {
+      ranOutOfMemory();
+    }
+  }
+
+  private void ranOutOfMemory() {
+    long received = partial.bytes();
+    partial.clear();
+    hasGap = true;
+    if (hasRunOutOfMemory) {
+      long heap = Runtime.getRuntime().maxMemory();
+      tooLarge =
+          new Failure(Failure.Kind.LIMIT, LimitMessages.WATCH_STATE, received, heap, false, null);
+    }
+    hasRunOutOfMemory = true;
+  }
+
+  @Override
+  @Nullable Failure finalFailure() {
+    return tooLarge;
   }
 
   private void resumeAfter(WatchReply whole) {
@@ -262,6 +296,6 @@ public final class WatchCall extends StreamCall<WatchReply> {
 
   @Override
   boolean shouldRestart(long waitingBytes) {
-    return isTooLate || (!isPaced() && waitingBytes > MAX_WAITING_BYTES);
+    return isTooLate || hasGap || (!isPaced() && waitingBytes > MAX_WAITING_BYTES);
   }
 }

@@ -10,6 +10,9 @@ import java.security.KeyStore;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.JdkSslContext;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +33,27 @@ class TlsFilesTest {
 
     Files.writeString(file, certificate() + "\n");
     assertThat(tls.context()).isNotSameAs(first);
+  }
+
+  @Test
+  void aSystemPropertyChoosesTheTlsProvider() {
+    assertThat(contextWith("jdk")).isInstanceOf(JdkSslContext.class);
+    if (OpenSsl.isAvailable()) {
+      assertThat(contextWith("native")).isInstanceOf(OpenSslContext.class);
+    } else {
+      assertThatThrownBy(() -> contextWith("native")).hasMessageContaining("cannot be loaded");
+    }
+    assertThatThrownBy(() -> contextWith("fast"))
+        .hasMessageEndingWith("io.ratiskv.tls.provider must be native or jdk, got fast");
+  }
+
+  private static SslContext contextWith(String provider) {
+    System.setProperty(TlsFiles.PROVIDER, provider);
+    try {
+      return new TlsFiles(List.of(), null, null).context();
+    } finally {
+      System.clearProperty(TlsFiles.PROVIDER);
+    }
   }
 
   /** Returns a certificate from the JVM's default trust store, in PEM format. */
