@@ -22,8 +22,10 @@ LOADS = [
     ("lock", 1, 100_000, SMALL), ("lock", 64, 1, SMALL), ("lock", 1000, 200, SMALL),
     ("queue", 1, 100_000, LARGE), ("queue", 64, 200, SMALL), ("queue", 1000, 1, SMALL),
     ("watch", 1, 1, SMALL), ("watch", 64, 200, LARGE), ("watch", 1000, 100_000, SMALL),
+    # Calls that other work must not delay.
+    ("get-beside-leases", 1, 200, SMALL), ("merge-beside-slow-transact", 4, 200, SMALL),
 ]
-ABSENT = {("0.5.0", "transact")}
+ABSENT = {("0.5.0", "transact"), ("0.5.0", "merge-beside-slow-transact")}
 WARM_MILLIS, MEASURED_MILLIS = 1500, 2000
 ROUNDS_IF_WORSE = 3
 # A longest call up to this is a pause of the machine rather than a property of the version.

@@ -7,8 +7,8 @@ import io.ratiskv.client.Codec;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.KvMap;
-import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
 import io.ratiskv.recipes.KvLock;
 import io.ratiskv.recipes.KvWorkQueue;
@@ -28,9 +28,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
@@ -45,15 +47,25 @@ public final class ReleaseCost {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Duration TTL = Duration.ofSeconds(30);
   private static final int MAX_WATCHES = 200;
+  private static final int LEASE_HOLDERS = 100;
+  private static final Duration SLOW_ATTEMPT = Duration.ofMillis(2500);
   private static final ExecutorService THREADS = Executors.newCachedThreadPool();
 
+  private final KvClientBuilder clients;
   private final KvClient kv;
   private final String prefix;
   private final int keys;
   private final String value;
-  private final List<Watch> watches = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
 
-  private ReleaseCost(KvClient kv, String prefix, int keys, int valueBytes) {
+  /** The time between two calls of a thread, which does not count for the rate. */
+  private Duration pause = Duration.ZERO;
+
+  private Duration leastDuration = Duration.ZERO;
+
+  private ReleaseCost(
+      KvClientBuilder clients, KvClient kv, String prefix, int keys, int valueBytes) {
+    this.clients = clients;
     this.kv = kv;
     this.prefix = prefix;
     this.keys = keys;
@@ -67,22 +79,25 @@ public final class ReleaseCost {
             .map(id -> ProcessHandle.of(Long.parseLong(id)).orElseThrow())
             .toList();
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
-    try (KvClient kv =
-        KvClient.builder().endpoints(args[0].split(",", -1)).timeout(TIMEOUT).build()) {
+    KvClientBuilder clients = KvClient.builder().endpoints(args[0].split(",", -1)).timeout(TIMEOUT);
+    try (KvClient kv = clients.build()) {
       for (String line; (line = input.readLine()) != null; ) {
         String[] words = line.split(" ", -1);
         String prefix = kv.withTimeout(Duration.ofMinutes(1)).increment("runs", 1) + "/";
         ReleaseCost load =
-            new ReleaseCost(kv, prefix, Integer.parseInt(words[2]), Integer.parseInt(words[3]));
+            new ReleaseCost(
+                clients, kv, prefix, Integer.parseInt(words[2]), Integer.parseInt(words[3]));
         String reply;
         try {
           Callable<?> call = load.prepare(words[0]);
           call.call();
-          reply = measure(call, Integer.parseInt(words[1]), Long.parseLong(words[4]), servers);
+          reply = load.measure(call, Integer.parseInt(words[1]), Long.parseLong(words[4]), servers);
         } catch (LinkageError e) {
           reply = "absent";
         }
-        load.watches.forEach(Watch::close);
+        for (AutoCloseable each : load.resources) {
+          each.close();
+        }
         kv.deleteRange(KeyRange.prefix(prefix));
         System.out.println(reply);
       }
@@ -105,6 +120,18 @@ public final class ReleaseCost {
       case "transact" -> {
         fill();
         yield () -> swap(prefix + anyKey(), prefix + anyKey());
+      }
+      case "get-beside-leases" -> {
+        fill();
+        startLeaseHolders();
+        // Without pauses, the few gets that meet a renewal would vanish among the others.
+        pause = Duration.ofMillis(25);
+        yield () -> kv.get(prefix + anyKey());
+      }
+      case "merge-beside-slow-transact" -> {
+        startSlowFunction();
+        leastDuration = SLOW_ATTEMPT.multipliedBy(4);
+        yield () -> numbers.merge(anyKey(), 1L, Long::sum);
       }
       case "lock" -> lock();
       case "queue" -> queue();
@@ -140,6 +167,53 @@ public final class ReleaseCost {
           tx.put(other, first);
           return true;
         });
+  }
+
+  /** Starts idle clients with a lease each, whose renewals are spread over time. */
+  private void startLeaseHolders() throws InterruptedException {
+    for (int i = 0; i < LEASE_HOLDERS; i++) {
+      KvClient holder = clients.build();
+      resources.add(holder);
+      holder.lease(Duration.ofSeconds(10));
+      Thread.sleep(25);
+    }
+  }
+
+  /**
+   * Starts a slow transaction that scans all keys, and always loses to another client. Returns when
+   * its first retry starts.
+   */
+  private void startSlowFunction() throws Exception {
+    KeyRange all = KeyRange.prefix(prefix);
+    // A release without transact must fail on this thread.
+    kv.transact(tx -> tx.scan(all));
+    KvClient other = clients.build();
+    AtomicLong attempts = new AtomicLong();
+    AtomicBoolean isStopped = new AtomicBoolean();
+    CompletableFuture<Void> retries = new CompletableFuture<>();
+    Callable<?> job =
+        () ->
+            kv.withTimeout(Duration.ofMinutes(5))
+                .transact(
+                    tx -> {
+                      if (attempts.incrementAndGet() > 1) {
+                        retries.complete(null);
+                      }
+                      if (!isStopped.get()) {
+                        tx.put(prefix + "total", Integer.toString(tx.scan(all).size()));
+                        other.increment(prefix + "other", 1);
+                        LockSupport.parkNanos(SLOW_ATTEMPT.toNanos());
+                      }
+                      return null;
+                    });
+    Future<?> running = THREADS.submit(job);
+    resources.add(
+        () -> {
+          isStopped.set(true);
+          running.get();
+        });
+    resources.add(other);
+    retries.get(1, TimeUnit.MINUTES);
   }
 
   private Callable<?> lock() {
@@ -181,7 +255,7 @@ public final class ReleaseCost {
               changes.forEach(change -> awaited.remove(change.valueAsString()).complete(null));
             }
           };
-      watches.add(kv.watch(KeyRange.prefix(prefix + i + "/"), listener));
+      resources.add(kv.watch(KeyRange.prefix(prefix + i + "/"), listener));
       started.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
     AtomicLong writes = new AtomicLong();
@@ -195,15 +269,18 @@ public final class ReleaseCost {
   }
 
   /** Repeats the call on each thread. The calls that are running at the end count in full. */
-  private static String measure(
-      Callable<?> call, int threads, long millis, List<ProcessHandle> servers) throws Exception {
+  private String measure(Callable<?> call, int threads, long millis, List<ProcessHandle> servers)
+      throws Exception {
     LongAdder completed = new LongAdder();
+    LongAdder pausedNanos = new LongAdder();
     AtomicLong failed = new AtomicLong();
     LongAccumulator longest = new LongAccumulator(Math::max, 0);
     CompletableFuture<Long> start = new CompletableFuture<>();
     Runnable loop =
         () -> {
-          long end = start.join() + TimeUnit.MILLISECONDS.toNanos(millis);
+          long end =
+              start.join()
+                  + TimeUnit.MILLISECONDS.toNanos(Math.max(millis, leastDuration.toMillis()));
           for (long began; (began = System.nanoTime()) - end < 0; ) {
             try {
               call.call();
@@ -213,7 +290,12 @@ public final class ReleaseCost {
                 System.err.println("first failure: " + e);
               }
             }
-            longest.accumulate(System.nanoTime() - began);
+            long ended = System.nanoTime();
+            longest.accumulate(ended - began);
+            if (!pause.isZero()) {
+              LockSupport.parkNanos(pause.toNanos());
+              pausedNanos.add(System.nanoTime() - ended);
+            }
           }
         };
     List<Future<?>> running = new ArrayList<>();
@@ -230,7 +312,9 @@ public final class ReleaseCost {
     long calls = Math.max(1, completed.sum());
     return "%s %s %s %s %s"
         .formatted(
-            completed.sum() * 1e9 / (System.nanoTime() - start.join()),
+            completed.sum()
+                * 1e9
+                / (System.nanoTime() - start.join() - pausedNanos.sum() / threads),
             (cpuMicros(client) - clientBefore) / calls,
             (cpuMicros(servers) - serversBefore) / calls,
             failed.get(),
