@@ -2,6 +2,7 @@ package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
 
+import java.lang.invoke.MethodType;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -115,14 +116,15 @@ public interface Codec<T> {
 
   /**
    * Creates a codec that stores the result of {@code toString()} as UTF-8, for example {@code
-   * Codec.asText(UUID.class, UUID::fromString)}.
+   * Codec.asText(UUID.class, UUID::fromString)}. A primitive class stands for its wrapper.
    */
   static <T> Codec<T> asText(Class<T> type, Function<String, ? extends T> parser) {
     requireNonNull(parser, "parser");
+    Class<?> wrapper = MethodType.methodType(type).wrap().returnType();
     return new FunctionCodec<>(
-        type.getTypeName(),
-        Number.class.isAssignableFrom(type),
-        value -> Calls.utf8(type.cast(value).toString(), "string"),
+        wrapper.getTypeName(),
+        Number.class.isAssignableFrom(wrapper),
+        value -> Calls.utf8(wrapper.cast(value).toString(), "string"),
         bytes -> parser.apply(text(bytes)));
   }
 

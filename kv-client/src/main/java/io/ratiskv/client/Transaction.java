@@ -9,6 +9,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
@@ -29,6 +30,9 @@ public final class Transaction {
 
   private static final Set<Operation.Kind> INCLUDABLE =
       Set.of(Operation.Kind.PUT, Operation.Kind.DELETE, Operation.Kind.EXPIRE);
+
+  /** How the key of a work queue's job ends: with its due time, and then in the form of a UUID. */
+  private static final Pattern JOB_KEY = Pattern.compile("#\\d{19}-[-0-9a-f]{36}$");
 
   /** The ambiguous places of a job that this process has warned about. */
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
@@ -312,9 +316,8 @@ public final class Transaction {
 
   /** Warns once that a job is not queued where its position suggests. */
   private static void warnOfJob(Operation operation, String place, String meaning) {
-    // The keys of recipes contain '#', and a job is the only put that they include.
     if (operation.getKind() == Operation.Kind.PUT
-        && operation.getKey().toStringUtf8().contains("#")
+        && JOB_KEY.matcher(operation.getKey().toStringUtf8()).find()
         && WARNED.add(place)) {
       // Not a static field: the kv command loads this class before it configures logging.
       ClientLog.of(Transaction.class)

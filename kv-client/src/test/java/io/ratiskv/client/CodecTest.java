@@ -16,6 +16,19 @@ class CodecTest {
   }
 
   @Test
+  void aPrimitiveClassStandsForItsWrapper() {
+    assertThat(Codec.asText(boolean.class, Boolean::valueOf).encode(true))
+        .asString()
+        .isEqualTo("true");
+    assertThat(Codec.asText(char.class, text -> text.charAt(0)).encode('x'))
+        .asString()
+        .isEqualTo("x");
+    assertThat(Codec.asText(long.class, Long::valueOf))
+        .isInstanceOfSatisfying(
+            FunctionCodec.class, codec -> assertThat(codec.isNumberAsText()).isTrue());
+  }
+
+  @Test
   void malformedTextIsRejectedInBothDirections() {
     assertThatIllegalArgumentException().isThrownBy(() -> Codec.strings().encode("\ud800"));
     assertThatIllegalArgumentException().isThrownBy(() -> Codec.strings().decode(new byte[] {-1}));

@@ -52,6 +52,17 @@ class JacksonCodecsTest {
   }
 
   @Test
+  void aPrimitiveClassIsStoredAsItsWrapperIs() {
+    for (Codec<Long> codec :
+        List.of(
+            Jackson2Codec.of(new ObjectMapper(), long.class),
+            Jackson3Codec.of(new JsonMapper(), long.class))) {
+      assertThat(codec.encode(42L)).asString().isEqualTo("42");
+      assertThat(codec.decode(codec.encode(42L))).isEqualTo(42L);
+    }
+  }
+
+  @Test
   void anAddedFieldIsReportedWithTheParsersExceptionAndNoAdviceToDelete() {
     byte[] newer = "{\"item\":\"secret\",\"count\":3,\"paid\":true}".getBytes(UTF_8);
     JsonMapper strict =

@@ -40,7 +40,7 @@ class JobsInTransactionsTest {
           .add(new Transaction(), "")
           .select(any)
           .otherwise()
-          .include(new Transaction().put("a", ""));
+          .include(new Transaction().put("a", "").put("orders/anna#b42", ""));
       assertThat(log.list).isEmpty();
 
       for (int i = 0; i < 2; i++) {
