@@ -2,6 +2,8 @@ package io.ratiskv.client;
 
 import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.Limits;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -16,8 +18,8 @@ final class MapBounds {
 
   private static final Set<ByteString> WARNED_PREFIXES = new HashSet<>();
 
-  private static final ByteString AFTER_SEPARATOR =
-      ByteString.copyFrom(new byte[] {OrderedCodec.SEPARATOR + 1});
+  private static final ByteString SEPARATOR =
+      ByteString.copyFrom(new byte[] {OrderedCodec.SEPARATOR});
 
   private MapBounds() {}
 
@@ -26,13 +28,32 @@ final class MapBounds {
     if (leading.isEmpty()) {
       return store.range();
     }
-    if (!(store.keyCodec() instanceof OrderedCodec)) {
+    if (!(store.keyCodec() instanceof OrderedCodec<?> codec)) {
       throw noComponents(store);
     }
     ByteString start = start(store, leading);
-    return start.size() < Limits.MAX_KEY_BYTES
-        ? new KeyRange(start, start.concat(AFTER_SEPARATOR))
-        : KeyRange.prefix(start.toByteArray());
+    // An access rule for a tenant ends with the separator, and must cover the whole range.
+    return codec.continuesAfter(leading) && start.size() < Limits.MAX_KEY_BYTES
+        ? KeyRange.prefix(start.concat(SEPARATOR).toByteArray())
+        : KeyRange.only(start.toByteArray());
+  }
+
+  /** Returns the range of the keys whose component after the given ones starts with a text. */
+  static KeyRange startingWith(MapStore<?, ?> store, List<Object> leading, String text) {
+    Codec<?> codec = store.keyCodec();
+    if (!(codec instanceof OrderedCodec) && !storesAsIs(codec, text)) {
+      throw new IllegalArgumentException(
+          "startingWith needs keys of Codec.strings() or Codec.ordered, but the map \"%s\" has others"
+              .formatted(store.range().from().toStringUtf8()));
+    }
+    List<Object> components = new ArrayList<>(leading);
+    components.add(text);
+    return KeyRange.prefix(start(store, components).toByteArray());
+  }
+
+  private static boolean storesAsIs(Codec<?> codec, String text) {
+    return codec.typeName().equals(String.class.getName())
+        && Arrays.equals(encodeWhole(codec, text), Calls.utf8(text, "text"));
   }
 
   /** Returns where the keys with these first components start. */
@@ -55,9 +76,11 @@ final class MapBounds {
   private static <K> byte[] encodeWhole(Codec<K> codec, Object bound) {
     Object key = bound;
     if (bound instanceof Integer || bound instanceof Short || bound instanceof Byte) {
-      if (codec.typeName().equals(Long.class.getName())) {
+      // Kotlin passes the primitive class to Codec.of and to the JSON codecs.
+      String type = codec.typeName();
+      if (type.equals(Long.class.getName()) || type.equals("long")) {
         key = ((Number) bound).longValue();
-      } else if (codec.typeName().equals(Double.class.getName())) {
+      } else if (type.equals(Double.class.getName()) || type.equals("double")) {
         key = ((Number) bound).doubleValue();
       }
     }

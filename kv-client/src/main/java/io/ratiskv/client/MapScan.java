@@ -4,6 +4,7 @@ import io.ratiskv.protocol.v1.ScanRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -71,6 +72,19 @@ public final class MapScan<K, V> {
     return with(scan.narrow(range -> range.before(bound(next, more))));
   }
 
+  /**
+   * Returns this scan restricted to the keys whose next component starts with a text. Upper and
+   * lower case differ.
+   *
+   * @param text the start of the component that follows the selected ones, or of the whole key if
+   *     the map's keys use {@link Codec#strings}
+   * @throws IllegalArgumentException if that component is not a string
+   */
+  public MapScan<K, V> startingWith(String text) {
+    KeyRange keys = MapBounds.startingWith(store, leading, Objects.requireNonNull(text, "text"));
+    return with(scan.narrow(range -> range.notBefore(keys.from()).before(keys.end())));
+  }
+
   private ByteString bound(Object next, Object[] more) {
     List<Object> components = new ArrayList<>(leading);
     components.add(next);
@@ -103,6 +117,22 @@ public final class MapScan<K, V> {
     return with(scan.limit(entries));
   }
 
+  /**
+   * Returns the stored keys that this scan covers, for example for {@link KvClient#deleteRange} or
+   * {@link KvClient#watch}. Reads nothing.
+   *
+   * @throws IllegalStateException if the scan has a {@link #limit}, which a range cannot express
+   */
+  public KeyRange range() {
+    ScanRequest request = scan.request();
+    if (request.getLimit() != 0) {
+      throw new IllegalStateException(
+          "a key range cannot have the limit of %d entries; call range() before limit()"
+              .formatted(request.getLimit()));
+    }
+    return new KeyRange(request.getFrom(), request.getEnd());
+  }
+
   /** Reads the entries into an unmodifiable list. */
   public List<Map.Entry<K, V>> list() {
     return view == null ? store.scan(scan) : store.decode(view.scan(scan));
@@ -123,10 +153,8 @@ public final class MapScan<K, V> {
 
   /** Counts the entries, up to the limit, without transferring their values. */
   public long count() {
-    ScanRequest request = scan.request();
-    if (request.getLimit() == 0) {
-      KeyRange range = new KeyRange(request.getFrom(), request.getEnd());
-      return view == null ? store.client().count(range) : view.count(range);
+    if (scan.request().getLimit() == 0) {
+      return view == null ? store.client().count(range()) : view.count(range());
     }
     try (Stream<Entry> keys = stored(scan.keysOnly())) {
       return keys.count();

@@ -85,6 +85,15 @@ final class OrderedCodec<T> implements Codec<T> {
 
   /** Encodes the first components of a key. A record stands for all of its components. */
   byte[] encodeLeading(List<Object> values) {
+    return join(printLeading(values));
+  }
+
+  /** Returns whether a key has further components after these first ones. */
+  boolean continuesAfter(List<Object> values) {
+    return printLeading(values).size() < startingAt.size();
+  }
+
+  private List<String> printLeading(List<Object> values) {
     List<String> texts = new ArrayList<>();
     for (Object value : values) {
       if (texts.size() == startingAt.size()) {
@@ -93,7 +102,7 @@ final class OrderedCodec<T> implements Codec<T> {
       }
       printAsOneOf(startingAt.get(texts.size()), value, texts);
     }
-    return join(texts);
+    return texts;
   }
 
   private static void printAsOneOf(List<Shape> shapes, Object value, List<String> texts) {

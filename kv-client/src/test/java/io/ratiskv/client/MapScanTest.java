@@ -2,6 +2,7 @@ package io.ratiskv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -90,6 +91,50 @@ class MapScanTest {
             return null;
           });
     }
+  }
+
+  @Test
+  void startingWithEqualsAFilterOfTheStrings() {
+    record Name(long group, String name, int id) {}
+    List<String> texts =
+        List.of("", " ", "%", "%20", "a", "a ", "a#", "a#a1", "a$", "a%", "aa", "b", "é", "éa");
+    List<Name> all =
+        Stream.of(1, 10).flatMap(g -> texts.stream().map(text -> new Name(g, text, 1))).toList();
+    var records = map("starts/records/", Codec.ordered(Name.class), all);
+    var ordered = map("starts/ordered/", Codec.ordered(String.class), texts);
+    var plain = map("starts/plain/", Codec.strings(), texts);
+
+    for (String start : texts) {
+      List<String> expected = texts.stream().filter(text -> text.startsWith(start)).toList();
+      assertThat(keys(records.select(1).startingWith(start))).map(Name::name).isEqualTo(expected);
+      assertThat(keys(ordered.select().startingWith(start))).isEqualTo(expected);
+      assertThat(keys(plain.select().startingWith(start))).isEqualTo(expected);
+    }
+    assertThat(keys(plain.select().until("aa").startingWith("a").descending().limit(1)))
+        .containsExactly("a%");
+    assertThat(keys(plain.select().from("b").startingWith("a"))).isEmpty();
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> records.select().startingWith("1"))
+        .withMessageContainingAll("Name.group", "Long");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> map("starts/", Codec.longs(), List.of()).select().startingWith("1"))
+        .withMessageContaining("Codec.strings()");
+  }
+
+  @Test
+  void theRangeOfASelectionHasExactlyItsKeys() {
+    Order first = new Order("ann", 1);
+    Order other = new Order("ann-2", 2);
+    List<Order> all = List.of(first, new Order("ann", 2), new Order("ann", 10), other);
+    var orders = map("range/", Codec.ordered(Order.class), all);
+
+    assertThat(kv.deleteRange(orders.select("ann").from(5).until(2).range())).isZero();
+    assertThat(kv.deleteRange(orders.select("ann").after(first).range())).isEqualTo(2);
+
+    assertThat(keys(orders.select())).containsExactly(first, other);
+    assertThatIllegalStateException()
+        .isThrownBy(() -> orders.select("ann").limit(1).range())
+        .withMessageContaining("limit");
   }
 
   @Test
@@ -188,6 +233,8 @@ class MapScanTest {
   void aBoundOfAnotherTypeIsWidenedOrRejected() {
     var longs = map("widened/", Codec.longs(), List.of(1L, 2L, 3L));
     assertThat(keys(longs.select().from(2).until(3))).containsExactly(2L);
+    var primitive = Codec.of(long.class, Codec.longs()::encode, Codec.longs()::decode);
+    assertThat(keys(map("widened/", primitive, List.of()).select().from(3))).containsExactly(3L);
     assertThatIllegalArgumentException()
         .isThrownBy(() -> longs.select().from("2"))
         .withMessageContainingAll("java.lang.Long", "java.lang.String");

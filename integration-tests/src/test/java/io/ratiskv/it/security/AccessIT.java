@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.client.AccessDeniedException;
 import io.ratiskv.client.AppendResult;
+import io.ratiskv.client.Codec;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvFuture;
+import io.ratiskv.client.KvMap;
+import io.ratiskv.client.MapScan;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.Outcome;
 import io.ratiskv.client.RequestId;
@@ -26,6 +29,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests authorization by the role and name in a certificate. */
 @Slow
@@ -97,6 +102,45 @@ class AccessIT {
       assertDenied(() -> kv.get("billing/1"));
       // The client remains usable after a denied call.
       kv.append("billing/1", "z");
+    }
+  }
+
+  record OrderKey(String tenant, String item) {}
+
+  @ParameterizedTest
+  @CsvSource({"acme, acme, acme%23", "smith, Smith & Co, Smith%2520&%2520Co%23"})
+  void oneRuleGivesATenantAllOfItsKeysAndNoOthers(String name, String tenant, String inUrl)
+      throws IOException {
+    try (KvClient kv = client("client", name)) {
+      var orders = KvMap.of(kv, "orders/", Codec.ordered(OrderKey.class), Codec.strings());
+      OrderKey pears = new OrderKey(tenant, "pears");
+      orders.set(pears, "3");
+      orders.set(new OrderKey(tenant, "apples"), "4");
+
+      MapScan<OrderKey, String> own = orders.select(tenant);
+      assertThat(own.list()).hasSize(2);
+      assertThat(own.descending().after(pears).count()).isOne();
+      assertThat(own.startingWith("pe").count()).isOne();
+      assertThat(orders.select(pears).count()).isOne();
+      assertThat(kv.<Long>read(view -> view.map(orders).select(tenant).count())).isEqualTo(2);
+      kv.transact(
+          tx -> {
+            tx.map(orders).put(pears, "" + tx.map(orders).select(tenant).count());
+            return null;
+          });
+      assertThat(
+              http(servers.httpPort(servers.leader()), "GET /kv/orders/" + inUrl + "pears", name))
+          .startsWith("HTTP/1.1 200 ");
+      try (Mirror mirror = kv.mirror(own.range())) {
+        assertThat(mirror.entries()).hasSize(2);
+      }
+      assertThat(kv.deleteRange(own.range())).isEqualTo(2);
+
+      for (String other : List.of(tenant + "-2", tenant + "#", tenant + " ")) {
+        assertDenied(() -> orders.set(new OrderKey(other, "pears"), "secret"));
+        assertDenied(() -> orders.select(other).list());
+      }
+      assertDenied(() -> orders.select().startingWith(tenant).list());
     }
   }
 

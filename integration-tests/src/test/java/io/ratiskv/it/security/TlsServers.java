@@ -28,6 +28,8 @@ final class TlsServers implements AutoCloseable {
       client/writer    read,write  *
       client/*         read,write  shared/
       client/billing   write       billing/
+      client/acme      read,write  orders/acme#
+      client/smith     read,write  orders/Smith%2520&%2520Co#
       read-only/*      read        shared/
       """;
 
