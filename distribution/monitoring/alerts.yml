@@ -90,6 +90,13 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.job }}: no backup in the last 26 hours"
+      - alert: RatisKvContinuousBackupBehind
+        # Silent in a cluster without a continuous backup. A server keeps its last timestamp until it restarts.
+        expr: time() - (max by (job) (max_over_time(ratiskv_continuous_backup_timestamp_seconds[25h])) > 0) > 300
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: the continuous backup is over five minutes behind"
       - alert: RatisKvSnapshotsFail
         expr: increase(ratiskv_snapshots_total{outcome="failed"}[1h]) > 0
         labels: {severity: ticket}

@@ -303,6 +303,15 @@ public final class KvAdmin implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns a reader of one server's log, with this client's settings. The caller must close it.
+   *
+   * @param endpoint {@code host:port}
+   */
+  public LogReader logReader(String endpoint) {
+    return new LogReader(this, parse(endpoint));
+  }
+
   /** Closes this client, so that further calls fail with {@link ClientClosedException}. */
   @Override
   public void close() {
@@ -318,27 +327,35 @@ public final class KvAdmin implements AutoCloseable {
   }
 
   private <R> R invoke(Endpoint server, Function<AdminBlockingStub, R> rpc) {
-    if (closed) {
-      throw KvException.of(
-          server.toString(), new Failure(Kind.CLOSED, "the client is closed"), null);
-    }
     NetworkThreads.join();
     try {
-      return call(server, rpc);
+      ManagedChannel channel = connect(server);
+      try {
+        return call(server, channel, rpc);
+      } finally {
+        channel.shutdownNow();
+      }
     } finally {
       NetworkThreads.leave();
       NetworkThreads.clearThreadLocals();
     }
   }
 
-  private <R> R call(Endpoint server, Function<AdminBlockingStub, R> rpc) {
-    ManagedChannel channel;
+  /** Opens a channel. The caller must have joined the {@link NetworkThreads}. */
+  ManagedChannel connect(Endpoint server) {
+    if (closed) {
+      throw KvException.of(
+          server.toString(), new Failure(Kind.CLOSED, "the client is closed"), null);
+    }
     try {
-      channel = channels.open(server, NetworkThreads.next());
+      return channels.open(server, NetworkThreads.next());
     } catch (UncheckedIOException e) {
       String text = String.valueOf(e.getMessage());
       throw KvException.of(server.toString(), new Failure(Kind.UNTRUSTED, text, e), null);
     }
+  }
+
+  <R> R call(Endpoint server, ManagedChannel channel, Function<AdminBlockingStub, R> rpc) {
     try {
       return rpc.apply(
           AdminGrpc.newBlockingStub(channel)
@@ -347,8 +364,6 @@ public final class KvAdmin implements AutoCloseable {
               .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS));
     } catch (StatusRuntimeException e) {
       throw KvException.of(server.toString(), failure(e), null);
-    } finally {
-      channel.shutdownNow();
     }
   }
 

@@ -5,6 +5,7 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
@@ -165,7 +166,9 @@ public final class KvStateMachine extends BaseStateMachine {
               try {
                 files.init(storage);
                 switchTo(files.load());
-                HistoryFile saved = new HistoryFile(storage.getStorageDir().getRoot().toPath());
+                Path group = storage.getStorageDir().getRoot().toPath();
+                snapshots.retention().backup().restore(group);
+                HistoryFile saved = new HistoryFile(group);
                 saved.restore(applied.state());
                 historyFile = saved;
               } catch (IOException | RuntimeException e) {

@@ -23,6 +23,8 @@ public final class LogRetention {
 
   private final Map<String, Hold> holds = new HashMap<>();
 
+  private final BackupHold backup = new BackupHold(System::nanoTime);
+
   private static final class Hold {
     private final LongSupplier neededIndex;
     private final BooleanSupplier isResponsive;
@@ -44,6 +46,11 @@ public final class LogRetention {
   public synchronized void hold(
       String follower, LongSupplier neededIndex, BooleanSupplier isResponsive) {
     holds.put(follower, new Hold(neededIndex, isResponsive));
+  }
+
+  /** Returns the hold of a continuous backup, which the other methods do not include. */
+  public BackupHold backup() {
+    return backup;
   }
 
   /** Like {@link #neededIndex}, without the followers that have stopped responding. */

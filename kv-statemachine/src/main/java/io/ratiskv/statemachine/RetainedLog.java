@@ -51,8 +51,8 @@ final class RetainedLog {
 
   /**
    * Returns the index up to which the log may be purged; -1 if no decision is due. Retains the log
-   * for the slowest member, up to a quarter of the data's size. For a follower that was sent a
-   * snapshot and still responds, only the disk limits its size.
+   * for the slowest member and a continuous backup, up to a quarter of the data's size. For a
+   * follower that was sent a snapshot and still responds, only the disk limits its size.
    */
   long purgeable(LogRetention retention, SpaceReclaimer reclaimer, LongSupplier dataBytes) {
     if (!isPurgeDue) {
@@ -60,6 +60,7 @@ final class RetainedLog {
     }
     isPurgeDue = false;
     long needed = Math.min(slowestCommitIndex.getAsLong(), retention.neededIndex());
+    needed = Math.min(needed, retention.backup().neededIndex());
     long maxBytes = Math.max(minBytes, dataBytes.getAsLong() / 4);
     long catchingUp = retention.neededByResponsive();
     applying.lock();

@@ -71,6 +71,7 @@ final class SnapshotFiles implements SnapshotStorage {
   private @Nullable CompletableFuture<Long> writing;
 
   private final SnapshotCounter counter = new SnapshotCounter();
+  private final HeldLog held = new HeldLog();
 
   @Override
   public SnapshotCounts counts() {
@@ -218,13 +219,16 @@ final class SnapshotFiles implements SnapshotStorage {
   @Override
   public void begin(
       KvState state, TermIndex applied, long logBytes, CompletableFuture<Long> request) {
+    held.snapshotBegun(applied.getIndex(), logBytes);
     begin(state.view(applied.getTerm(), applied.getIndex()), request);
   }
 
   @Override
   public long purgeable(LogRetention retention) {
     long finished = finished();
-    return finished < 0 ? finished : retention.limit(finished);
+    return finished < 0
+        ? finished
+        : held.limit(retention.limit(finished), retention.backup().neededIndex());
   }
 
   /**
@@ -242,6 +246,7 @@ final class SnapshotFiles implements SnapshotStorage {
     try {
       write(view);
       long purgeable = prune();
+      held.snapshotWritten(groupDirectory().toFile().getUsableSpace(), latestBytes());
       long millis = counter.taken(begun);
       LOG.info("took a snapshot at index {} in {} ms", view.index(), millis);
       request.complete(view.index());

@@ -13,12 +13,14 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.KvFuture;
 import io.ratiskv.client.Lease;
+import io.ratiskv.client.LogReader;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Resolution;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.v1.ReadLogReply;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -183,6 +185,14 @@ enum CallKind {
     @Override
     void make(Caller c) {
       assertThat(c.admin().snapshot(c.endpoint())).isNotNegative();
+    }
+  },
+  READ_LOG(Needs.ANY_STATE, "ReadLog") {
+    @Override
+    void make(Caller c) throws IOException {
+      try (LogReader log = c.admin().logReader(c.endpoint())) {
+        assertThat(ReadLogReply.parseFrom(log.read(0, false)).getEndpointsList()).isNotEmpty();
+      }
     }
   },
   CHANGE_PARAMETERS(Needs.LEADER, "ChangeParameters") {

@@ -14,6 +14,8 @@ import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.ListMembersRequest;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.protocol.v1.MemberStatuses;
+import io.ratiskv.protocol.v1.ReadLogReply;
+import io.ratiskv.protocol.v1.ReadLogRequest;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.RemoveMemberRequest;
 import io.ratiskv.protocol.v1.ServerStatus;
@@ -50,6 +52,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
   private final Supplier<BootstrapState> bootstrapState;
   private final OtherMembers others;
   private final Backups backups = new Backups();
+  private final LogReads logReads;
 
   public AdminHandler(
       StatusReport status,
@@ -66,6 +69,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
     this.leadershipTransfer = leadershipTransfer;
     this.bootstrapState = bootstrapState;
     this.others = new OtherMembers(status.raft(), statusAt);
+    this.logReads = new LogReads(status);
   }
 
   @Override
@@ -148,6 +152,11 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
     return request.getFeatureLevel() >= FeatureLevel.SESSION_LIMITS
         ? content
         : new SnapshotContent(content.index(), content.length(), OlderBackup.of(content.bytes()));
+  }
+
+  @Override
+  public void readLog(ReadLogRequest request, StreamObserver<ReadLogReply> out) {
+    respond(out, () -> logReads.read(request));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.ratiskv.service.metrics;
 
 import io.prometheus.metrics.core.metrics.Counter;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
@@ -11,6 +12,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.function.DoubleSupplier;
 
 /** Creates Prometheus registries, counters and histograms, and renders them as text. */
 public final class Metrics {
@@ -36,6 +38,16 @@ public final class Metrics {
     MultiCollector jvm = () -> Jvm.REGISTRY.scrape();
     registry.register(jvm);
     return registry;
+  }
+
+  /** Registers a gauge whose value is read at each scrape. */
+  public static void gauge(
+      PrometheusRegistry registry, String name, String help, DoubleSupplier value) {
+    GaugeWithCallback.builder(RatisRegistries.PROPERTIES)
+        .name(name)
+        .help(help)
+        .callback(out -> out.call(value.getAsDouble()))
+        .register(registry);
   }
 
   public static Counter counter(

@@ -48,6 +48,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
           AdminGrpc.getGetStatusMethod(),
           AdminGrpc.getGetMemberStatusesMethod(),
           AdminGrpc.getTakeSnapshotMethod(),
+          AdminGrpc.getReadLogMethod(),
           AdminGrpc.getGetBootstrapStateMethod());
 
   private final Raft raft;
