@@ -100,6 +100,7 @@
     <flatten-maven-plugin.version>1.8.0</flatten-maven-plugin.version>
     <!-- The last version that runs on JDK 17; the jdk21 profile selects a newer one. -->
     <google-java-format.version>1.28.0</google-java-format.version>
+    <h2.version>2.3.232</h2.version>
     <!-- This and protobuf.version match Ratis's shaded copies. -->
     <grpc.version>1.82.1</grpc.version>
     <hash4j.version>0.31.0</hash4j.version>
@@ -392,6 +393,12 @@
         <groupId>org.assertj</groupId>
         <artifactId>assertj-core</artifactId>
         <version>${assertj.version}</version>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.h2database</groupId>
+        <artifactId>h2</artifactId>
+        <version>${h2.version}</version>
         <scope>test</scope>
       </dependency>
       <dependency>
