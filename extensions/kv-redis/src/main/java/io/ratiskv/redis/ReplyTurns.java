@@ -81,7 +81,11 @@ final class ReplyTurns {
         && (extra == null || fitsWithExtra(turn));
   }
 
-  /** With an extra reply, all backlogs take no more than they can with one of the largest size. */
+  /**
+   * Returns whether the unsent replies of all connections stay within 3.5 times the port's memory
+   * limit, including this reply. They can reach that size without an extra reply too, because one
+   * reply may take three times the limit, beside the half that the others hold.
+   */
   private boolean fitsWithExtra(Turn turn) {
     long backlogs = server.handlers().mapToLong(Connection::backlogBytes).sum();
     return backlogs + turn.bytes <= server.maxHeldBytes() / 2 * 7;
