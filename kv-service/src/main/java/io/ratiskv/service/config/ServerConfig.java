@@ -62,7 +62,7 @@ public record ServerConfig(
 
   private static final Duration MIN_ELECTION_TIMEOUT = Duration.ofMillis(200);
 
-  /** Ratis shuts down after a pause of a minute, so a longer timeout would gain little. */
+  /** A failover can take two election timeouts, which this limits to a minute. */
   private static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(30);
 
   private static final long MIN_SEGMENT_BYTES = 64L << 10;

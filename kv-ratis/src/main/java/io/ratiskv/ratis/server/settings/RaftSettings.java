@@ -42,6 +42,9 @@ public final class RaftSettings {
   /** The maximum chunks in flight (1.75 MiB): one less than the limit that Ratis gets. */
   public static final int SNAPSHOT_WINDOW = 56;
 
+  /** A century, which still fits in a {@code long} of nanoseconds. */
+  private static final TimeDuration NEVER = TimeDuration.valueOf(36_500, TimeUnit.DAYS);
+
   private RaftSettings() {}
 
   /**
@@ -55,6 +58,9 @@ public final class RaftSettings {
     log(properties, segmentBytes);
     snapshots(properties);
     bounds(properties);
+    // By default Ratis closes a server whose process has paused for a minute, as at a breakpoint.
+    // Safety does not depend on that: we use no leader lease, and a paused leader still steps down.
+    properties.setTimeDuration(RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, NEVER);
   }
 
   /** Sets Ratis's storage directory. The default is inside the temporary directory. */

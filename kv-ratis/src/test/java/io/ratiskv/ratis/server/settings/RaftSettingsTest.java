@@ -47,13 +47,12 @@ class RaftSettingsTest {
         .isLessThan(RaftServerConfigKeys.Rpc.timeoutMin(settings).toLong(TimeUnit.MILLISECONDS));
   }
 
-  /** After a pause of more than a minute Ratis closes the division, and the process exits. */
   @Test
-  void aServerToleratesAPauseOfOneMinute() {
+  void aServerToleratesAPauseOfAnyLength() {
     RaftProperties settings = new RaftProperties();
     RaftSettings.apply(settings, 1 << 20);
-    assertThat(RaftServerConfigKeys.closeThreshold(settings).toLong(TimeUnit.SECONDS))
-        .isEqualTo(60);
+    assertThat(RaftServerConfigKeys.closeThreshold(settings).toLong(TimeUnit.DAYS))
+        .isGreaterThan(10_000);
   }
 
   @Test
