@@ -52,7 +52,7 @@ record JoiningStarter(ServerConfig config, ServerConfig joining, Membership memb
       server.kill();
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("stopped while joining the cluster");
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       server.kill();
       throw e;
     }

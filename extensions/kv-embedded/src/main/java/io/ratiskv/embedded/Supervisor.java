@@ -2,15 +2,13 @@ package io.ratiskv.embedded;
 
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.service.KvServer;
-import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.statemachine.Fatal;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +30,11 @@ final class Supervisor implements AutoCloseable {
 
   /** Readiness is polled, because a server does not announce changes to it. */
   private static final Duration READINESS_POLL = Duration.ofMillis(20);
+
+  /** The free heap that stopping a server needs. */
+  private static final int STOP_BYTES = 2 << 20;
+
+  private static final long MEMORY_POLL_MILLIS = 100;
 
   /** Starts a server, as {@link KvServer} does. */
   interface Starter {
@@ -80,17 +83,25 @@ final class Supervisor implements AutoCloseable {
 
   private void run() {
     try {
-      MemberFailure failure = runServer();
-      while (!failure.isFinal()) {
-        become(State.STOPPED, failure.message());
-        notifyListener(failure);
+      while (runAndReport()) {
         Thread.sleep(RESTART_DELAY.toMillis());
-        failure = runServer();
       }
-      become(State.ENDED, failure.message());
-      notifyListener(failure);
     } catch (InterruptedException e) {
       become(State.ENDED, "closed");
+    }
+  }
+
+  /** Runs a server until it fails, and returns whether to restart it. */
+  private boolean runAndReport() throws InterruptedException {
+    try {
+      MemberFailure failure = runServer();
+      become(failure.isFinal() ? State.ENDED : State.STOPPED, failure.message());
+      notifyListener(failure);
+      return !failure.isFinal();
+    } catch (OutOfMemoryError e) {
+      checkOpen();
+      // No server runs now. If the failure was final, the next start fails in the same way.
+      return true;
     }
   }
 
@@ -104,7 +115,7 @@ final class Supervisor implements AutoCloseable {
     lastReported = failure.message();
     try {
       listener.accept(failure);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | OutOfMemoryError e) {
       LOG.error("The onFailure listener threw an exception while handling: {}", failure, e);
     }
   }
@@ -115,31 +126,21 @@ final class Supervisor implements AutoCloseable {
    * @throws InterruptedException if the supervisor was closed
    */
   private MemberFailure runServer() throws InterruptedException {
-    // Keep only the first failure, which is the cause of all later ones.
-    BlockingQueue<MemberFailure> failures = new ArrayBlockingQueue<>(1);
+    FirstFailure failure = new FirstFailure();
     KvServer server;
     try {
-      server =
-          starter.start(
-              (reason, message, cause) ->
-                  failures.offer(
-                      new MemberFailure(
-                          id, message, cause, reason == Fatal.Reason.REMOVED || isFinal(cause))),
-              description -> become(State.STOPPED, description));
+      server = starter.start(failure, description -> become(State.STOPPED, description));
     } catch (IOException | RuntimeException | Error e) {
       checkOpen();
       String message = e.getMessage() == null ? e.toString() : e.getMessage();
-      boolean unused = failures.offer(new MemberFailure(id, message, e, isFinal(e)));
-      return failures.remove();
+      failure.halt(Fatal.Reason.SERVICE_FAILED, message, e);
+      return failure.of(id);
     }
     try {
       checkOpen();
       becomeRunning(server.status());
       lastReported = "";
-      MemberFailure failure = failures.take();
-      become(State.STOPPED, failure.message());
-      stop(server::kill);
-      return failure;
+      failure.await();
     } catch (InterruptedException e) {
       become(State.STOPPED, "closing");
       boolean unusedInterrupt = Thread.interrupted();
@@ -147,13 +148,23 @@ final class Supervisor implements AutoCloseable {
       stop(server::close);
       throw e;
     }
+    kill(server, failure);
+    return failure.of(id);
   }
 
-  /** Returns whether a restart would fail too, or harm an application whose heap may be full. */
-  private static boolean isFinal(Throwable cause) {
-    return cause instanceof Error
-        || cause instanceof IllegalArgumentException
-        || Rejoin.isDataLost(cause);
+  /** Stops a failed server. That needs memory, so it is repeated while the heap is full. */
+  private void kill(KvServer server, FirstFailure failure) throws InterruptedException {
+    while (true) {
+      try {
+        become(State.STOPPED, failure.of(id).message());
+        // Ratis closes itself only once, so do not begin before the memory is there.
+        var unused = ByteBuffer.allocate(STOP_BYTES);
+        stop(server::kill);
+        return;
+      } catch (OutOfMemoryError e) {
+        Thread.sleep(MEMORY_POLL_MILLIS);
+      }
+    }
   }
 
   private void stop(Closeable server) {

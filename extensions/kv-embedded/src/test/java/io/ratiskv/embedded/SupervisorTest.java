@@ -16,6 +16,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,12 +47,22 @@ class SupervisorTest {
   }
 
   @Test
-  void aMemberStopsPermanentlyAfterAnOutOfMemoryError() throws Exception {
-    try (Supervisor member = Supervisor.start("n1", starter(), failures::add)) {
+  void aMemberRestartsAfterAnOutOfMemoryErrorButNotAfterAnotherError() throws Exception {
+    Consumer<MemberFailure> listener =
+        failure -> {
+          failures.add(failure);
+          throw new OutOfMemoryError("the heap is still full");
+        };
+    try (Supervisor member = Supervisor.start("n1", starter(), listener)) {
       assertThat(member.awaitRunning(TIMEOUT)).isTrue();
       fail(Fatal.Reason.APPLY_FAILED, "no heap", new OutOfMemoryError());
       assertThat(failures.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
-          .hasToString("member n1 stopped permanently: no heap");
+          .hasToString("member n1 stopped and will restart: no heap");
+      assertThat(member.awaitRunning(TIMEOUT)).isTrue();
+
+      fail(Fatal.Reason.APPLY_FAILED, "no class", new NoClassDefFoundError());
+      assertThat(failures.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+          .hasToString("member n1 stopped permanently: no class");
       assertThat(member.awaitRunning(TIMEOUT)).isFalse();
     }
   }

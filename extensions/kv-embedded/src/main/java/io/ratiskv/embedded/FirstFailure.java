@@ -1,0 +1,54 @@
+package io.ratiskv.embedded;
+
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.service.bootstrap.Rejoin;
+import io.ratiskv.statemachine.Fatal;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the first failure of one run of a server, which is the cause of all later ones. Recording
+ * and awaiting it allocate nothing, because the heap may be full. Thread-safe.
+ */
+final class FirstFailure implements Fatal {
+  private @Nullable Reason reason;
+  private String message = "";
+  private @Nullable Throwable cause;
+
+  @Override
+  public synchronized void halt(Reason reason, String message, Throwable cause) {
+    if (this.reason == null) {
+      this.reason = reason;
+      this.message = message;
+      this.cause = cause;
+      notifyAll();
+    }
+  }
+
+  synchronized void await() throws InterruptedException {
+    while (reason == null) {
+      wait();
+    }
+  }
+
+  /** Describes the failure, which must have happened. */
+  synchronized MemberFailure of(String member) {
+    Throwable thrown = requireNonNull(cause);
+    return new MemberFailure(member, message, thrown, reason == Reason.REMOVED || isFinal(thrown));
+  }
+
+  /**
+   * Returns whether a restart would fail too. A full heap is often the application's, which catches
+   * the error and frees the memory.
+   */
+  private static boolean isFinal(Throwable cause) {
+    return (cause instanceof Error && !isOutOfMemory(cause))
+        || cause instanceof IllegalArgumentException
+        || Rejoin.isDataLost(cause);
+  }
+
+  private static boolean isOutOfMemory(@Nullable Throwable failure) {
+    return failure instanceof OutOfMemoryError
+        || (failure != null && isOutOfMemory(failure.getCause()));
+  }
+}
