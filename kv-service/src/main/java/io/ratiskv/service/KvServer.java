@@ -122,7 +122,7 @@ public final class KvServer implements AutoCloseable {
       server.membership.start();
       isStarting.set(false);
       return server;
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       closeAll(server == null ? context : server::close);
       if (e instanceof DataDirectoryException unusable) {
         throw DataFolderException.of(unusable);
@@ -195,7 +195,7 @@ public final class KvServer implements AutoCloseable {
         HttpServer http = HttpServer.open(port.address(), security, config.httpHosts());
         return new ServerContext(
             security, http, hooks, status.andThen(http::starting), fatal, TaskMonitor.start(fatal));
-      } catch (IOException | RuntimeException e) {
+      } catch (IOException | RuntimeException | Error e) {
         security.close();
         throw e;
       }
@@ -225,6 +225,7 @@ public final class KvServer implements AutoCloseable {
     DataDirectory directory =
         DataDirectory.open(configured.data(), ServersSetting.identity(configured));
     RatisServer raft = null;
+    KvService service = null;
     try {
       if (!context.hooks().skipsFormerClusterCheck()) {
         MembershipWatch.checkFirstStart(
@@ -242,7 +243,7 @@ public final class KvServer implements AutoCloseable {
       directory.update(directory.incarnation().asRunning());
       MembershipWatch membership =
           new MembershipWatch(configured, directory, raft, context.security());
-      KvService service =
+      service =
           new KvService(
               raft.raft(),
               FirstStart.state(directory.incarnation(), config.featureLevel()),
@@ -257,8 +258,11 @@ public final class KvServer implements AutoCloseable {
         context.http().show(service.status());
       }
       return new KvServer(context, directory, gate, raft, service, membership);
-    } catch (IOException | RuntimeException e) {
-      closeAll(raft == null ? () -> {} : raft, directory::close);
+    } catch (IOException | RuntimeException | Error e) {
+      closeAll(
+          service == null ? () -> {} : service::abort,
+          raft == null ? () -> {} : raft,
+          directory::close);
       throw e;
     }
   }
@@ -305,15 +309,26 @@ public final class KvServer implements AutoCloseable {
     }
   }
 
+  /** Stops like {@link #kill}, and leaves the files as a crash does. For tests. */
+  public void crash() throws IOException {
+    abort(raft::abandonState);
+  }
+
   /**
-   * Stops without replying to pending requests, like a crash. Used after a failure and in tests.
+   * Stops without replying to pending requests. Used after a failure and in tests. If the state is
+   * intact, this saves the change history. After an {@link Error}, it may be called again.
    */
   public void kill() throws IOException {
+    abort(() -> {});
+  }
+
+  private void abort(Closeable beforeRaft) throws IOException {
     closeAll(
         membership,
         context::closePort,
         gate::close,
         service::abort,
+        beforeRaft,
         raft,
         directory::close,
         context::closeTasks);
@@ -333,14 +348,14 @@ public final class KvServer implements AutoCloseable {
 
   /** Closes all parts, even if some fail; then throws the first failure. */
   private static void closeAll(Closeable... parts) throws IOException {
-    Exception failure = null;
+    Throwable failure = null;
     for (Closeable part : parts) {
       try {
         part.close();
-      } catch (IOException | RuntimeException e) {
+      } catch (IOException | RuntimeException | Error e) {
         if (failure == null) {
           failure = e;
-        } else {
+        } else if (!failure.equals(e)) {
           failure.addSuppressed(e);
         }
       }
@@ -349,6 +364,9 @@ public final class KvServer implements AutoCloseable {
       throw e;
     }
     if (failure instanceof RuntimeException e) {
+      throw e;
+    }
+    if (failure instanceof Error e) {
       throw e;
     }
   }

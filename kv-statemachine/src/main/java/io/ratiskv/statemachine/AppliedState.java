@@ -149,6 +149,16 @@ public final class AppliedState {
     hasFailed = true;
   }
 
+  /** Ends all reads, and lets nothing of the state be saved at shutdown, as in a crash. */
+  public void abandon() {
+    lock().lock();
+    try {
+      entryFailed();
+    } finally {
+      lock().unlock();
+    }
+  }
+
   /** Returns whether the state may be saved. The caller must hold the lock. */
   boolean isIntact() {
     return !isEmpty && !isLoading && !hasFailed;

@@ -201,14 +201,17 @@ public final class TestCluster implements AutoCloseable {
     return leader;
   }
 
-  /** Kills a server and keeps its data. Its pending requests get no response. */
+  /**
+   * Kills a server. Its pending requests get no response. It keeps its data as after a crash, so it
+   * loses the change history from before its latest snapshot.
+   */
   public void kill(String id) {
     String unused = endpoint(id);
     KvServer server = running.remove(id);
     try {
       if (server != null) {
         // A graceful stop would transfer leadership and hide the failure.
-        server.kill();
+        server.crash();
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

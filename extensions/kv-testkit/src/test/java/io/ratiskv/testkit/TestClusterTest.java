@@ -3,14 +3,21 @@ package io.ratiskv.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ratiskv.client.Change;
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.client.UnavailableException;
+import io.ratiskv.client.Watch;
+import io.ratiskv.client.WatchListener;
 import io.ratiskv.testing.Slow;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -49,6 +56,49 @@ class TestClusterTest {
     String other = cluster.killLeader();
     assertThat(kv.get("k").valueAsString()).isEqualTo("w");
     cluster.restart(other);
+  }
+
+  @Test
+  void killedServersLoseTheHistoryFromBeforeTheirSnapshotsAsInACrash(KvClient kv) {
+    CompletableFuture<String> started = new CompletableFuture<>();
+    String position;
+    try (Watch watch = kv.watch(KeyRange.prefix("rows/"), reporting(started, true))) {
+      assertThat(started).succeedsWithin(TIMEOUT).isEqualTo("reached");
+      position = watch.position();
+    }
+    kv.put("rows/1", "a");
+    cluster.snapshotNow();
+    cluster.servers().forEach(cluster::kill);
+    cluster.servers().forEach(cluster::restart);
+    var unusedLeader = cluster.leader();
+
+    CompletableFuture<String> resumed = new CompletableFuture<>();
+    var unused = kv.watchChanges(KeyRange.prefix("rows/"), position, reporting(resumed, false));
+    assertThat(resumed).succeedsWithin(TIMEOUT).isEqualTo("ended");
+  }
+
+  private static WatchListener reporting(CompletableFuture<String> event, boolean withProgress) {
+    return new WatchListener() {
+      @Override
+      public void state(List<Entry> entries) {}
+
+      @Override
+      public void changed(List<Change> changes) {
+        event.complete("changed");
+      }
+
+      @Override
+      public void reached(long version) {
+        if (withProgress) {
+          event.complete("reached");
+        }
+      }
+
+      @Override
+      public void ended(KvException why) {
+        event.complete("ended");
+      }
+    };
   }
 
   @Test

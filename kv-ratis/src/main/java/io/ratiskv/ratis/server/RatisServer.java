@@ -152,6 +152,14 @@ public final class RatisServer implements Closeable {
     return new RatisRaft(server.getDivision(group));
   }
 
+  /** Ends all reads, and makes {@link #close} save nothing that a crash would lose. */
+  public void abandonState() {
+    RaftServer.Division division = started;
+    if (division != null) {
+      ((KvStateMachine) division.getStateMachine()).applied().abandon();
+    }
+  }
+
   /**
    * Returns another cluster whose leader has treated this server as a member since the last call,
    * if any. The claim is not verified.
