@@ -14,7 +14,7 @@ x-settings: &settings
   KV_HTTP: 0.0.0.0:7201
   # All containers in this network can read and change everything.
   KV_INSECURE_PLAIN_TEXT: "true"
-  KV_JAVA_OPTS: -Xmx512m
+  KV_SERVER_JAVA_OPTS: -Xmx512m
   # For data larger than memory; see docs/storage.md.
   # KV_ENGINE: rocksdb
   # KV_MAX_DATA: 20GiB

@@ -47,6 +47,9 @@ spec:
   replicas: 3
   # Starts all pods in parallel: a new cluster bootstraps only when all its servers run.
   podManagementPolicy: Parallel
+  # A restarted pod has a new address, and cluster DNS and a client's JVM may each cache the old one for 30 s.
+  # A rolling update waits that long, so that clients can reach this server before the next one stops.
+  minReadySeconds: 60
   selector:
     matchLabels: {app: kv}
   template:
@@ -104,7 +107,7 @@ spec:
             # - {name: KV_DISK_CACHE, value: 256MiB}
             # - {name: KV_MAX_DATA, value: 6GiB}
             # With the memory engine, the heap holds all data; see "Requirements and sizing" in docs/operations.md.
-            - {name: KV_JAVA_OPTS, value: -Xms2g -Xmx2g}
+            - {name: KV_SERVER_JAVA_OPTS, value: -Xms2g -Xmx2g}
           resources:
             requests: {cpu: "1", memory: 3Gi}
             limits: {memory: 3Gi}

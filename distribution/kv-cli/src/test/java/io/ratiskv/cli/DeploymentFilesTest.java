@@ -27,7 +27,7 @@ class DeploymentFilesTest {
   private static final Pattern FORBIDDEN =
       Pattern.compile("host(Network|PID|IPC|Path|Port):|privileged: true|runAsUser: 0");
 
-  private static final List<String> OF_THE_LAUNCHER = List.of("config", "java-opts");
+  private static final List<String> OF_THE_LAUNCHER = List.of("config", "server-java-opts");
 
   @ParameterizedTest
   @ValueSource(

@@ -48,6 +48,21 @@ class StandardOutputIT {
   }
 
   @Test
+  void theFlagsForServersReachNoOtherCommandAndTakePrecedence() throws Exception {
+    String script =
+        """
+        export KV_JAVA_OPTS="$quick -Xmx64m -XX:+PrintCommandLineFlags" KV_SERVER_JAVA_OPTS=-Xmx128m
+        for command in 'server --help' config; do
+          bin/kv $command > out 2>&1
+          grep -o 'MaxHeapSize=[0-9]*' out
+        done
+        """;
+
+    assertThat(Bash.run(directory, INSTALL + script, Packages.TREE))
+        .isEqualTo("MaxHeapSize=134217728\nMaxHeapSize=67108864\n");
+  }
+
+  @Test
   void noVariableOfTheJvmAddsToAnAppendedFile() throws Exception {
     String script =
         """

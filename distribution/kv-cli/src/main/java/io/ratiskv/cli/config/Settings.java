@@ -35,7 +35,7 @@ public final class Settings implements IDefaultValueProvider {
    * {@code KV_} variables that are not settings: the launcher's, and those set by {@code kv lock}.
    */
   private static final Set<String> OTHER_VARIABLES =
-      Set.of("KV_DEBUG", "KV_JAVA_OPTS", "KV_LOCK_KEY", "KV_LOCK_TOKEN");
+      Set.of("KV_DEBUG", "KV_JAVA_OPTS", "KV_SERVER_JAVA_OPTS", "KV_LOCK_KEY", "KV_LOCK_TOKEN");
 
   /**
    * Matches the {@code NAME=value} pairs that Kubernetes and Docker inject for a service or linked
