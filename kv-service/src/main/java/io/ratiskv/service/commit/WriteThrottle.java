@@ -28,7 +28,10 @@ final class WriteThrottle {
   /** How far small writes may run ahead of their half of the rate. */
   private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** How much of a late release the next ones make up for. */
+  /**
+   * The committer's thread can wake up later than a held write was due. Up to this much of that
+   * delay is subtracted from the wait of the following writes, so that they still reach the rate.
+   */
   private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** The held requests by client, in round-robin order. The head of each queue is a write. */
