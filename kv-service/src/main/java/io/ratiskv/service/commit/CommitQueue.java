@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Writes need an entry. Reads need one only to keep their place among writes that are waiting or
  * in flight, or if leadership checks fail; otherwise they move to {@link ReadChecks}. Requests that
  * take much work to apply may be held back by the {@link WorkScheduler}, and writes to a nearly
- * full disk by the {@link WriteThrottle} before it. The requests of idle clients {@linkplain
- * Request#lingerNanos linger} until any other request arrives.
+ * full disk by the {@link WriteThrottle} before it. The requests of idle clients linger in {@link
+ * IdleRequests} until they are due, a write arrives, or their own client sends another request.
  *
  * <p>Thread-safe. Locks are taken in this order: the state machine's, a {@link PendingEntry}'s or a
  * peer stream's, and this object's last. So no method here responds to a request, submits an entry
@@ -56,13 +57,14 @@ final class CommitQueue {
   private final AtomicLong pendingBytes = new AtomicLong();
 
   /**
-   * The queued requests, oldest first; all arrived after the reads in {@link #checks}. Guarded by
-   * this, as are all fields below.
+   * The queued requests. Those of one client are in order of arrival, after its reads in {@link
+   * #checks} and before its requests in {@link #idle}. Guarded by this, as are all fields below.
    */
   private final ArrayDeque<Request> waiting = new ArrayDeque<>();
 
   private final ReadChecks checks;
   private final WriteThrottle throttle;
+  private final IdleRequests idle;
   private final CommitDelay commitDelay = new CommitDelay();
   private final WorkScheduler scheduler = new WorkScheduler();
 
@@ -73,7 +75,8 @@ final class CommitQueue {
   private int aheadOfNextShare;
 
   /**
-   * The writes that are in no entry yet, including those that the scheduler holds, and their bytes.
+   * The writes in {@link #waiting} and in the scheduler, and their bytes. While there is one, an
+   * entry is coming anyway, so nothing lingers.
    */
   private int waitingWrites;
 
@@ -87,12 +90,6 @@ final class CommitQueue {
 
   /** Whether an entry was taken and is not submitted yet. No other step may overtake it. */
   private boolean submitting;
-
-  /** The shortest {@link Request#lingerNanos} of the waiting requests. */
-  private long lingerNanos;
-
-  /** When the last entry or leadership check began. */
-  private long lastStepNanos;
 
   private long lastEntryNanos;
   private long lastTicket;
@@ -113,7 +110,7 @@ final class CommitQueue {
     this.nanoTime = nanoTime;
     this.pacing = new Pacing(limits.entriesInFlight(), 1);
     this.lastEntryNanos = nanoTime.getAsLong();
-    this.lastStepNanos = lastEntryNanos;
+    this.idle = new IdleRequests(lastEntryNanos);
     this.throttle = new WriteThrottle(lastEntryNanos);
     this.checks = new ReadChecks(pacing, nanoTime.getAsLong());
   }
@@ -155,7 +152,7 @@ final class CommitQueue {
       }
       long now = nanoTime.getAsLong();
       if (!throttle.hold(request, now)) {
-        schedule(request);
+        schedule(request, now);
       }
       if (maySubmit && entryWaitNanos(now) <= 0) {
         return takeEntry(now);
@@ -166,9 +163,24 @@ final class CommitQueue {
     return null;
   }
 
-  private void schedule(Request request) {
-    boolean isFirst = waiting.isEmpty() && scheduler.heldRequests() == 0;
-    lingerNanos = isFirst ? request.lingerNanos() : Math.min(lingerNanos, request.lingerNanos());
+  private void schedule(Request request, long now) {
+    if (request.lingerNanos() > 0 && waitingWrites == 0) {
+      idle.add(request);
+      return;
+    }
+    idle.remove(request.client()).forEach(this::enqueue);
+    if (request instanceof Request.Write || waitingWrites > 0) {
+      releaseIdle(now);
+    }
+    enqueue(request);
+  }
+
+  private void releaseIdle(long now) {
+    idle.removeAll(now).forEach(this::enqueue);
+  }
+
+  private void enqueue(Request request) {
+    idle.forbidOvertaking(request.client());
     if (!scheduler.hold(request)) {
       waiting.add(request);
     }
@@ -190,7 +202,7 @@ final class CommitQueue {
       return false;
     }
     scheduler.postpone(ticket, batch);
-    lingerNanos = 0;
+    releaseIdle(nanoTime.getAsLong());
     waitingWrites++;
     waitingWriteBytes += batch.bytes();
     return true;
@@ -227,7 +239,10 @@ final class CommitQueue {
 
   /** Returns the step that is due, or null. */
   synchronized @Nullable Step poll(long now) {
-    throttle.release(now, this::schedule);
+    throttle.release(now, request -> schedule(request, now));
+    if (pingWaitNanos(now) <= 0) {
+      releaseIdle(now);
+    }
     if (checks.timeoutNanos(now) <= 0) {
       checks.suspend(now);
       fallBackToEntry();
@@ -242,13 +257,18 @@ final class CommitQueue {
   private boolean needsEntry(long now) {
     return waitingWrites > 0
         || (!waiting.isEmpty()
-            && (writesInFlight > 0 || hasCheckFailed || checks.isSuspended(now)));
+            && (writesInFlight > idle.writesInFlight()
+                || hasCheckFailed
+                || checks.isSuspended(now)));
   }
 
   /** Returns the time until an entry is due, if nothing else happens; zero or less if it is. */
   private long entryWaitNanos(long now) {
     boolean isSaturated = entries.size() >= MAX_HEAVY_ENTRIES;
-    if (submitting || !needsEntry(now) || (isSaturated && scheduler.heldRequests() > 0)) {
+    boolean isNeeded = needsEntry(now);
+    if (submitting
+        || !(isNeeded || idle.hasWrites())
+        || (isSaturated && scheduler.heldRequests() > 0)) {
       return Pacing.UNTIL_ACKNOWLEDGED;
     }
     boolean isFull =
@@ -256,12 +276,17 @@ final class CommitQueue {
             && (waitingWriteBytes + throttle.heldBytes() >= MAX_COMMAND_BYTES
                 || waiting.size() >= MAX_ENTRY_REQUESTS);
     long gap = isFull ? 0 : raft.minEntryGapNanos();
-    long wait = Math.max(pacedWaitNanos(isFull, now), lingerWaitNanos(now));
+    long wait = Math.max(pacedWaitNanos(isFull, now), isNeeded ? 0 : lingerWaitNanos(now));
     return gap == 0 ? wait : Math.max(wait, gap - (now - lastEntryNanos));
   }
 
   private long lingerWaitNanos(long now) {
-    return lingerNanos == 0 || closed ? 0 : lastStepNanos + lingerNanos - now;
+    return closed && idle.size() > 0 ? 0 : idle.waitNanos(now);
+  }
+
+  /** Returns the time until the lingering pings are due, unless they can join renewals. */
+  private long pingWaitNanos(long now) {
+    return idle.hasWrites() ? Pacing.UNTIL_ACKNOWLEDGED : lingerWaitNanos(now);
   }
 
   private long pacedWaitNanos(boolean isFull, long now) {
@@ -279,15 +304,18 @@ final class CommitQueue {
   /** Returns the time until a check is due, if nothing else happens; zero if it is. */
   private long checkWaitNanos(long now) {
     // An entry in flight may hold earlier reads of the same client, which must not be overtaken.
-    return submitting || waiting.isEmpty() || needsEntry(now) || !entries.isEmpty()
+    return submitting
+            || waiting.isEmpty()
+            || needsEntry(now)
+            || entries.size() > idle.entriesInFlight()
         ? Pacing.UNTIL_ACKNOWLEDGED
-        : Math.max(checks.waitNanos(raft.roundTripNanos(), now), lingerWaitNanos(now));
+        : checks.waitNanos(raft.roundTripNanos(), now);
   }
 
   private long waitNanos(long now) {
     return Math.min(
         Math.min(throttle.waitNanos(now), checks.timeoutNanos(now)),
-        Math.min(entryWaitNanos(now), checkWaitNanos(now)));
+        Math.min(entryWaitNanos(now), Math.min(checkWaitNanos(now), pingWaitNanos(now))));
   }
 
   /**
@@ -304,14 +332,7 @@ final class CommitQueue {
       remove();
       reads.add(read);
     }
-    stepTaken(now);
     return checks.begin(reads, raft.roundTripNanos(), now);
-  }
-
-  private void stepTaken(long now) {
-    lastStepNanos = now;
-    // The requests that did not fit have waited long enough.
-    lingerNanos = 0;
   }
 
   /** Moves the reads of all checks back to the head of the queue. */
@@ -325,13 +346,37 @@ final class CommitQueue {
   private void fallBackToEntry() {
     cancelChecks();
     hasCheckFailed = true;
-    lingerNanos = 0;
+  }
+
+  private PendingEntry takeEntry(long now) {
+    if (!needsEntry(now)) {
+      Set<Object> clients = idle.clients();
+      if (!checks.hasReadOf(clients)
+          && waiting.stream().noneMatch(read -> clients.contains(read.client()))) {
+        return takeIdleEntry(clients, now);
+      }
+    }
+    // Otherwise a read could see what its client wrote after it.
+    cancelChecks();
+    return fillEntry(now);
+  }
+
+  /** Takes an entry with only the lingering requests, so that no read waits for its fsync. */
+  private PendingEntry takeIdleEntry(Set<Object> clients, long now) {
+    List<Request> reads = List.copyOf(waiting);
+    waiting.clear();
+    PendingEntry entry = fillEntry(now);
+    // A request that did not fit must not overtake its client's earlier one.
+    if (waiting.isEmpty() && scheduler.heldRequests() == 0) {
+      idle.allowOvertaking(entry, clients);
+    }
+    waiting.addAll(reads);
+    return entry;
   }
 
   /** Moves as many requests into an entry as fit. */
-  private PendingEntry takeEntry(long now) {
-    // Otherwise a read could see what its client wrote after it.
-    cancelChecks();
+  private PendingEntry fillEntry(long now) {
+    releaseIdle(now);
     if (scheduler.heldRequests() > 0 && aheadOfNextShare == 0) {
       scheduler.releaseShare(waiting);
       aheadOfNextShare = waiting.size();
@@ -345,7 +390,6 @@ final class CommitQueue {
     waitingWriteBytes -= entry.writeBytes();
     entries.add(entry);
     lastEntryNanos = now;
-    stepTaken(now);
     writesInFlight += entry.writes();
     hasCheckFailed = false;
     submitting = true;
@@ -380,6 +424,7 @@ final class CommitQueue {
     synchronized (this) {
       long now = nanoTime.getAsLong();
       entries.remove(entry);
+      idle.finished(entry);
       writesInFlight -= entry.writes();
       commitDelay.entryFinished(entry.urgentRequests(), now - entry.createdNanos(), now);
       sleeper = sleeper(now);
@@ -414,7 +459,11 @@ final class CommitQueue {
   }
 
   private int waitingRequests() {
-    return checks.reads() + waiting.size() + scheduler.heldRequests() + throttle.heldRequests();
+    return checks.reads()
+        + waiting.size()
+        + scheduler.heldRequests()
+        + idle.size()
+        + throttle.heldRequests();
   }
 
   /** Accepts no more requests. {@link #next} continues with those that are waiting. */
@@ -426,6 +475,7 @@ final class CommitQueue {
   /** Removes and returns all requests that are not in an entry yet. */
   synchronized List<Request> drain() {
     cancelChecks();
+    releaseIdle(nanoTime.getAsLong());
     List<Request> rest = new ArrayList<>(waiting);
     rest.addAll(scheduler.drain());
     rest.addAll(throttle.drain());

@@ -4,6 +4,7 @@ import io.ratiskv.protocol.Pacing;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -78,6 +79,13 @@ final class ReadChecks {
 
   boolean contains(Check check) {
     return inFlight.contains(check);
+  }
+
+  /** Returns whether a read of one of these clients waits for a check. */
+  boolean hasReadOf(Set<Object> clients) {
+    return inFlight.stream()
+        .flatMap(check -> check.reads.stream())
+        .anyMatch(read -> clients.contains(read.client()));
   }
 
   /** Removes a check and all earlier ones, and returns their reads; none if it was cancelled. */

@@ -20,8 +20,8 @@ public interface Request {
   }
 
   /**
-   * Returns until how long after the previous entry or leadership check this request may wait for
-   * others to share the next one; 0 if a caller may be waiting for it.
+   * Returns until how long after the previous entry, or the previous leadership check for pings,
+   * this request may wait for others to share the next one; 0 if a caller may be waiting for it.
    */
   default long lingerNanos() {
     return 0;

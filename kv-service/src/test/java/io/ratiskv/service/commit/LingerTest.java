@@ -22,7 +22,7 @@ class LingerTest {
   private final CommitQueue queue =
       new CommitQueue(ServiceLimits.DEFAULT, new FakeRaft(), () -> now);
 
-  private record Update(int bytes, long lingerNanos) implements Request.Write {
+  private record Update(int bytes, long lingerNanos, Object client) implements Request.Write {
     @Override
     public Command command() {
       return Command.getDefaultInstance();
@@ -35,7 +35,7 @@ class LingerTest {
     public void replied(Reply reply) {}
   }
 
-  private record Query(int bytes, long lingerNanos) implements Request.ReadOnly {
+  private record Query(int bytes, long lingerNanos, Object client) implements Request.ReadOnly {
     @Override
     public void refused(Refusal.Builder refusal) {}
 
@@ -44,11 +44,30 @@ class LingerTest {
   }
 
   private void write(long lingerNanos) {
-    queue.add(new Update(1, lingerNanos), false);
+    write(lingerNanos, new Object());
+  }
+
+  private void write(long lingerNanos, Object client) {
+    queue.add(new Update(1, lingerNanos, client), false);
   }
 
   private void read(long lingerNanos) {
-    queue.add(new Query(1, lingerNanos), false);
+    read(lingerNanos, new Object());
+  }
+
+  private void read(long lingerNanos, Object client) {
+    queue.add(new Query(1, lingerNanos, client), false);
+  }
+
+  /** Submits the entry that must be due, and leaves it in flight. */
+  private PendingEntry submit() {
+    PendingEntry entry = (PendingEntry) requireNonNull(queue.poll(now));
+    queue.submitted();
+    return entry;
+  }
+
+  private ReadChecks.Check beginCheck() {
+    return (ReadChecks.Check) requireNonNull(queue.poll(now));
   }
 
   /** Lets a millisecond pass. Returns the number of requests in the step that was due, or 0. */
@@ -88,7 +107,7 @@ class LingerTest {
   }
 
   @Test
-  void anyOtherRequestReleasesTheLingeringOnesAndWaitsForNoIdleClient() {
+  void aWriteReleasesTheLingeringRequestsAndWaitsForNoIdleClient() {
     write(LINGER);
     write(0);
     read(LINGER);
@@ -96,10 +115,78 @@ class LingerTest {
 
     write(0);
     assertThat(step()).as("without a commit delay for the idle clients").isEqualTo(1);
+  }
 
+  @Test
+  void theReadsOfOtherClientsNeitherReleaseNorPostponeARenewal() {
     write(LINGER);
+    for (; now < LINGER; now += LINGER / 10) {
+      read(0);
+      assertThat(queue.takeReads(beginCheck())).hasSize(1);
+    }
+
+    assertThat(submit().writes()).isEqualTo(1);
+  }
+
+  @Test
+  void theReadsOfOtherClientsDoNotWaitForAnEntryOfRenewals() {
+    write(LINGER);
+    now = LINGER - 1;
     read(0);
-    assertThat(step()).isEqualTo(2);
+    ReadChecks.Check earlier = beginCheck();
+    read(0);
+    now = LINGER;
+
+    assertThat(submit().size()).isEqualTo(1);
+    assertThat(queue.takeReads(earlier)).hasSize(1);
+    read(0);
+    assertThat(queue.takeReads(beginCheck())).hasSize(2);
+  }
+
+  @Test
+  void aReadReleasesItsOwnClientsRenewalAndSharesItsEntry() {
+    write(LINGER);
+    write(LINGER, "holder");
+    read(0, "holder");
+
+    assertThat(submit().size()).isEqualTo(3);
+  }
+
+  @Test
+  void aReadTakesItsOwnClientsPingIntoItsCheck() {
+    write(LINGER);
+    read(LINGER, "reader");
+    read(0, "reader");
+
+    assertThat(queue.takeReads(beginCheck()))
+        .extracting(Request::lingerNanos)
+        .containsExactly(LINGER, 0L);
+  }
+
+  @Test
+  void aReadWaitsForItsOwnClientsRenewalInFlight() {
+    now = LINGER;
+    write(LINGER, "holder");
+    PendingEntry renewal = submit();
+
+    read(0, "holder");
+    assertThat(queue.poll(now)).isNull();
+
+    queue.finished(renewal);
+    assertThat(step()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aRenewalDoesNotOvertakeItsOwnClientsRead(boolean hasCheckBegun) {
+    now = LINGER;
+    read(0, "holder");
+    if (hasCheckBegun) {
+      beginCheck();
+    }
+    write(LINGER, "holder");
+
+    assertThat(submit().size()).isEqualTo(2);
   }
 
   @Test
