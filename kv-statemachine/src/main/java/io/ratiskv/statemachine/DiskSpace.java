@@ -12,6 +12,9 @@ public record DiskSpace(long free, long capacity, long database, long temporary)
   /** This much free space is enough for seals and compactions on a disk of any size. */
   private static final long MAX_RESERVE_BYTES = 4L << 30;
 
+  /** What the log and the seals of a busy server take, however small its database is. */
+  private static final long MIN_WORKING_BYTES = 256L << 20;
+
   /** About the most that one step of a compaction writes before it deletes its input. */
   public static final long COMPACTION_BYTES = 512L << 20;
 
@@ -35,13 +38,15 @@ public record DiskSpace(long free, long capacity, long database, long temporary)
   }
 
   /**
-   * Returns whether the data must not grow. The reserve is 5 % of the disk, up to 4 GiB, but at
-   * least the size of the database, up to 1 GiB: deleted data is freed by rewriting the rest.
+   * Returns whether the data must not grow. The reserve always has space for a compaction, because
+   * deleted data is freed by rewriting the rest. It also has space for seals and for the log, which
+   * grows to a quarter of the data, as far as that fits into 5 % of the disk and 4 GiB.
    */
   public boolean isLow() {
     long forCompaction = Math.min(settled().database, 2 * COMPACTION_BYTES);
-    return capacity > 0
-        && settled().free < Math.max(Math.min(capacity / 20, MAX_RESERVE_BYTES), forCompaction);
+    long needed = forCompaction + MIN_WORKING_BYTES + settled().database / 4;
+    long affordable = Math.max(Math.min(capacity / 20, MAX_RESERVE_BYTES), forCompaction);
+    return capacity > 0 && settled().free < Math.min(needed, affordable);
   }
 
   /**

@@ -19,6 +19,22 @@ class DiskSpaceTest {
   }
 
   @Test
+  void theReserveOfALargeDiskGrowsWithTheDatabaseUpToFourGibibytes() {
+    assertThat(new DiskSpace(257 * MIB, 100 * GIB, 5 << 10).isLow()).isFalse();
+    assertThat(new DiskSpace(255 * MIB, 100 * GIB, 5 << 10).isLow()).isTrue();
+    assertThat(new DiskSpace(2304 * MIB, 100 * GIB, 4 * GIB).isLow()).isFalse();
+    assertThat(new DiskSpace(2303 * MIB, 100 * GIB, 4 * GIB).isLow()).isTrue();
+    assertThat(new DiskSpace(4 * GIB, 1000 * GIB, 500 * GIB).isLow()).isFalse();
+    assertThat(new DiskSpace(4 * GIB - 1, 1000 * GIB, 500 * GIB).isLow()).isTrue();
+  }
+
+  @Test
+  void aSmallDiskWithLittleDataReservesFivePercent() {
+    assertThat(new DiskSpace(5 * MIB, 100 * MIB, MIB).isLow()).isFalse();
+    assertThat(new DiskSpace(5 * MIB - 1, 100 * MIB, MIB).isLow()).isTrue();
+  }
+
+  @Test
   void readersMayKeepOneCopyOfTheDataUnlessTheDiskIsLow() {
     assertThat(new DiskSpace(50 * GIB, 100 * GIB, GIB).maxPinnedBytes(GIB))
         .isEqualTo(GIB + 256 * MIB);

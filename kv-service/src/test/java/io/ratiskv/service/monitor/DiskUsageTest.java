@@ -55,11 +55,11 @@ class DiskUsageTest {
   }
 
   @Test
-  void aDiskIsLowBelowFivePercentAndFourGibibytesOnlyWithTheRocksdbEngine() {
+  void anEmptyDiskIsLowBelowFivePercentAnd256MebibytesOnlyWithTheRocksdbEngine() {
     assertThat(isLow(49, 1_000, Engine.ROCKSDB)).isTrue();
     assertThat(isLow(50, 1_000, Engine.ROCKSDB)).isFalse();
-    assertThat(isLow((4L << 30) - 1, 1L << 40, Engine.ROCKSDB)).isTrue();
-    assertThat(isLow(4L << 30, 1L << 40, Engine.ROCKSDB)).isFalse();
+    assertThat(isLow((256L << 20) - 1, 1L << 40, Engine.ROCKSDB)).isTrue();
+    assertThat(isLow(256L << 20, 1L << 40, Engine.ROCKSDB)).isFalse();
     assertThat(isLow(0, 0, Engine.ROCKSDB)).as("a disk of unknown size").isFalse();
     assertThat(isLow(0, 1_000, Engine.MEMORY)).isFalse();
   }
