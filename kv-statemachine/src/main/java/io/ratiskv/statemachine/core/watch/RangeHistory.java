@@ -66,6 +66,9 @@ final class RangeHistory {
 
   final Key key;
 
+  /** Caches {@link KeyRange#isPrefix}. */
+  final boolean isPrefix;
+
   /** The open cursors that have not lost their position. */
   final Set<WatchCursor> cursors = new LinkedHashSet<>();
 
@@ -93,8 +96,14 @@ final class RangeHistory {
 
   RangeHistory(Key key, long since, Usage usage) {
     this.key = key;
+    this.isPrefix = key.range.isPrefix();
     this.since = since;
     this.usage = usage;
+  }
+
+  /** Returns whether the range has neither an open nor a suspended watch. */
+  boolean isClosed() {
+    return cursors.isEmpty() && !isSuspended;
   }
 
   long since() {

@@ -1,5 +1,7 @@
 package io.ratiskv.statemachine.core.watch;
 
+import static java.util.stream.Collectors.partitioningBy;
+
 import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.watch.ChangeHistory.Change;
 import io.ratiskv.statemachine.core.watch.ChangeInbox.OldBase;
@@ -50,6 +52,12 @@ public final class WatchedRanges {
   private static final long SMALL_RANGE_BYTES = 64 << 10;
 
   private static final int MAX_LINGERING = 4096;
+
+  /** The limit on the ranges of closed watches that one change is added to. */
+  private static final int MAX_CLOSED_PER_KEY = 16;
+
+  /** The limit on the ranges of closed watches that one change is compared with in vain. */
+  private static final int MAX_CLOSED_NEAR_KEY = 256;
 
   /** The changes of the history that one {@link #dispatch} searches for new cursors. */
   private static final long MAX_SEARCHED_CHANGES = 2 << 20;
@@ -210,7 +218,10 @@ public final class WatchedRanges {
     RangeHistory.Written written = new RangeHistory.Written();
     Shared plain = null;
     Shared full = null;
-    for (RangeHistory range : index.candidates(change.key())) {
+    List<RangeHistory> candidates = index.candidates(change.key());
+    int closed = 0;
+    int closedNear = 0;
+    for (RangeHistory range : candidates) {
       if (range.key.range().contains(change.key())) {
         if (range.key.withPrevious()) {
           full = full == null ? new Shared(change, true, written, now) : full;
@@ -220,7 +231,35 @@ public final class WatchedRanges {
           range.add(plain);
         }
         changed.add(range);
+        closed += range.isClosed() ? 1 : 0;
+      } else {
+        closedNear += range.isClosed() ? 1 : 0;
       }
+    }
+    if (closed > MAX_CLOSED_PER_KEY || closedNear > MAX_CLOSED_NEAR_KEY) {
+      Map<Boolean, List<RangeHistory>> byContains =
+          candidates.stream()
+              .filter(RangeHistory::isClosed)
+              .collect(partitioningBy(range -> range.key.range().contains(change.key())));
+      byContains.forEach(
+          (contains, some) -> keepOnly(contains ? MAX_CLOSED_PER_KEY : MAX_CLOSED_NEAR_KEY, some));
+    }
+  }
+
+  /**
+   * Gives up the surplus of some closed ranges, oldest first. Prefixes go last: few of them
+   * overlap, so the surplus comes from watches with moving bounds, which rarely resume.
+   */
+  private void keepOnly(int limit, List<RangeHistory> closed) {
+    if (closed.size() > limit) {
+      // The margin lets the next changes skip this work.
+      closed.stream()
+          .sorted(
+              Comparator.comparing((RangeHistory range) -> range.isPrefix)
+                  .thenComparingLong(range -> lingering.getOrDefault(range, 0L) - dispatchedNanos))
+          .limit(closed.size() - limit + limit / 4)
+          .toList()
+          .forEach(this::stopLingering);
     }
   }
 
@@ -310,10 +349,7 @@ public final class WatchedRanges {
   }
 
   private void removeIfUnused(RangeHistory range) {
-    if (range.cursors.isEmpty()
-        && !range.isSuspended
-        && !lingering.containsKey(range)
-        && ranges.remove(range.key, range)) {
+    if (range.isClosed() && !lingering.containsKey(range) && ranges.remove(range.key, range)) {
       range.discardBefore(range.end());
       index.remove(range.key.range(), range);
     }

@@ -215,6 +215,54 @@ class WatchedRangesTest {
     assertThat(watched.bytes()).isPositive();
   }
 
+  /** Opens and closes a watch of a range. */
+  private void linger(String from, String end, long now) {
+    WatchCursor cursor = resume(from, end, WatchedRanges.NO_VERSION);
+    watched.linger(cursor, now);
+    watched.close(cursor, now, false);
+  }
+
+  private WatchCursor resume(String from, String end, long after) {
+    KeyRange range = new KeyRange(Bytes.utf8(from), Bytes.utf8(end));
+    WatchCursor cursor = watched.open(range, true, after, NO_LIMIT, () -> {});
+    watched.dispatch(100, () -> NO_LIMIT);
+    return cursor;
+  }
+
+  /** Writes a key, and then so much elsewhere that only a lingering range still has the change. */
+  private void writeAndEvict(String key) {
+    client.send(put(key, "entry"));
+    replica.state().history().setMaxBytes(1 << 20);
+    writeMebibytes("other", 3, NO_LIMIT);
+  }
+
+  @Test
+  void ofManyOverlappingClosedRangesOnlyThePrefixesAndTheNewestKeepAChange() {
+    linger("log/", "log0", 0);
+    IntStream.range(100, 200).forEach(offset -> linger("log/" + offset, "log0", offset));
+    long before = replica.state().version();
+
+    writeAndEvict("log/200");
+
+    assertThat(drain(resume("log/", "log0", before))).isEqualTo(1);
+    assertThat(drain(resume("log/199", "log0", before))).isEqualTo(1);
+    assertThat(drain(resume("log/180", "log0", before))).isZero();
+  }
+
+  @Test
+  void aChangeIsComparedWithALimitedNumberOfClosedRangesThatDoNotContainIt() {
+    linger("log/a", "log/b1", 0);
+    IntStream.range(100, 400).forEach(end -> linger("log/", "log/" + end, end));
+    linger("log/c", "log/d1", 400);
+    client.send(put("log/z", "in no range"));
+    watched.dispatch(100, () -> NO_LIMIT);
+
+    writeMebibytes("log/a", 1, NO_LIMIT);
+    assertThat(watched.bytes()).isZero();
+    writeMebibytes("log/c", 1, NO_LIMIT);
+    assertThat(watched.bytes()).isPositive();
+  }
+
   @Test
   void theRangeOfAnExpectedWatchMayUseTheWholeLimitUntilThatWatchIsClosed() {
     WatchCursor standIn = open("a");
