@@ -39,6 +39,9 @@ final class ScanPages implements AutoCloseable {
   /** Returns the remaining TTL of a value in milliseconds, or 0; null if TTLs are not reported. */
   private final @Nullable ToLongFunction<Value> ttlMillis;
 
+  /** Whether this object has opened its view, and has not closed it yet. */
+  private boolean isCounted;
+
   private long count;
 
   /** The reply that is being built, and the size of its entries so far. */
@@ -49,6 +52,7 @@ final class ScanPages implements AutoCloseable {
   /** Captures a view of the state, which must not change meanwhile. Any thread may then read it. */
   ScanPages(ScanRequest request, KvState state) {
     this(request, List.of(), state, state.freeze(), state.version(), null);
+    startCounting();
   }
 
   /**
@@ -63,6 +67,7 @@ final class ScanPages implements AutoCloseable {
         state.freeze(),
         state.version(),
         value -> ttlMillis(state.expiryMillis(value), clusterMillis));
+    startCounting();
   }
 
   private ScanPages(
@@ -88,6 +93,11 @@ final class ScanPages implements AutoCloseable {
     this.initiallyReplacedBytes = state.replacedBytes();
   }
 
+  private void startCounting() {
+    state.retainedValues().opened(version);
+    isCounted = true;
+  }
+
   /**
    * Starts another scan of the same view, without TTLs. This object must be open, and only it knows
    * the view's {@link #retainedBytes}.
@@ -109,8 +119,11 @@ final class ScanPages implements AutoCloseable {
    */
   @SuppressWarnings("ReferenceEquality") // installing a snapshot replaces the object
   long retainedBytes(KvState current, int views) {
+    // Each of the three bounds overestimates a different load: hot keys, large data, or appends.
     long replaced = state.replacedBytes() - initiallyReplacedBytes;
-    return Math.min(replaced, views * initialBytes) + (current == state ? 0 : state.heapBytes());
+    long seen = state.retainedValues().bytesFrom(version);
+    return Math.min(seen, Math.min(replaced, views * initialBytes))
+        + (current == state ? 0 : state.heapBytes());
   }
 
   /** Returns whether the disk engine has freed the view, so that no further reply can be built. */
@@ -182,6 +195,10 @@ final class ScanPages implements AutoCloseable {
   /** Releases the view. Idempotent, and implied by the last page. */
   @Override
   public void close() {
+    if (isCounted) {
+      isCounted = false;
+      state.retainedValues().closed(version);
+    }
     check.close();
     walk.close();
   }

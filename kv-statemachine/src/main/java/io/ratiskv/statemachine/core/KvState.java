@@ -415,6 +415,11 @@ public final class KvState {
     return store.replacedBytes();
   }
 
+  /** Returns the count of what open views retain. A view is counted only if it registers there. */
+  public RetainedValues retainedValues() {
+    return store.retained();
+  }
+
   public int sessions() {
     return sessions.all().size();
   }

@@ -25,6 +25,7 @@ public final class Store {
   private final Values values;
   private final Expiries expiries;
   private final ChangeHistory history;
+  private final RetainedValues retained = new RetainedValues(this);
 
   /** The undo log of the open transaction; null if there is none. */
   private @Nullable List<Change> changes;
@@ -171,7 +172,9 @@ public final class Store {
       Lease lease = expiries.lease(due.lease());
       List<Bytes> ended = lease == null ? List.of(due.key()) : expiries.keysOf(lease);
       for (Bytes key : ended) {
-        history.add(key, null, replace(key, null), version, true);
+        Value old = replace(key, null);
+        countRetained(key, null, old);
+        history.add(key, null, old, version, true);
       }
       if (lease != null) {
         expiries.remove(lease);
@@ -238,8 +241,19 @@ public final class Store {
   private void record(Bytes key, @Nullable Value now, @Nullable Value old, long version) {
     if (changes != null) {
       changes.add(new Change(key, now, old, version));
-    } else if (version > 0) {
+      return;
+    }
+    countRetained(key, now, old);
+    if (version > 0) {
       history.add(key, now, old, version, false);
+    }
+  }
+
+  private void countRetained(Bytes key, @Nullable Value now, @Nullable Value old) {
+    if (old != null) {
+      // A new expiry keeps the version, so the bytes count when that version is replaced.
+      int bytes = now != null && now.version() == old.version() ? 0 : old.length();
+      retained.replaced(old.version(), KvState.KEY_OVERHEAD_BYTES + key.length() + bytes);
     }
   }
 
@@ -289,6 +303,10 @@ public final class Store {
 
   public ChangeHistory history() {
     return history;
+  }
+
+  RetainedValues retained() {
+    return retained;
   }
 
   long keys() {
