@@ -291,7 +291,7 @@ final class CommitQueue {
 
   private long pacedWaitNanos(boolean isFull, long now) {
     if (entries.isEmpty()) {
-      return isFull ? 0 : commitDelay.waitNanos(now);
+      return isFull ? 0 : commitDelay.waitNanos(waitingWriteBytes, now);
     }
     return pacing.waitNanos(
         entries.size(),
@@ -426,7 +426,8 @@ final class CommitQueue {
       entries.remove(entry);
       idle.finished(entry);
       writesInFlight -= entry.writes();
-      commitDelay.entryFinished(entry.urgentRequests(), now - entry.createdNanos(), now);
+      commitDelay.entryFinished(
+          entry.urgentRequests(), now - entry.createdNanos(), entry.applyNanos(now), now);
       sleeper = sleeper(now);
       notifyAll();
     }
@@ -451,6 +452,10 @@ final class CommitQueue {
       fallBackToEntry();
       LockSupport.unpark(thread);
     }
+  }
+
+  long nanoTime() {
+    return nanoTime.getAsLong();
   }
 
   synchronized Committer.Load load() {

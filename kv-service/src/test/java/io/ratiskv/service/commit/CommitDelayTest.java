@@ -12,36 +12,51 @@ class CommitDelayTest {
 
   @Test
   void aSingleClientNeverWaits() {
-    commitDelay.entryFinished(1, ENTRY, now);
+    commitDelay.entryFinished(1, ENTRY, 0, now);
     commitDelay.requestArrived();
 
-    assertThat(commitDelay.waitNanos(now)).isZero();
+    assertThat(commitDelay.waitNanos(0, now)).isZero();
   }
 
   @Test
   void theCommitDelayEndsWhenAsManyRequestsHaveArrivedAsTheLastEntryHeld() {
-    commitDelay.entryFinished(3, ENTRY, now);
+    commitDelay.entryFinished(3, ENTRY, 0, now);
     commitDelay.requestArrived();
     commitDelay.requestArrived();
-    assertThat(commitDelay.waitNanos(now)).isPositive();
+    assertThat(commitDelay.waitNanos(0, now)).isPositive();
 
     commitDelay.requestArrived();
 
-    assertThat(commitDelay.waitNanos(now)).isZero();
+    assertThat(commitDelay.waitNanos(0, now)).isZero();
   }
 
   @Test
   void theCommitDelayIsNoLongerThanTheLastEntryTook() {
-    commitDelay.entryFinished(3, ENTRY, now);
+    commitDelay.entryFinished(3, ENTRY, 0, now);
 
-    assertThat(commitDelay.waitNanos(now)).isEqualTo(ENTRY);
-    assertThat(commitDelay.waitNanos(now + ENTRY)).isZero();
+    assertThat(commitDelay.waitNanos(0, now)).isEqualTo(ENTRY);
+    assertThat(commitDelay.waitNanos(0, now + ENTRY)).isZero();
   }
 
   @Test
   void theCommitDelayIsAtMostFiveMilliseconds() {
-    commitDelay.entryFinished(3, 1_000 * ENTRY, now);
+    commitDelay.entryFinished(3, 1_000 * ENTRY, 0, now);
 
-    assertThat(commitDelay.waitNanos(now)).isEqualTo(5_000_000);
+    assertThat(commitDelay.waitNanos(0, now)).isEqualTo(5_000_000);
+  }
+
+  @Test
+  void aLargeEntryIsNotDelayedIfTheLastOneWasSlowBecauseOfItsWork() {
+    commitDelay.entryFinished(3, ENTRY, ENTRY / 4, now);
+
+    assertThat(commitDelay.waitNanos(10_000, now)).isPositive();
+    assertThat(commitDelay.waitNanos(20_000, now)).isZero();
+  }
+
+  @Test
+  void aLargeEntryIsDelayedIfTheLastOneWaitedForTheDiskOrTheNetwork() {
+    commitDelay.entryFinished(3, ENTRY, ENTRY / 20, now);
+
+    assertThat(commitDelay.waitNanos(20_000, now)).isPositive();
   }
 }
