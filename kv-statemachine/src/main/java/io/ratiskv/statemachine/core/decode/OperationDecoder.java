@@ -71,6 +71,10 @@ public final class OperationDecoder {
   /** Like {@link #check(ByteString, int)}, with the additional steps of a disk engine. */
   public static int check(ByteString operations, int featureLevel, boolean isOnDisk)
       throws MalformedException {
+    int puts = PlainPuts.count(operations);
+    if (puts > 0) {
+      return isOnDisk ? puts / DISK_READS_PER_STEP : 0;
+    }
     OperationDecoder decoder = new OperationDecoder(operations, FeatureLevel.NEWEST);
     List<Operation> decoded = decoder.batch();
     if (decoder.needed > featureLevel) {
