@@ -64,7 +64,7 @@ groups:
         expr: ratiskv_disk_low == 1
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: the disk is nearly full; as the leader, it rejects writes that grow the data"
+          summary: "{{ $labels.instance }}: the disk is nearly full; the server may reject writes or exit"
       - alert: RatisKvWriteStalls
         expr: rate(ratiskv_write_stall_seconds_total{cause="seal"}[5m]) > 0.1
         for: 10m

@@ -38,6 +38,7 @@ import io.ratiskv.service.monitor.DiskUsage;
 import io.ratiskv.service.monitor.LastBackup;
 import io.ratiskv.service.monitor.RecentLoad;
 import io.ratiskv.service.monitor.ServerGauges;
+import io.ratiskv.service.monitor.SpaceWarnings;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.readindex.PeerHandler;
 import io.ratiskv.service.readindex.ReadIndex;
@@ -169,6 +170,7 @@ public final class KvService implements AutoCloseable {
             health,
             lastBackup,
             checkExecutor::busyTime);
+    SpaceWarnings spaceWarnings = new SpaceWarnings();
     metrics.register(new ServerGauges(status, limits, sessions, scans, watches, security));
     metrics.register(RatisRegistries.of(raft.ratisMemberId()));
 
@@ -213,6 +215,7 @@ public final class KvService implements AutoCloseable {
             new ExpiryTrigger(() -> raft.state().nextExpiryMillis(), committer)::check,
             silent::check,
             recent::measure,
+            () -> spaceWarnings.check(status),
             memberDisks::poll,
             () -> committer.adaptTo(memberDisks.limiting()),
             featureLevel::check,

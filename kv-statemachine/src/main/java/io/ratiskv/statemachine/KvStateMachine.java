@@ -219,7 +219,7 @@ public final class KvStateMachine extends BaseStateMachine {
     if (getLifeCycleState().isPausingOrPaused()) {
       fatal.halt(
           Fatal.Reason.SNAPSHOT_INSTALL_FAILED,
-          "could not store the snapshot that the leader sent: " + cause.getMessage(),
+          "could not store the snapshot that the leader sent: " + describe(cause),
           cause);
     }
   }
@@ -236,7 +236,7 @@ public final class KvStateMachine extends BaseStateMachine {
               } catch (IOException | RuntimeException | Error e) {
                 fatal.halt(
                     Fatal.Reason.SNAPSHOT_INSTALL_FAILED,
-                    "could not load the snapshot that the leader sent: " + e.getMessage(),
+                    "could not load the snapshot that the leader sent: " + describe(e),
                     e);
                 throw e;
               }
@@ -395,7 +395,18 @@ public final class KvStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto failedEntry) {
-    fatal.halt(Fatal.Reason.LOG_FAILED, "cannot write the Raft log: " + cause.getMessage(), cause);
+    fatal.halt(Fatal.Reason.LOG_FAILED, "cannot write the Raft log: " + describe(cause), cause);
+  }
+
+  /** Adds the root cause to a message, because Ratis wraps errors such as a full disk. */
+  private static String describe(Throwable failure) {
+    String message = String.valueOf(failure.getMessage());
+    Throwable cause = failure;
+    while (cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    String root = cause.getMessage();
+    return root == null || message.contains(root) ? message : message + ": " + root;
   }
 
   @Override

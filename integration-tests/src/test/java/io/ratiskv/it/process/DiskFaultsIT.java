@@ -75,7 +75,7 @@ class DiskFaultsIT {
         disks.fill(server.id());
         enlarge(kv);
         assertThat(server.awaitEnd(NOTICED)).as("exit code").isEqualTo(LOG_FAILED);
-        assertThat(server.lastOutput()).contains("LOG_FAILED");
+        assertThat(server.lastOutput()).contains("LOG_FAILED", "No space left on device");
 
         // The others remain available, and the server restarts once space is freed.
         load.awaitMore(100);

@@ -3,8 +3,10 @@ package io.ratiskv.service.monitor;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.statemachine.DiskSpace;
 import io.ratiskv.statemachine.EngineStatus;
+import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.TaskThread;
+import io.ratiskv.statemachine.core.KvState;
 import java.io.File;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -17,6 +19,9 @@ public final class DiskUsage implements AutoCloseable {
 
   private static final Duration PERIOD = Duration.ofMillis(500);
 
+  /** About what a snapshot file adds to each key and value: lengths, a version and an expiry. */
+  private static final long SNAPSHOT_BYTES_PER_KEY = 32;
+
   private final TaskThread measuring = new TaskThread("kv-disk");
   private volatile Sizes sizes;
 
@@ -26,18 +31,35 @@ public final class DiskUsage implements AutoCloseable {
    * @param log the Raft log, preallocated space included
    * @param free the free space of the disk
    * @param capacity the size of the disk; 0 if it is unknown
+   * @param nextSnapshot the estimated size of a snapshot file of the current data
    */
-  public record Sizes(long log, long free, long capacity, EngineStatus engine) {
-    /** Returns whether the rocksdb engine has used up its disk, apart from the reserve. */
+  public record Sizes(long log, long free, long capacity, EngineStatus engine, long nextSnapshot) {
+    /** Describes a server whose next snapshot is as large as its last. */
+    public Sizes(long log, long free, long capacity, EngineStatus engine) {
+      this(log, free, capacity, engine, engine.diskBytes());
+    }
+
+    /**
+     * Returns whether the disk is nearly full. With the memory engine that limits no write, and
+     * means that less than {@link #neededInMemory} is free.
+     */
     public boolean isLow() {
-      return space().isLow();
+      return isOnDisk() ? space().isLow() : capacity > 0 && free < neededInMemory();
+    }
+
+    /** Returns what the memory engine needs for its next snapshot and for the log until then. */
+    long neededInMemory() {
+      return nextSnapshot + Math.max(SnapshotPolicy.DEFAULT.logBytes(), nextSnapshot / 2);
+    }
+
+    boolean isOnDisk() {
+      return engine.engine() == StorageConfig.Engine.ROCKSDB;
     }
 
     /** Returns the space of the rocksdb engine. That of the memory engine counts as unknown. */
     public DiskSpace space() {
-      boolean isOnDisk = engine.engine() == StorageConfig.Engine.ROCKSDB;
       return new DiskSpace(
-          free, isOnDisk ? capacity : 0, engine.diskBytes(), engine.temporaryBytes());
+          free, isOnDisk() ? capacity : 0, engine.diskBytes(), engine.temporaryBytes());
     }
 
     private static Sizes of(RatisRaft raft) {
@@ -47,8 +69,13 @@ public final class DiskUsage implements AutoCloseable {
       for (File segment : segments == null ? new File[0] : segments) {
         log += segment.length();
       }
+      KvState state = raft.state();
       return new Sizes(
-          log, directory.getUsableSpace(), directory.getTotalSpace(), raft.engineStatus());
+          log,
+          directory.getUsableSpace(),
+          directory.getTotalSpace(),
+          raft.engineStatus(),
+          state.bytes() + SNAPSHOT_BYTES_PER_KEY * state.keys());
     }
   }
 

@@ -254,7 +254,7 @@ public record ServerGauges(
     out.add("ratiskv_engine", "1 for the server's storage engine, 0 for the other.", engines);
     out.add(
         "ratiskv_disk_low",
-        "1 if the disk is so full that this server, as the leader, rejects growth.",
+        "1 if the disk is nearly full. With the rocksdb engine, the leader then rejects growth.",
         disk.isLow() ? 1 : 0);
     out.add(
         "ratiskv_disk_cache_reads_total",

@@ -55,12 +55,18 @@ class DiskUsageTest {
   }
 
   @Test
-  void anEmptyDiskIsLowBelowFivePercentAnd256MebibytesOnlyWithTheRocksdbEngine() {
+  void anEmptyDiskIsLowBelowFivePercentAnd256MebibytesWithTheRocksdbEngine() {
     assertThat(isLow(49, 1_000, Engine.ROCKSDB)).isTrue();
     assertThat(isLow(50, 1_000, Engine.ROCKSDB)).isFalse();
     assertThat(isLow((256L << 20) - 1, 1L << 40, Engine.ROCKSDB)).isTrue();
     assertThat(isLow(256L << 20, 1L << 40, Engine.ROCKSDB)).isFalse();
     assertThat(isLow(0, 0, Engine.ROCKSDB)).as("a disk of unknown size").isFalse();
-    assertThat(isLow(0, 1_000, Engine.MEMORY)).isFalse();
+  }
+
+  @Test
+  void withTheMemoryEngineADiskIsLowIfItCannotHoldTheLogUntilTheNextSnapshot() {
+    assertThat(isLow((64 << 20) - 1, 1L << 40, Engine.MEMORY)).isTrue();
+    assertThat(isLow(64 << 20, 1L << 40, Engine.MEMORY)).isFalse();
+    assertThat(isLow(0, 0, Engine.MEMORY)).as("a disk of unknown size").isFalse();
   }
 }

@@ -1,0 +1,45 @@
+package io.ratiskv.service.monitor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.statemachine.EngineStatus;
+import io.ratiskv.statemachine.StorageConfig.Engine;
+import io.ratiskv.statemachine.core.database.Database;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class SpaceWarningsTest {
+  private static final long MIB = 1 << 20;
+
+  private final List<String> lines = new ArrayList<>();
+  private final SpaceWarnings warnings = new SpaceWarnings(lines::add, 0);
+
+  private static DiskUsage.Sizes disk(long free) {
+    EngineStatus engine = new EngineStatus(Engine.MEMORY, 0, Database.Counters.NONE, 0);
+    return new DiskUsage.Sizes(0, free, 1000 * MIB, engine, 200 * MIB);
+  }
+
+  @Test
+  void theMemoryEngineWarnsWhileItsNextSnapshotStillFitsAndLimitsNoWrite() {
+    warnings.checkDisk(disk(300 * MIB), 0);
+    assertThat(lines).isEmpty();
+
+    warnings.checkDisk(disk(299 * MIB), 0);
+    warnings.checkDisk(disk(MIB), 1);
+
+    assertThat(lines).singleElement().asString().contains("299 MiB are free", "about 300 MiB");
+    assertThat(disk(MIB).isLow()).isTrue();
+    assertThat(disk(MIB).space().isLow()).isFalse();
+  }
+
+  @Test
+  void aFullStoreIsLoggedOncePerInterval() {
+    warnings.storeIsFull(990, 1000, 0);
+    warnings.storeIsFull(990, 1000, SpaceWarnings.INTERVAL_NANOS - 1);
+    assertThat(lines).singleElement().asString().contains("990 bytes", "max-data is 1000");
+
+    warnings.storeIsFull(990, 1000, SpaceWarnings.INTERVAL_NANOS);
+    assertThat(lines).hasSize(2);
+  }
+}
