@@ -2,6 +2,7 @@ package io.ratiskv.service.grpc;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.statemachine.TaskThread;
 import io.ratiskv.statemachine.core.MemoryShare;
@@ -17,6 +18,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.thirdparty.io.grpc.Context;
+import org.apache.ratis.thirdparty.io.grpc.Contexts;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
@@ -40,6 +42,9 @@ import org.slf4j.LoggerFactory;
  * they carry lease renewals, and relayed calls cannot. At the limit, such a call fails instead of
  * sending a large reply, and its client retries. Meanwhile, calls that their clients do not read
  * are cancelled one by one.
+ *
+ * <p>A relayed reply counts from its first byte ({@link RelayMemory}). The windows of relayed calls
+ * are usually empty, so they do not count, and have a separate budget of a quarter of the limit.
  *
  * <p>Thread-safe.
  */
@@ -73,6 +78,7 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
   /** May be read without the lock. */
   private final AtomicLong usedBytes = new AtomicLong();
 
+  private long windowBytes;
   private boolean isTurnScheduled;
   private long cancelledNanos;
 
@@ -104,7 +110,11 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
       call.setOnReadyThreshold(UNCOUNTED_BYTES);
     }
     Call<Q, A> counted = new Call<>(call, !isClientStream && isLeader.getAsBoolean());
-    return counted.listen(next.startCall(counted, headers));
+    if (!headers.containsKey(Headers.RELAY)) {
+      return counted.listen(next.startCall(counted, headers));
+    }
+    Context relayed = Context.current().withValue(RelayMemory.CURRENT, new Relayed(counted));
+    return counted.listen(Contexts.interceptCall(relayed, counted, headers, next));
   }
 
   private boolean isPlentiful() {
@@ -204,6 +214,15 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
     releaseIfSent(call);
   }
 
+  /** Returns the failure of a call that cannot wait, and looks for stalled calls to cancel. */
+  private Status exhausted() {
+    scheduleTurn();
+    return Status.UNAVAILABLE.withDescription(
+        "the replies that clients have not read yet exceed the limit of "
+            + maxBytes
+            + " bytes; retry, or increase the server's heap");
+  }
+
   long usedBytes() {
     return usedBytes.get();
   }
@@ -211,6 +230,87 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
   @Override
   public void close() {
     thread.shutdownNow();
+  }
+
+  /** The account of a relayed call. Its fields are guarded by the enclosing object. */
+  private final class Relayed implements RelayMemory {
+    /** A received byte keeps a whole buffer alive, which holds bytes of other replies too. */
+    private static final int WEIGHT = 2;
+
+    private final Call<?, ?> call;
+    private long arrivedBytes;
+    private boolean isAdmitted;
+    private boolean hasWindow;
+    private boolean isClosed;
+
+    Relayed(Call<?, ?> call) {
+      this.call = call;
+    }
+
+    @Override
+    public Status receive(long bytes) {
+      synchronized (ReplyMemory.this) {
+        if (isClosed) {
+          return Status.OK;
+        }
+        call.isRelayed = true;
+        arrivedBytes += bytes;
+        usedBytes.addAndGet(WEIGHT * bytes);
+        if (arrivedBytes + call.heldBytes.get() < LARGE_BYTES) {
+          return Status.OK;
+        }
+        // A watch fails where it would wait on the leader. That leaves memory for other calls, and
+        // for the completion of the replies that were admitted before.
+        isAdmitted = isAdmitted || !isWatch() || hasSpaceFor(call);
+        return isAdmitted && usedBytes.get() < maxBytes ? Status.OK : exhausted();
+      }
+    }
+
+    private boolean isWatch() {
+      return call.is(KvGrpc.getWatchMethod()) || call.is(KvGrpc.getPacedWatchMethod());
+    }
+
+    @Override
+    public void received() {
+      synchronized (ReplyMemory.this) {
+        usedBytes.addAndGet(-WEIGHT * arrivedBytes);
+        arrivedBytes = 0;
+        isAdmitted = false;
+      }
+    }
+
+    /**
+     * A scan may always pause, because it would soon fill the memory, and the leader allows few.
+     */
+    @Override
+    public boolean tryPause() {
+      synchronized (ReplyMemory.this) {
+        if (!hasWindow
+            && !isClosed
+            && (windowBytes + WINDOW_BYTES <= maxBytes / 4 || call.is(KvGrpc.getScanMethod()))) {
+          hasWindow = true;
+          windowBytes += WINDOW_BYTES;
+        }
+        return hasWindow || isClosed;
+      }
+    }
+
+    @Override
+    public void resume() {
+      synchronized (ReplyMemory.this) {
+        windowBytes -= hasWindow ? WINDOW_BYTES : 0;
+        hasWindow = false;
+      }
+    }
+
+    @Override
+    public void close() {
+      synchronized (ReplyMemory.this) {
+        isClosed = true;
+        received();
+        resume();
+      }
+    }
   }
 
   private final class Call<Q, A> extends SimpleForwardingServerCall<Q, A> {
@@ -225,6 +325,9 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
     /** Whether the call was failed for lack of memory, which its handler learns only later. */
     private volatile boolean hasFailed;
 
+    /** Whether the replies come from the leader, and so were admitted as they arrived. */
+    private volatile boolean isRelayed;
+
     /** Guarded by the enclosing object, as are the next two fields. */
     private long heldSinceNanos;
 
@@ -236,6 +339,10 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
       this.canWait = canWait;
       Object address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
       this.connection = address == null ? call : address;
+    }
+
+    boolean is(MethodDescriptor<?, ?> method) {
+      return getMethodDescriptor().getFullMethodName().equals(method.getFullMethodName());
     }
 
     boolean isDrained() {
@@ -256,15 +363,9 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
         releaseIfSent(this);
       }
       int bytes = ((MessageLite) reply).getSerializedSize();
-      if (!canWait && bytes >= LARGE_BYTES && usedBytes.get() >= maxBytes) {
+      if (!canWait && !isRelayed && bytes >= LARGE_BYTES && usedBytes.get() >= maxBytes) {
         hasFailed = true;
-        super.close(
-            Status.UNAVAILABLE.withDescription(
-                "the replies that clients have not read yet exceed the limit of "
-                    + maxBytes
-                    + " bytes; retry, or increase the server's heap"),
-            new Metadata());
-        scheduleTurn();
+        super.close(exhausted(), new Metadata());
         return;
       }
       super.sendMessage(reply);

@@ -11,6 +11,7 @@ import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.grpc.Authentication;
+import io.ratiskv.service.grpc.RelayMemory;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Principal;
@@ -103,7 +104,10 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
     forwarded.put(Headers.CALLER, caller.id());
     forwarded.merge(headers, Set.of(Headers.EPOCH));
     return RelayedCall.start(
-        call, upstream.newCall(leader, call.getMethodDescriptor()), forwarded, leader);
+        call,
+        options -> upstream.newCall(leader, call.getMethodDescriptor(), options),
+        forwarded,
+        leader);
   }
 
   /**
@@ -139,7 +143,8 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
       hasEnded = true;
     }
 
-    synchronized <Q, A> ClientCall<Q, A> newCall(Leader leader, MethodDescriptor<Q, A> method) {
+    synchronized <Q, A> ClientCall<Q, A> newCall(
+        Leader leader, MethodDescriptor<Q, A> method, CallOptions options) {
       if (channel == null || !leader.equals(target)) {
         close();
         channel = connect(leader.getEndpoint());
@@ -147,7 +152,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
       }
       // A new call does not wait for the backoff after an earlier connection failure.
       channel.resetConnectBackoff();
-      return channel.newCall(method, CallOptions.DEFAULT);
+      return channel.newCall(method, options);
     }
 
     /** Shuts the channel down gracefully. Calls continue unless their client has disconnected. */
@@ -164,7 +169,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
             .directExecutor()
             .disableRetry()
             .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
-            .flowControlWindow(Limits.MAX_VALUE_BYTES)
+            .flowControlWindow(RelayMemory.WINDOW_BYTES)
             .keepAliveTime(10, TimeUnit.SECONDS)
             .keepAliveTimeout(5, TimeUnit.SECONDS);
     return (credentials == null ? builder.usePlaintext() : builder.sslContext(credentials.asking()))

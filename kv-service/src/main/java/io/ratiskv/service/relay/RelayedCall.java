@@ -1,10 +1,14 @@
 package io.ratiskv.service.relay;
 
 import io.ratiskv.protocol.v1.Leader;
+import io.ratiskv.service.grpc.RelayMemory;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ClientStreamTracer;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Status;
@@ -13,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Copies the messages of one call in both directions, with backpressure: it reads the next message
  * from one side only when the other side is ready. So each direction buffers one message, in
- * addition to its flow control window.
+ * addition to its flow control window. The responses are counted in {@link RelayMemory}, which may
+ * fail the call, or require it to read although its client is not ready.
  *
  * <p>gRPC has no backpressure in a direction that carries a single message. A second message in
  * such a direction fails the call, as it does without a relay.
@@ -21,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
   private final ServerCall<Q, A> client;
   private final ClientCall<Q, A> leader;
+  private final RelayMemory memory = RelayMemory.CURRENT.get();
   private final Valve requests;
   private final Valve responses;
 
@@ -58,19 +64,31 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
     }
   }
 
-  private RelayedCall(ServerCall<Q, A> client, ClientCall<Q, A> leader) {
+  private RelayedCall(ServerCall<Q, A> client, Function<CallOptions, ClientCall<Q, A>> newCall) {
     this.client = client;
-    this.leader = leader;
+    this.leader = newCall.apply(CallOptions.DEFAULT.withStreamTracerFactory(new Arrivals()));
     var type = client.getMethodDescriptor().getType();
     this.requests = new Valve(client::request, leader::isReady, type.clientSendsOneMessage());
-    this.responses = new Valve(leader::request, client::isReady, type.serverSendsOneMessage());
+    this.responses =
+        new Valve(
+            this::requestResponses,
+            () -> client.isReady() || !memory.tryPause(),
+            type.serverSendsOneMessage());
+  }
+
+  private void requestResponses(int count) {
+    memory.resume();
+    leader.request(count);
   }
 
   /** Starts the call to the leader, and returns the listener for the client's call. */
   static <Q, A> ServerCall.Listener<Q> start(
-      ServerCall<Q, A> client, ClientCall<Q, A> call, Metadata headers, Leader leader) {
-    RelayedCall<Q, A> relayed = new RelayedCall<>(client, call);
-    call.start(relayed.new Responses(leader), headers);
+      ServerCall<Q, A> client,
+      Function<CallOptions, ClientCall<Q, A>> newCall,
+      Metadata headers,
+      Leader leader) {
+    RelayedCall<Q, A> relayed = new RelayedCall<>(client, newCall);
+    relayed.leader.start(relayed.new Responses(leader), headers);
     relayed.responses.next();
     relayed.requests.next();
     return relayed;
@@ -86,13 +104,17 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
     }
   }
 
+  private void fail(String why) {
+    fail(Status.INTERNAL.withDescription(why));
+  }
+
   /**
    * Cancels the call to the leader. {@link Responses#onClose} then closes the client's call, which
    * only one thread may use.
    */
-  private void fail(String why) {
-    failure = Status.INTERNAL.withDescription(why);
-    leader.cancel(why, null);
+  private void fail(Status status) {
+    failure = status;
+    leader.cancel(String.valueOf(status.getDescription()), null);
   }
 
   @Override
@@ -112,6 +134,23 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
     responses.resume();
   }
 
+  /** Counts the parts of each response, which gRPC collects until the response is complete. */
+  private final class Arrivals extends ClientStreamTracer.Factory {
+    @Override
+    public ClientStreamTracer newClientStreamTracer(
+        ClientStreamTracer.StreamInfo info, Metadata headers) {
+      return new ClientStreamTracer() {
+        @Override
+        public void inboundWireSize(long bytes) {
+          Status status = memory.receive(bytes);
+          if (!status.isOk() && failure == null) {
+            fail(status);
+          }
+        }
+      };
+    }
+  }
+
   private final class Responses extends ClientCall.Listener<A> {
     private final Leader from;
 
@@ -126,6 +165,10 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
 
     @Override
     public void onMessage(A response) {
+      memory.received();
+      if (failure != null) {
+        return;
+      }
       if (responses.admit()) {
         client.sendMessage(response);
         responses.next();
@@ -141,6 +184,7 @@ final class RelayedCall<Q, A> extends ServerCall.Listener<Q> {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
+      memory.close();
       Status own = failure;
       client.close(own == null ? forClient(status) : own, new Metadata());
     }

@@ -24,7 +24,8 @@ class RelayedCallTest {
 
   private void start(MethodType kind) {
     type = kind;
-    relay = RelayedCall.start(client, leader, new Metadata(), Leader.getDefaultInstance());
+    relay =
+        RelayedCall.start(client, options -> leader, new Metadata(), Leader.getDefaultInstance());
   }
 
   /** Sends as many requests as the relay demands, up to 100. */
