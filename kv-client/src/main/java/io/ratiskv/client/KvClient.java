@@ -242,7 +242,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if a read or the commit fails, or conflicts last until the timeout. If the
    *     outcome is unknown, the request ID {@linkplain #resolve resolves} the last attempt
    * @throws IllegalStateException if this thread is already in a transaction of this client, or if
-   *     a retry is about to repeat a plain write of this client to what the function has read
+   *     retries repeat a plain write of this client to what the function has read
    */
   public <R extends @Nullable Object> R transact(Function<? super Tx, ? extends R> function) {
     return TxRunner.transact(calls, Objects.requireNonNull(function, "function"));
